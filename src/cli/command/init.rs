@@ -28,12 +28,6 @@ pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> 
     let tell = |event: pravo_install::Event<'_>| progress.show(&event);
     let module = Module::here();
     let made = module.make()?;
-    if made && let Some(package) = packages::left_above() {
-        context.screen.warn(&format!(
-            "the files of package {package} in the folder above are not part of this module; to read \
-             them too, remove cue.mod here and initialise the folder above first"
-        ));
-    }
     module.write(&pravo_package())?;
     let mut work = Work {
         context,

@@ -11,11 +11,17 @@ use std::path::{Path, PathBuf};
 /// The module file, from the folder of the module.
 pub(super) const MODULE: &str = "cue.mod/module.cue";
 
-/// The package of this root, where the folder above has files of it too.
-pub(super) fn left_above() -> Option<String> {
-    let package = root_package(Path::new("."))?;
-    let here = outside::current_dir().ok()?;
-    (root_package(here.parent()?)? == package).then_some(package)
+/// Whether a folder above this root, inside the module, has files of the root's package.
+fn has_namesake_above(module: &Path) -> bool {
+    let Ok(here) = outside::current_dir() else {
+        return true;
+    };
+    let package = root_package(&here);
+    let mut above = here
+        .ancestors()
+        .skip(1)
+        .take_while(|folder| folder.starts_with(module));
+    above.any(|folder| root_package(folder) == package)
 }
 
 /// The folder of a module. Several roots below it share its packages.
@@ -23,9 +29,14 @@ pub(super) struct Module(PathBuf);
 
 impl Module {
     /// The module of the root in this folder: the nearest above, else one in the root itself.
+    ///
+    /// CUE joins the files of one package from all folders of a module above it. Where those are
+    /// another root, two states would manage its resources, so this root gets its own module.
     pub(super) fn here() -> Self {
         match module_folder(Path::new(".")) {
-            root if root == Path::new(".") => Self(PathBuf::new()),
+            folder if folder == Path::new(".") || has_namesake_above(&folder) => {
+                Self(PathBuf::new())
+            }
             above => Self(above),
         }
     }
