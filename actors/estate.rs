@@ -4,13 +4,13 @@ use crate::node::ask::Wanted;
 use crate::run::RunError;
 use pravo_plan::Age;
 use pravo_plan::order::Graph;
-use pravo_spec::{NodeDecl, OutputDecl, ProviderDecl};
+use pravo_spec::{AttributeReads, NodeDecl, OutputDecl, ProviderDecl};
 use pravo_state::{
     Address, AttributePath, Block, Data, Mode, Promises, ProviderSchema, Record, Schema, Type, json,
 };
 use pravo_store::Records;
 use sha2::{Digest, Sha256};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 pub(crate) mod open;
@@ -91,7 +91,7 @@ impl Declared {
 #[derive(Debug)]
 pub(crate) struct Instance {
     pub(crate) decl: ProviderDecl,
-    pub(crate) version: Arc<str>,
+
     pub(crate) config: Arc<Typed>,
     pub(crate) dependencies: Vec<Address>,
 }
@@ -101,6 +101,7 @@ pub(crate) struct Instance {
 pub(crate) struct Estate {
     pub(crate) nodes: Vec<Declared>,
     pub(crate) graph: Graph,
+    reads: AttributeReads,
     /// The places in an order that follows the edges.
     pub(crate) sorted: Vec<usize>,
     /// By place: whether a new object is made before the old one goes. What such a node depends on
@@ -119,34 +120,43 @@ pub(crate) struct Estate {
     pub(crate) transients: Transients,
 }
 
-/// The schemas of types, by mode, source and type, each made once.
+/// The schemas of types by source, each prepared when it is first needed.
 #[derive(Debug, Default)]
-pub(crate) struct Types(HashMap<(Mode, String), BTreeMap<String, Arc<Typed>>>);
+pub(crate) struct Types(BTreeMap<String, Offer>);
+
+#[derive(Debug)]
+struct Offer {
+    schema: Arc<ProviderSchema>,
+    resources: BTreeMap<String, OnceLock<Arc<Typed>>>,
+    data_sources: BTreeMap<String, OnceLock<Arc<Typed>>>,
+}
 
 impl Types {
     fn new(installed: &BTreeMap<String, Installed>) -> Self {
-        let mut types = HashMap::new();
-        for (source, plugin) in installed {
-            let typed = |schemas: &BTreeMap<String, Schema>| {
-                schemas
-                    .iter()
-                    .map(|(name, s)| (name.clone(), Typed::new(s)))
-                    .collect()
+        let empty = |schemas: &BTreeMap<String, Schema>| {
+            schemas
+                .keys()
+                .map(|name| (name.clone(), OnceLock::new()))
+                .collect()
+        };
+        let offers = installed.iter().map(|(source, Installed { schema, .. })| {
+            let offer = Offer {
+                schema: Arc::clone(schema),
+                resources: empty(&schema.resources),
+                data_sources: empty(&schema.data_sources),
             };
-            types.insert(
-                (Mode::Managed, source.clone()),
-                typed(&plugin.schema.resources),
-            );
-            types.insert(
-                (Mode::Data, source.clone()),
-                typed(&plugin.schema.data_sources),
-            );
-        }
-        Self(types)
+            (source.clone(), offer)
+        });
+        Self(offers.collect())
     }
 
     pub(crate) fn get(&self, mode: Mode, source: &str, kind: &str) -> Option<&Arc<Typed>> {
-        self.0.get(&(mode, source.to_owned()))?.get(kind)
+        let offer = self.0.get(source)?;
+        let (typed, schemas) = match mode {
+            Mode::Managed => (&offer.resources, &offer.schema.resources),
+            Mode::Data => (&offer.data_sources, &offer.schema.data_sources),
+        };
+        Some(typed.get(kind)?.get_or_init(|| Typed::new(&schemas[kind])))
     }
 }
 
@@ -200,7 +210,8 @@ impl Estate {
         })?;
         let renewed = graph.needed((0..nodes.len()).filter(|place| {
             let decl = &nodes[*place].decl;
-            let record = records.get(&decl.address).map(|kept| &kept.value);
+            let mut names = std::iter::once(&decl.address).chain(&decl.from);
+            let record = names.find_map(|name| records.get(name).map(|kept| &kept.value));
             decl.lifecycle.promises(record).create_before_destroy
         }));
         let mut instances = BTreeMap::new();
@@ -209,7 +220,6 @@ impl Estate {
                 return Err(not_installed(&decl.source));
             };
             let instance = Instance {
-                version: plugin.version.as_str().into(),
                 config: Typed::new(&plugin.schema.provider),
                 dependencies: spec.dependencies(&decl.address),
                 decl,
@@ -221,6 +231,7 @@ impl Estate {
             nodes,
             graph,
             sorted,
+            reads: spec.attribute_reads(),
             renewed,
             instances,
             outputs: spec.outputs(),
@@ -231,6 +242,17 @@ impl Estate {
             secrets,
             transients,
         })
+    }
+
+    /// Whether a change of these attributes of a node concerns a node below it.
+    pub(crate) fn reads(&self, reader: usize, read: usize, changed: &[String]) -> bool {
+        let block = &self.nodes[read].typed.schema.block;
+        // A field outside of the schema, such as a hidden one, may be made of anything.
+        let is_foreign =
+            |name: &str| block.attribute(name).is_none() && block.nested(name).is_none();
+        let concerns = |name: &str| changed.iter().any(|c| c == name) || is_foreign(name);
+        // A data source waits for every change of what it depends on.
+        self.nodes[reader].decl.mode == Mode::Data || self.reads.any(reader, read, concerns)
     }
 
     /// The place of a declared node.
@@ -245,6 +267,12 @@ impl Estate {
             Some(place) => self.nodes[place].decl.lifecycle.promises(Some(record)),
             None => record.promises(),
         }
+    }
+
+    /// The refresh age of a record, declared or not.
+    pub(crate) fn age_of(&self, address: &Address) -> &Age {
+        self.place(address)
+            .map_or(&self.default_age, |place| &self.nodes[place].age)
     }
 
     /// The installed version of a source; empty where there is none.

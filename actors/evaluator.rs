@@ -3,9 +3,8 @@
 //! Started by the session, asked by the planner and by nodes. It talks to nobody. Its end means
 //! that the run fails before anything more is applied.
 //!
-//! It keeps the books of a walk ([`desk::Desk`]): a node is judged as soon as everything it
-//! depends on is settled, and nodes that are skipped settle right away, so that a plan with nothing
-//! to do is one message.
+//! It holds the values that nodes have settled on ([`desk::Desk`]) and answers what follows from
+//! them for the nodes it is asked about. Whose turn it is, the messages of a wave decide.
 
 pub(crate) mod desk;
 pub(crate) mod errands;
@@ -13,30 +12,49 @@ pub(crate) mod errands;
 use crate::secrets::Secrets;
 use crate::supervision::{EndGuard, Who};
 use actix::{Actor, Context, Handler, Message, MessageResult};
-use desk::{Desk, Judged, Outcome, WalkInput};
+use desk::{Desk, Settled, Verdict, WalkInput};
+use pravo_plan::wave::{Outcome, Suspicion};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::{Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Starts a walk over all declared nodes. Answers the first judgements.
-#[derive(Message)]
-#[rtype(result = "Vec<Judged>")]
-pub(crate) struct Begin(pub(crate) WalkInput);
-
-/// Takes the records without judging anything: for a destroy.
+/// Takes the records, with nothing settled.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct Load(pub(crate) WalkInput);
 
-/// Settles a node that was judged to be worked on. Answers what can be judged now.
+/// Takes the records as they are now, and finds the nodes that may have a cause of their own among
+/// these, of which each comes after all that it depends on.
 #[derive(Message)]
-#[rtype(result = "Vec<Judged>")]
+#[rtype(result = "Vec<(usize, Suspicion)>")]
+pub(crate) struct Survey(pub(crate) WalkInput, pub(crate) Vec<usize>);
+
+/// Answers for each of these nodes whether its record stands for it.
+#[derive(Message)]
+#[rtype(result = "Vec<bool>")]
+pub(crate) struct Check(pub(crate) Vec<usize>);
+
+/// Compares a node with its record, with the values that are settled now.
+#[derive(Message)]
+#[rtype(result = "Verdict")]
+pub(crate) struct Judge(pub(crate) usize);
+
+/// Takes the values that a node has settled on. Answers what that means to the nodes below it.
+#[derive(Message)]
+#[rtype(result = "Outcome")]
 pub(crate) struct Settle {
     pub(crate) place: usize,
-    pub(crate) outcome: Outcome,
+    pub(crate) settled: Settled,
+    /// Something that it reads has changed.
+    pub(crate) reached: bool,
 }
+
+/// Takes the values that a saved plan has for its nodes.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct Restore(pub(crate) Vec<(usize, Settled)>);
 
 /// Puts the values of an applied node at its address.
 #[derive(Message)]
@@ -105,11 +123,42 @@ impl Actor for Evaluator {
     type Context = Context<Self>;
 }
 
-impl Handler<Begin> for Evaluator {
-    type Result = MessageResult<Begin>;
+impl Handler<Survey> for Evaluator {
+    type Result = MessageResult<Survey>;
 
-    fn handle(&mut self, begin: Begin, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.begin(begin.0))
+    fn handle(&mut self, Survey(input, places): Survey, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.desk.survey(input, &places))
+    }
+}
+
+impl Handler<Check> for Evaluator {
+    type Result = MessageResult<Check>;
+
+    fn handle(&mut self, Check(places): Check, _: &mut Self::Context) -> Self::Result {
+        MessageResult(
+            places
+                .into_iter()
+                .map(|place| self.desk.is_skipped(place))
+                .collect(),
+        )
+    }
+}
+
+impl Handler<Judge> for Evaluator {
+    type Result = MessageResult<Judge>;
+
+    fn handle(&mut self, Judge(place): Judge, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.desk.judge(place))
+    }
+}
+
+impl Handler<Restore> for Evaluator {
+    type Result = ();
+
+    fn handle(&mut self, Restore(nodes): Restore, _: &mut Self::Context) {
+        for (place, settled) in nodes {
+            self.desk.enter(place, settled);
+        }
     }
 }
 
@@ -125,7 +174,10 @@ impl Handler<Settle> for Evaluator {
     type Result = MessageResult<Settle>;
 
     fn handle(&mut self, settle: Settle, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.settle(settle.place, settle.outcome))
+        MessageResult(
+            self.desk
+                .settle(settle.place, settle.settled, settle.reached),
+        )
     }
 }
 

@@ -4,15 +4,15 @@
 //! |---|---|---|---|
 //! | `Planner` | 1 | the session | the run fails; what it wrote is recorded |
 //! | `Evaluator` | 1, on its own thread | planner, nodes | the run fails before more is applied |
-//! | `Node` | 1 for each reached node and wave | nobody; told by the planner | this node failed, what depends on it is blocked |
+//! | `Node` | 1 for each reached node and wave | nobody; reached by a message | this node failed, what depends on it is blocked |
 //! | `Provider` | 1 for each instance that is needed | nodes | calls in flight fail; results are unknown and read first |
-//! | `Lock` | 1 for each apply, for all its locks | planner, nodes | the whole apply makes no further change |
+//! | `Lock` | 1 for each node that an apply writes | its node, planner | the whole apply makes no further change |
 //! | `Transaction` | 1 for each plan and apply | planner, nodes | nothing more is applied |
 //!
 //! Asking goes down this list only: planner, node, then evaluator, provider, lock, transaction.
-//! The planner counts for each node how many others it still waits for, and starts its actor when
-//! the last of them is done. A record is kept before anything that waits for it starts.
-//! Nothing is restarted.
+//! Messages along edges wait in a table of the planner ([`pravo_plan::wave`]) until one concerns
+//! their node, which gets its actor then. A record is kept before anything that waits for it
+//! starts. Nothing is restarted.
 
 mod estate;
 mod evaluator;

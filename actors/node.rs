@@ -1,15 +1,16 @@
 //! A node: one resource or data source that a wave reached.
 //!
-//! Started by the planner once everything it waits for is settled. It asks its provider, the
-//! evaluator, the locks and the transaction, and reports to the planner, which passes the word on
-//! along the edges. Its end without a report means that this node failed: what depends on it is
-//! blocked, the rest goes on.
+//! Started when it has heard from everything above it and one of the messages concerns it, or it
+//! has a cause of its own. It asks the evaluator, its provider, its lock and the transaction, and
+//! sends what became of it to the planner, which holds the mailboxes of the nodes below. Its end
+//! without a report means that this node failed: what depends on it is blocked, the rest goes on.
 
 pub(crate) mod apply;
 pub(crate) mod ask;
 pub(crate) mod plan;
 mod record;
 mod stored;
+pub(crate) mod turn;
 
 use crate::planner;
 use crate::supervision::{EndGuard, Who};
@@ -18,9 +19,9 @@ use actix::{
     Actor, ActorContext, ActorFutureExt, AsyncContext, Context, Handler, Message, WrapFuture,
 };
 use apply::ApplyWork;
-use plan::PlanWork;
 use pravo_state::Address;
 use std::rc::Rc;
+use turn::Duty;
 
 /// Everything that a node waits for is settled. The same message runs both waves.
 #[derive(Clone, Copy, Debug, Message)]
@@ -29,7 +30,7 @@ pub(crate) struct Reach;
 
 /// What a node does when it is reached.
 pub(crate) enum Work {
-    Plan(Box<PlanWork>),
+    Plan(Duty),
     Apply(Box<ApplyWork>),
 }
 
@@ -86,7 +87,7 @@ impl Handler<Reach> for Node {
         let (world, address) = (Rc::clone(&self.world), self.address.clone());
         match work {
             Work::Plan(work) => {
-                let done = async move { plan::run(&world, *work).await }.into_actor(self);
+                let done = async move { turn::run(&world, work).await }.into_actor(self);
                 ctx.spawn(done.map(|report, node, ctx| {
                     let wave = node.wave;
                     node.report(planner::Reached { wave, report }, ctx);

@@ -14,17 +14,17 @@ mod walk;
 
 pub(crate) use removed::instance_of;
 
-use crate::node::{apply, plan};
+use crate::node::{apply, turn};
 use crate::provider::{Interrupt as InterruptProvider, Provider, Stop};
 use crate::run::{Applied as Outcome, RunError};
-use crate::session::Adopted;
+use crate::session::{Adopted, Options};
 use crate::supervision::{Ended, Who};
 use crate::world::World;
 use actix::{
     Actor, ActorFutureExt, Addr, AsyncContext, Context, Handler, Message, ResponseActFuture,
     ResponseFuture, WrapFuture,
 };
-use pravo_plan::{Plan, Refresh};
+use pravo_plan::{Plan, drift};
 use pravo_state::{Address, Event};
 use std::rc::Rc;
 use std::time::Duration;
@@ -33,19 +33,12 @@ use tokio::sync::mpsc;
 /// Makes a plan.
 #[derive(Message)]
 #[rtype(result = "Result<Plan, RunError>")]
-pub(crate) struct MakePlan {
-    pub(crate) header: HeaderInput,
-}
+pub(crate) struct MakePlan(pub(crate) Options);
 
-/// What was asked for, as the caller said it.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct HeaderInput {
-    pub(crate) tags: Vec<String>,
-    pub(crate) inject_vars: bool,
-    pub(crate) destroy: bool,
-    pub(crate) refresh: Refresh,
-    pub(crate) drift: bool,
-}
+/// Reads at most so many of the records that are older than their refresh age.
+#[derive(Message)]
+#[rtype(result = "Result<(drift::Report, Vec<String>), RunError>")]
+pub(crate) struct Sweep(pub(crate) usize);
 
 /// Imports the object of one declared resource.
 #[derive(Message)]
@@ -63,6 +56,8 @@ pub(crate) struct AdoptObject {
 pub(crate) struct ApplyPlan {
     pub(crate) plan: Box<Plan>,
     pub(crate) patience: Duration,
+    /// For a saved plan: the nodes whose changes wait for a later apply.
+    pub(crate) later: Option<Vec<Address>>,
 }
 
 /// A node of a plan wave is done.
@@ -70,7 +65,7 @@ pub(crate) struct ApplyPlan {
 #[rtype(result = "()")]
 pub(crate) struct Reached {
     pub(crate) wave: u64,
-    pub(crate) report: plan::Report,
+    pub(crate) report: turn::Report,
 }
 
 /// A node of an apply wave is done.
@@ -121,15 +116,25 @@ impl Planner {
         self.world = Some(world);
     }
 
-    /// Begins a wave: its world, its inbox and its number, from which its walks count on.
-    fn wave(&mut self) -> Result<(Rc<World>, Inbox, u64), RunError> {
-        let Some(world) = &self.world else {
-            return Err(RunError::failed("the session is closed"));
-        };
+    /// Runs a wave with its world, its inbox and the first of the numbers that its nodes get.
+    fn wave<T: 'static>(
+        &mut self,
+        run: impl AsyncFnOnce(&Rc<World>, Inbox, u64) -> Result<T, RunError> + 'static,
+    ) -> ResponseActFuture<Self, Result<T, RunError>> {
         let (ears, inbox) = mpsc::unbounded_channel();
         self.ears = Some(ears);
         self.waves += 1 << 32;
-        Ok((Rc::clone(world), inbox, self.waves))
+        let (world, first) = (self.world.clone(), self.waves);
+        let work = async move {
+            let world = world.ok_or_else(|| RunError::failed("the session is closed"))?;
+            let result = run(&world, inbox, first).await;
+            world.end_errands().await;
+            result
+        };
+        Box::pin(work.into_actor(self).map(|result, planner, _| {
+            planner.ears = None;
+            result
+        }))
     }
 
     fn hear(&self, heard: Heard) {
@@ -169,18 +174,18 @@ impl Handler<Equip> for Planner {
 impl Handler<MakePlan> for Planner {
     type Result = ResponseActFuture<Self, Result<Plan, RunError>>;
 
-    fn handle(&mut self, make: MakePlan, _: &mut Self::Context) -> Self::Result {
-        let wave = self.wave();
-        let work = async move {
-            let (world, inbox, wave) = wave?;
-            let plan = walk::make_plan(&world, inbox, wave, &make.header).await;
-            world.end_errands().await;
-            plan
-        };
-        Box::pin(work.into_actor(self).map(|plan, planner, _| {
-            planner.ears = None;
-            plan
-        }))
+    fn handle(&mut self, MakePlan(options): MakePlan, _: &mut Self::Context) -> Self::Result {
+        self.wave(async move |world, inbox, wave| {
+            walk::make_plan(world, inbox, wave, options).await
+        })
+    }
+}
+
+impl Handler<Sweep> for Planner {
+    type Result = ResponseActFuture<Self, Result<(drift::Report, Vec<String>), RunError>>;
+
+    fn handle(&mut self, Sweep(limit): Sweep, _: &mut Self::Context) -> Self::Result {
+        self.wave(async move |world, inbox, wave| walk::sweep(world, inbox, wave, limit).await)
     }
 }
 
@@ -188,15 +193,7 @@ impl Handler<AdoptObject> for Planner {
     type Result = ResponseActFuture<Self, Result<Adopted, RunError>>;
 
     fn handle(&mut self, asked: AdoptObject, _: &mut Self::Context) -> Self::Result {
-        let wave = self.wave();
-        let work = async move {
-            let (world, inbox, wave) = wave?;
-            walk::adopt(&world, inbox, wave, &asked).await
-        };
-        Box::pin(work.into_actor(self).map(|adopted, planner, _| {
-            planner.ears = None;
-            adopted
-        }))
+        self.wave(async move |world, inbox, wave| walk::adopt(world, inbox, wave, &asked).await)
     }
 }
 
@@ -204,18 +201,9 @@ impl Handler<ApplyPlan> for Planner {
     type Result = ResponseActFuture<Self, Result<Outcome, RunError>>;
 
     fn handle(&mut self, apply: ApplyPlan, _: &mut Self::Context) -> Self::Result {
-        let wave = self.wave();
-        let work = async move {
-            let (world, inbox, wave) = wave?;
-            let plan = (*apply.plan, apply.patience);
-            let applied = carry::apply_plan(&world, inbox, wave, plan).await;
-            world.end_errands().await;
-            applied
-        };
-        Box::pin(work.into_actor(self).map(|outcome, planner, _| {
-            planner.ears = None;
-            outcome
-        }))
+        self.wave(async move |world, inbox, wave| {
+            carry::apply_plan(world, inbox, wave, apply).await
+        })
     }
 }
 

@@ -1,7 +1,7 @@
 //! What a run is asked and what it answers.
 
-use pravo_state::{Diagnostic, Outputs, Severity, TransactionId};
-use std::collections::HashSet;
+use pravo_state::{Address, Diagnostic, Outputs, Revision, Severity, TransactionId};
+use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
 /// Why a run failed, as the class of its exit code.
@@ -47,6 +47,28 @@ impl RunError {
     /// A wrong specification, in one sentence.
     pub fn specification(summary: impl Into<String>) -> Self {
         Self::of(Class::Specification, Diagnostic::error(summary))
+    }
+
+    /// A plan that no longer holds, with a line for each reason.
+    pub fn stale(is_saved: bool, reasons: &[impl fmt::Display]) -> Self {
+        let mut diagnostic = Diagnostic::error(match is_saved {
+            true => "saved plan is stale; run \"pravo plan\" again:",
+            false => "the plan changed while it waited; run \"pravo apply\" again:",
+        });
+        let lines: Vec<String> = reasons.iter().map(|why| format!("  - {why}")).collect();
+        diagnostic.detail = lines.join("\n");
+        Self::of(Class::Stale, diagnostic)
+    }
+
+    /// A run that a lock stands against; `what` is its command, such as `apply`.
+    pub fn rejected(what: &str, refusal: &pravo_store::Refusal) -> Self {
+        match refusal {
+            pravo_store::Refusal::State(error) => Self::failed(error.to_string()),
+            _ => Self::of(
+                Class::Locked,
+                Diagnostic::error(format!("{what} rejected: {refusal}")),
+            ),
+        }
     }
 
     /// A failure of one diagnostic.
@@ -139,6 +161,8 @@ pub struct Applied {
     pub txn: Option<TransactionId>,
     /// The outputs as they are recorded now.
     pub outputs: Outputs,
+    /// Of a saved plan: the nodes whose changes are made, each with the record that it has now.
+    pub done: BTreeMap<Address, Revision>,
     /// What went wrong, in the order of the plan; nothing after a success.
     pub error: Option<RunError>,
 }

@@ -4,9 +4,7 @@ use crate::estate::{Estate, Installed};
 use crate::evaluator::Evaluator;
 use crate::evaluator::desk::Desk;
 use crate::halt::Halt;
-use crate::planner::{
-    AdoptObject, ApplyPlan, Close, Equip, HeaderInput, Interrupt, MakePlan, Planner,
-};
+use crate::planner::{AdoptObject, ApplyPlan, Close, Equip, Interrupt, MakePlan, Planner, Sweep};
 use crate::plugin::{Masking, Plugins};
 use crate::run::{Applied, RunError};
 use crate::specified::Specified;
@@ -15,7 +13,8 @@ use crate::world::World;
 use crate::world::errands::Errands;
 use actix::{Actor, Addr, Arbiter, ArbiterHandle, Handler, Message, System};
 use crossbeam_channel::{Sender, bounded};
-use pravo_plan::{Change, Plan, Refresh};
+use pravo_plan::saved::Part;
+use pravo_plan::{Change, Plan, Refresh, drift};
 use pravo_state::{Address, Block, Data, Event, Outside, TransactionId};
 use pravo_store::{Locker, Records};
 use std::cell::RefCell;
@@ -73,6 +72,14 @@ pub struct Options {
     /// Look for what changed outside pravo: every record is read, and reservations of others do
     /// not stand against the plan, as nobody means to apply it.
     pub drift: bool,
+    /// Every resource goes to its provider.
+    pub full: bool,
+    /// The resources that are replaced although nothing asks for it.
+    pub replace: Vec<Address>,
+    /// The plan lists the nodes that it skipped too, with their reasons.
+    pub explain: bool,
+    /// The plan is going to be saved, so it says which changes need each other.
+    pub save: bool,
     /// The tags of the specification, for the plan.
     pub tags: Vec<String>,
     /// Whether system variables were injected, for the plan.
@@ -98,6 +105,10 @@ impl Default for Options {
             destroy: false,
             refresh: Refresh::default(),
             drift: false,
+            full: false,
+            replace: Vec::new(),
+            explain: false,
+            save: false,
             tags: Vec::new(),
             inject_vars: false,
         }
@@ -177,17 +188,20 @@ impl Session {
     /// # Errors
     /// What stands against it, with the class of the exit code; what was read is recorded.
     pub fn plan(&self) -> Result<Plan, RunError> {
-        let header = HeaderInput {
-            tags: self.options.tags.clone(),
-            inject_vars: self.options.inject_vars,
-            destroy: self.options.destroy,
-            refresh: match self.options.drift {
-                true => Refresh::All,
-                false => self.options.refresh,
-            },
-            drift: self.options.drift,
-        };
-        self.ask(MakePlan { header })?
+        let mut options = self.options.clone();
+        if options.drift {
+            options.refresh = Refresh::All;
+        }
+        self.ask(MakePlan(options))?
+    }
+
+    /// Reads at most so many of the records that are older than their refresh age, the oldest
+    /// first, and plans nothing. Answers what it found, and warnings.
+    ///
+    /// # Errors
+    /// Records that could not be read; the others are written.
+    pub fn sweep(&self, limit: usize) -> Result<(drift::Report, Vec<String>), RunError> {
+        self.ask(Sweep(limit))?
     }
 
     /// Imports the object with this ID as the one of a declared resource. `write` asks for the
@@ -210,6 +224,19 @@ impl Session {
         self.ask(ApplyPlan {
             plan: Box::new(plan),
             patience,
+            later: None,
+        })?
+    }
+
+    /// Applies a part of a saved plan, or all of it.
+    ///
+    /// # Errors
+    /// As for [`Session::apply`].
+    pub fn apply_saved(&self, part: Part) -> Result<Applied, RunError> {
+        self.ask(ApplyPlan {
+            plan: Box::new(part.plan),
+            patience: self.options.lock_timeout,
+            later: Some(part.later),
         })?
     }
 

@@ -2,8 +2,8 @@
 
 use pravo_spec::saved::{Configured, Proof, Remembered, Subject};
 use pravo_spec::{
-    Needs, NodeDecl, OpenContainer, OutputDecl, OutputValue, Position, ProviderDecl, Recorded,
-    Settings, SpecErrors, TransientDecl,
+    AttributeReads, Needs, NodeDecl, OpenContainer, OutputDecl, OutputValue, Position,
+    ProviderDecl, Recorded, Settings, SpecErrors, TransientDecl,
 };
 use pravo_state::{Address, AttributePath, Data, Schema};
 use std::io;
@@ -39,6 +39,9 @@ pub trait Specified: Send + 'static {
 
     /// The nodes that a node, or a provider instance, depends on directly, sorted.
     fn dependencies(&self, address: &Address) -> Vec<Address>;
+
+    /// Which attributes the edges read.
+    fn attribute_reads(&self) -> AttributeReads;
 
     /// The configuration object of a node, with the values filled so far of all other nodes.
     ///
@@ -181,6 +184,10 @@ impl Specified for Remembered {
 
     fn dependencies(&self, address: &Address) -> Vec<Address> {
         Self::dependencies(self, address)
+    }
+
+    fn attribute_reads(&self) -> AttributeReads {
+        Self::attribute_reads(self).clone()
     }
 
     fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {

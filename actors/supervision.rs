@@ -11,10 +11,10 @@ use pravo_state::Address;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Who {
     Evaluator,
-    /// A node, and the wave it worked in.
+    /// A node, and the number of its actor.
     Node(Address, u64),
     Provider(String),
-    Lock,
+
     Transaction,
 }
 

@@ -81,6 +81,8 @@ pub(crate) struct World {
     pub(crate) actor: Option<String>,
     pub(crate) refresh: Refresh,
     pub(crate) drift: bool,
+    pub(crate) full: bool,
+    pub(crate) replace: Vec<pravo_state::Address>,
     /// How the keys of objects begin that the state does not take.
     pub(crate) refuses: Option<String>,
     /// The root, where a recovery file goes.
@@ -106,6 +108,8 @@ impl World {
             actor: None,
             refresh: Refresh::default(),
             drift: false,
+            full: false,
+            replace: Vec::new(),
             refuses: None,
             root: std::env::temp_dir(),
         }
@@ -153,6 +157,10 @@ impl World {
                 destroy,
                 refresh: self.refresh,
                 drift: self.drift,
+                full: self.full,
+                replace: self.replace.clone(),
+                explain: true,
+                save: true,
                 ..Options::default()
             },
         })?;

@@ -2,6 +2,7 @@
 
 mod crash;
 mod failures;
+mod histories;
 mod ignored;
 mod imports;
 mod lifecycle;
@@ -13,6 +14,7 @@ mod refresh;
 mod renewed;
 mod replace;
 mod triggers;
+mod waves;
 
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, of, text};

@@ -3,7 +3,6 @@
 //! Started by the planner, asked by nodes and the planner. It talks to the store only. Its end
 //! means that nothing more is applied; the next run reads what is uncertain.
 
-use crate::lock::refused;
 use crate::run::{Class, RunError};
 use crate::supervision::{EndGuard, Who};
 use actix::{
@@ -37,6 +36,14 @@ pub(crate) struct WriteBack {
 #[derive(Message)]
 #[rtype(result = "Result<Kept<Record>, RunError>")]
 pub(crate) struct Adopt(pub(crate) Record);
+
+/// Gives records new addresses, under the locks of both.
+#[derive(Message)]
+#[rtype(result = "Result<(), RunError>")]
+pub(crate) struct Move {
+    pub(crate) moves: Vec<(Kept<Record>, Address)>,
+    pub(crate) patience: Duration,
+}
 
 /// What became of a record that was read.
 #[derive(Clone, Debug)]
@@ -224,9 +231,31 @@ impl Handler<Adopt> for Transaction {
     }
 }
 
+impl Handler<Move> for Transaction {
+    type Result = ResponseActFuture<Self, Result<(), RunError>>;
+
+    fn handle(&mut self, Move { moves, patience }: Move, _: &mut Self::Context) -> Self::Result {
+        let (locker, txn) = (self.locker.clone(), self.id.clone());
+        let work = async move {
+            let mut touched = Vec::new();
+            let moved = locker
+                .move_within(txn, &moves, patience, &mut touched)
+                .await;
+            (moved, touched)
+        };
+        Box::pin(
+            work.into_actor(self)
+                .map(|(moved, touched), transaction, _| {
+                    transaction.touched.extend(touched);
+                    moved.map_err(|refusal| RunError::rejected("plan", &refusal))
+                }),
+        )
+    }
+}
+
 async fn write_new(locker: &Locker, record: Record) -> Result<Kept<Record>, RunError> {
     let held = locker.acquire(&record.addr, &Purpose::default()).await;
-    let held = held.map_err(|refusal| refused("import", &refusal))?;
+    let held = held.map_err(|refusal| RunError::rejected("import", &refusal))?;
     let written = locker.state().put_record(&record, None).await;
     let ending = match &written {
         Ok(_) => Ending::Written,

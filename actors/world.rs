@@ -7,10 +7,11 @@ use crate::halt::Halt;
 use crate::planner::Planner;
 use crate::plugin::Plugins;
 use crate::provider::Provider;
+use crate::run::RunError;
 use crate::secrets::Secrets;
 use crate::session::Loaded;
 use crate::supervision::{EndGuard, Ended, Who};
-use actix::{Actor, Addr, Recipient};
+use actix::{Actor, Addr, Handler, Message, Recipient};
 use crossbeam_channel::Sender;
 use errands::Errands;
 use pravo_state::{Address, AttributePath, Data, Event, Operation, Outside, Record};
@@ -113,6 +114,17 @@ impl World {
         })
     }
 
+    /// Asks the evaluator.
+    pub(crate) async fn evaluate<M>(&self, question: M) -> Result<M::Result, RunError>
+    where
+        M: Message + Send + 'static,
+        M::Result: Send,
+        Evaluator: Handler<M>,
+    {
+        let asked = self.evaluator.send(question).await;
+        asked.map_err(|_| RunError::failed("the evaluator ended"))
+    }
+
     /// Lets the planner know of the end of an actor.
     pub(crate) fn guard(&self, who: Who) -> EndGuard {
         let planner: Recipient<Ended> = self.planner.clone().recipient();
@@ -136,8 +148,9 @@ impl World {
 
     /// The name of an object, where it may be shown.
     async fn shown(&self, id: Option<String>) -> Option<String> {
+        let id = id?;
         let secrets = self.evaluator.send(KnownSecrets).await.ok()?;
-        id.filter(|id| !secrets.is_in(id))
+        (!secrets.is_in(&id)).then_some(id)
     }
 
     /// Notes in a record where its object repeats a secret.

@@ -1,9 +1,9 @@
-//! Whole commands on an estate, beside the peer in the same run: create, plan unchanged, plan of
-//! one change.
+//! Whole commands on an estate, beside the peer in the same run: time, peak memory and calls of
+//! the provider. Then many applies at once on one state.
 //!
-//! `cargo bench --bench plan [-- SIZE…]` (1,000 resources without sizes). The peer is `terraform`
-//! or `tofu` on the path; both talk to the same plugin, the one that ships inside pravo. Without a
-//! peer the figures stand alone.
+//! `cargo bench --bench plan [-- SIZE…]` (1,000 resources without sizes). The peer is `tofu` or
+//! `terraform` on the path, up to 10,000 resources; both talk to the same plugin, the one that
+//! ships inside pravo. Without a peer the figures stand alone.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(unreachable_pub, reason = "what benches share is theirs alone")]
@@ -12,98 +12,165 @@ mod common;
 
 use common::estate;
 use common::process::{Figure, exists, median, once, ran_one, row, sizes};
+use std::error::Error;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Instant;
 
 const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
-const RUNS: usize = 5;
 
-fn main() {
+/// How often a plan is run, unless it takes more than so many seconds.
+const RUNS: (usize, f64) = (5, 10.0);
+
+/// What is measured: its name, our words and those of the peer.
+const CASES: [(&str, &str, &str); 5] = [
+    ("create", "apply -auto-approve", "apply -auto-approve"),
+    ("plan, unchanged", "plan", "plan"),
+    (
+        "plan, unchanged, -refresh=false",
+        "plan -refresh=false",
+        "plan -refresh=false",
+    ),
+    (
+        "plan, a change that reaches 10",
+        "plan -t rev=2",
+        "plan -var rev=2",
+    ),
+    (
+        "plan, a change that reaches 10 %",
+        "plan -t wide=2",
+        "plan -var wide=2",
+    ),
+];
+
+/// Resources whose creation takes a second.
+const SLEEPS: &str = r#"package estate
+
+import ("list", "pravo.dev/providers/hashicorp/time")
+
+$time: time.#Provider
+for n in list.Range(0, 65, 1) {"s\(n)": $time.#Resource.time_sleep & {create_duration: "1s"}}
+"#;
+
+type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+fn main() -> Result<()> {
     if ran_one() {
-        return;
+        return Ok(());
     }
-    let sizes = sizes(&[1000]);
-    let peer = ["terraform", "tofu"]
+    let peer = ["tofu", "terraform"]
         .into_iter()
         .find(|program| exists(program));
-    for size in sizes {
-        println!(
-            "\n{size} resources; pravo | {}",
-            peer.unwrap_or("no peer on the path")
-        );
-        let dir = std::env::temp_dir().join(format!("pravo-bench-{}-{size}", std::process::id()));
-        if let Err(error) = bench(&dir, size, peer) {
-            println!("{error}");
-        }
-        let _ = fs::remove_dir_all(&dir);
+    for size in sizes(&[1000]) {
+        let peer = peer.filter(|_| size <= 10_000);
+        println!("\n{size} resources; pravo | {}", peer.unwrap_or("no peer"));
+        in_a_folder(|dir| beside_the_peer(dir, size, peer))?;
     }
+    in_a_folder(at_once)
 }
 
-fn bench(dir: &Path, size: usize, peer: Option<&str>) -> Result<(), String> {
-    let io = |error: std::io::Error| error.to_string();
-    estate::write(dir, size).map_err(io)?;
-    let plugins = dir.join("plugins");
-    fs::create_dir_all(&plugins).map_err(io)?;
-    std::os::unix::fs::symlink(PRAVO, plugins.join("terraform-provider-null")).map_err(io)?;
-    let config = dir.join("cli.tfrc");
-    let overrides = ["hashicorp/null", "registry.opentofu.org/hashicorp/null"]
-        .map(|source| format!("    \"{source}\" = \"{}\"\n", plugins.display()))
-        .concat();
-    let text = format!(
-        "provider_installation {{\n  dev_overrides {{\n{overrides}  }}\n  direct {{}}\n}}\n"
-    );
-    fs::write(&config, text).map_err(io)?;
-    let ours = |words: &[&str]| command(PRAVO, &dir.join("pravo"), &config, words);
-    let theirs = |words: &[&str]| peer.map(|peer| command(peer, &dir.join("tf"), &config, words));
-    let single = |command: Option<Command>| command.map(|mut c| once(&mut c, &[0])).transpose();
+fn in_a_folder(work: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
+    let dir = std::env::temp_dir().join(format!("pravo-bench-{}", std::process::id()));
+    fs::create_dir_all(dir.join("pravo"))?;
+    let done = install(&dir).and_then(|()| work(&dir));
+    fs::remove_dir_all(&dir)?;
+    done
+}
 
-    once(&mut ours(&["init"]), &[0])?;
-    let created = once(&mut ours(&["apply", "-auto-approve"]), &[0])?;
-    let peers = single(theirs(&["apply", "-auto-approve", "-no-color"]))?;
-    row("create", created, peers);
+/// Gives both programs a plugin that writes a line for each call into the file `calls`.
+fn install(dir: &Path) -> Result<()> {
+    let (plugin, shown) = (dir.join("terraform-provider-null"), dir.display());
+    let serve = format!("exec '{PRAVO}' plugin serve null 2>> '{shown}/calls'");
+    fs::write(
+        &plugin,
+        format!("#!/bin/sh\nexport PRAVO_LOG=pravo_bundled=trace\n{serve}\n"),
+    )?;
+    fs::set_permissions(plugin, fs::Permissions::from_mode(0o755))?;
+    let overrides = format!("dev_overrides {{ \"hashicorp/null\" = \"{shown}\" }}");
+    Ok(fs::write(
+        dir.join("cli.tfrc"),
+        format!("provider_installation {{\n{overrides}\n}}\n"),
+    )?)
+}
 
-    let plan =
-        |words: &[&str]| -> Result<Figure, String> { median(RUNS, || Ok(()), || ours(words)) };
-    let peer_plan = |words: &[&str]| -> Result<Option<Figure>, String> {
-        theirs(words)
-            .map(|_| median(RUNS, || Ok(()), || theirs(words).expect("there is a peer")))
-            .transpose()
+fn beside_the_peer(dir: &Path, size: usize, peer: Option<&str>) -> Result<()> {
+    estate::write(dir, size)?;
+    once(&mut command(PRAVO, dir, "init"), &[0])?;
+    for (name, our_words, their_words) in CASES {
+        let ours = measure(PRAVO, dir, our_words)?;
+        let theirs = peer
+            .map(|peer| measure(peer, dir, their_words))
+            .transpose()?;
+        row(name, ours.0, theirs.map(|theirs| theirs.0));
+        if our_words.starts_with("plan") {
+            let forget = || fs::remove_dir_all(dir.join("cache")).map_err(|e| e.to_string());
+            let evaluated = median(RUNS.0, forget, || command(PRAVO, dir, our_words))?;
+            row(
+                "  without a saved evaluation",
+                evaluated,
+                theirs.map(|theirs| theirs.0),
+            );
+        }
+        let theirs =
+            theirs.map_or_else(String::new, |(_, calls)| format!("{:>17} {calls:>9}", "|"));
+        println!("{:<34} {:>9}{theirs}", "  calls of the provider", ours.1);
+    }
+    Ok(())
+}
+
+/// What a command takes, and how often it calls the provider.
+fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, usize)> {
+    fs::write(dir.join("calls"), "")?;
+    let mut figure = once(&mut command(program, dir, words), &[0])?;
+    let calls = fs::read_to_string(dir.join("calls"))?.lines().count();
+    if words.starts_with("plan") && (program == PRAVO || figure.seconds < RUNS.1) {
+        figure = median(RUNS.0, || Ok(()), || command(program, dir, words))?;
+    }
+    Ok((figure, calls))
+}
+
+/// Applies one saved plan alone, then 64 at once that each replace another resource.
+fn at_once(dir: &Path) -> Result<()> {
+    fs::write(dir.join("pravo/main.cue"), SLEEPS)?;
+    let plans = (0..65).map(|n| format!("plan -replace s{n} -out {n}.plan"));
+    for words in ["init", "apply -auto-approve -parallelism 65"]
+        .map(String::from)
+        .into_iter()
+        .chain(plans)
+    {
+        once(&mut command(PRAVO, dir, &words), &[0])?;
+    }
+    let apply = |plans: std::ops::Range<usize>| -> Result<f64> {
+        let started = Instant::now();
+        let start = |n| {
+            command(PRAVO, dir, &format!("apply {n}.plan"))
+                .stdout(Stdio::null())
+                .spawn()
+        };
+        for apply in plans.map(start).collect::<Vec<_>>() {
+            if !apply?.wait()?.success() {
+                return Err("an apply failed".into());
+            }
+        }
+        Ok(started.elapsed().as_secs_f64())
     };
-    let unchanged = plan(&["plan"])?;
-    let peers = peer_plan(&["plan", "-no-color"])?;
-    row("plan, unchanged", unchanged, peers);
-    let forget = || match fs::remove_dir_all(dir.join("pravo/cache")) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.to_string()),
-        _ => Ok(()),
-    };
-    let evaluated = median(RUNS, forget, || ours(&["plan"]))?;
-    row("  without a saved evaluation", evaluated, peers);
-    row(
-        "  beside the peer's -refresh=false",
-        unchanged,
-        peer_plan(&["plan", "-no-color", "-refresh=false"])?,
-    );
-    let changed = plan(&["plan", "-t", "rev=2"])?;
-    row(
-        "plan, one change",
-        changed,
-        peer_plan(&["plan", "-no-color", "-var", "rev=2"])?,
-    );
-    row(
-        "  beside the peer's -refresh=false",
-        changed,
-        peer_plan(&["plan", "-no-color", "-var", "rev=2", "-refresh=false"])?,
+    let (one, many) = (apply(0..1)?, apply(1..65)?);
+    println!(
+        "\none apply {one:.2} s, 64 at once {many:.2} s: {:.1} times",
+        many / one
     );
     Ok(())
 }
 
-fn command(program: &str, dir: &PathBuf, config: &Path, words: &[&str]) -> Command {
+fn command(program: &str, dir: &Path, words: &str) -> Command {
     let mut command = Command::new(program);
     command
-        .current_dir(dir)
-        .args(words)
-        .env("TF_CLI_CONFIG_FILE", config)
+        .current_dir(dir.join(if program == PRAVO { "pravo" } else { "tf" }))
+        .args(words.split(' '))
+        .env("TF_CLI_CONFIG_FILE", dir.join("cli.tfrc"))
+        .env("CHECKPOINT_DISABLE", "1")
         .env("PRAVO_CACHE_DIR", dir.join("cache"));
     command
 }

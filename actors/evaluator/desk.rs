@@ -1,8 +1,10 @@
-//! The books of a walk: which nodes are settled, with which values, and what follows for the rest.
+//! The specification with the values that its nodes have in a run.
 
 mod judge;
 mod memory;
+mod outcome;
 mod secrets;
+mod survey;
 mod transients;
 
 use crate::estate::transients::Reader;
@@ -15,8 +17,8 @@ use pravo_plan::{OutputValue, Reason, Refresh, Triggers};
 use pravo_spec::saved::Proof;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, Type, hash};
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap, HashMap, HashSet};
+
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 pub(crate) use transients::Errand;
 use transients::Passing;
@@ -38,6 +40,27 @@ pub(crate) struct WalkInput {
     pub(crate) refresh: Refresh,
     /// The present moment, the same for the whole plan.
     pub(crate) now: Time,
+    /// Causes that neither text nor record shows: requested replacements and moves.
+    pub(crate) requests: Arc<HashMap<Address, Vec<Reason>>>,
+    /// Every resource goes to its provider.
+    pub(crate) full: bool,
+}
+
+impl WalkInput {
+    /// The records, and nothing asked for.
+    pub(crate) fn of(records: Known, now: Time) -> Self {
+        Self {
+            records,
+            left_locks: Arc::default(),
+            read: Arc::default(),
+            drifted: Arc::default(),
+            answers: Arc::default(),
+            refresh: Refresh::default(),
+            now,
+            requests: Arc::default(),
+            full: false,
+        }
+    }
 }
 
 /// A provider instance with its configuration.
@@ -84,16 +107,16 @@ pub(crate) struct Task {
 /// What follows for a node, now that everything it depends on is settled.
 #[derive(Debug)]
 pub(crate) enum Verdict {
-    /// Its record stands for it. Settled.
+    /// Its record stands for it.
     Skipped,
     /// Its object is as recorded, but other edges or promises have to be written, for these
-    /// reasons. Settled.
+    /// reasons.
     Rewrite(Vec<Reason>),
-    /// A data source whose answer of this plan is known from an earlier walk. Settled.
+    /// A data source whose answer of this plan is known from an earlier walk.
     Answered { hash: String, answer: Arc<Data> },
-    /// It is worked on; whoever does it settles it.
+    /// Its provider has to be asked.
     Reach(Box<Task>),
-    /// A data source that can't be asked before the apply. Settled with what is known.
+    /// A data source that can't be asked before the apply.
     Deferred {
         planned: Arc<Data>,
         causes: Vec<Reason>,
@@ -101,57 +124,50 @@ pub(crate) enum Verdict {
     /// It reads ephemeral resources or functions that have to be asked first. It is judged again
     /// then.
     Needs,
-    /// Its configuration is wrong. Settled.
+    /// Its configuration is wrong.
     Failed(SpecErrors),
-    /// Something it depends on failed. Settled.
-    Blocked,
-    /// Only an apply decides whether it is there, or what it reads. Settled.
+
+    /// Only an apply decides whether it is there, or what it reads.
     Held,
 }
 
-/// A judgement on one node.
-#[derive(Debug)]
-pub(crate) struct Judged {
-    pub(crate) place: usize,
-    pub(crate) verdict: Verdict,
-}
-
-/// What became of a node that was worked on.
-#[derive(Clone, Debug)]
-pub(crate) enum Outcome {
-    /// Its record stands for it.
+/// The values that a node has for those who read it.
+#[derive(Clone, Debug, Default)]
+pub(crate) enum Settled {
+    /// Those of its record.
+    #[default]
     Same,
-    /// This is what it will be; `pending` when an apply has to make it so.
+    /// These; `pending` when an apply has to make them so.
     Planned { object: Arc<Data>, pending: bool },
-    /// It failed.
+    /// None: it failed.
     Failed,
-    /// The next plan decides about it. It has no record, so nodes that read it have to wait too.
+    /// Those of its record, if it has one: the next plan decides about it.
     Held,
 }
 
-#[derive(Clone, Debug)]
-enum Settled {
-    Open,
-    Same,
-    Value(Arc<Data>),
-    Failed,
-    Held,
-}
-
+#[derive(Clone, Default)]
 struct Book {
     settled: Settled,
-    /// An apply has a change to make here, so values of it may change.
-    pending: bool,
-    /// Only an apply decides whether it is wanted.
-    held: bool,
+    /// Its configuration has the hash that its record holds.
+    as_recorded: bool,
     /// The value stands in the specification.
     filled: bool,
-    /// How many direct dependencies are not settled.
-    waiting: usize,
+
     /// The values of everything above it stand in the specification.
     above: bool,
     /// The digest of all it is made of; nothing while a part of it has to be applied first.
     inputs: Option<Proof>,
+}
+
+impl Book {
+    /// Whether an apply has a change to make here.
+    fn is_pending(&self) -> bool {
+        matches!(self.settled, Settled::Planned { pending: true, .. })
+    }
+
+    fn is_held(&self) -> bool {
+        matches!(self.settled, Settled::Held)
+    }
 }
 
 /// The specification and the books.
@@ -161,7 +177,7 @@ pub(crate) struct Desk {
     input: WalkInput,
     books: Vec<Book>,
     ranks: Vec<usize>,
-    ready: BinaryHeap<Reverse<usize>>,
+
     providers: HashMap<String, ProviderNow>,
     /// The sensitive values that messages must not show; gathered when first needed.
     secrets: Option<Arc<Secrets>>,
@@ -185,18 +201,9 @@ impl Desk {
             passing: vec![Passing::Asleep; estate.transients.list.len()],
             spec,
             estate,
-            input: WalkInput {
-                records: Known::default(),
-                left_locks: Arc::default(),
-                read: Arc::default(),
-                drifted: Arc::default(),
-                answers: Arc::default(),
-                refresh: Refresh::default(),
-                now: Time::from(std::time::SystemTime::UNIX_EPOCH),
-            },
-            books: Vec::new(),
+            input: WalkInput::of(Known::default(), Time::EPOCH),
+            books: vec![Book::default(); ranks.len()],
             ranks,
-            ready: BinaryHeap::new(),
             providers: HashMap::new(),
             secrets: None,
         }
@@ -207,41 +214,17 @@ impl Desk {
         self.spec.place_of(address, path)
     }
 
-    /// Starts a walk and judges everything that nothing worked on stands before.
-    pub(crate) fn begin(&mut self, input: WalkInput) -> Vec<Judged> {
-        self.load(input);
-        self.judge_ready()
-    }
-
     /// Takes the records, with nothing settled.
     pub(crate) fn load(&mut self, input: WalkInput) {
+        self.take_input(input);
+        self.books.fill(Book::default());
+    }
+
+    fn take_input(&mut self, input: WalkInput) {
         self.input = input;
         self.secrets = None;
         self.providers.clear();
         self.forget_transients();
-        self.ready.clear();
-        self.books.clear();
-        for place in 0..self.estate.nodes.len() {
-            let waiting = self.estate.graph.upstream(place).len();
-            self.books.push(Book {
-                settled: Settled::Open,
-                pending: false,
-                held: false,
-                filled: false,
-                waiting,
-                above: false,
-                inputs: None,
-            });
-            if waiting == 0 {
-                self.ready.push(Reverse(self.ranks[place]));
-            }
-        }
-    }
-
-    /// Settles a node, and judges what that sets free.
-    pub(crate) fn settle(&mut self, place: usize, outcome: Outcome) -> Vec<Judged> {
-        self.enter(place, outcome);
-        self.judge_ready()
     }
 
     /// Takes the values that an apply gave a node.
@@ -249,73 +232,35 @@ impl Desk {
         let Some(place) = self.estate.place(address) else {
             return;
         };
-        self.learn(place, &object);
-        let book = &mut self.books[place];
-        book.settled = Settled::Value(object);
-        book.pending = false;
-        book.filled = false;
-        book.inputs = None;
+        self.enter(
+            place,
+            Settled::Planned {
+                object,
+                pending: false,
+            },
+        );
+        self.books[place].inputs = None;
         self.wake_transients();
         // An instance whose configuration reads the node may be known now.
         self.providers.retain(|_, provider| provider.is_known());
     }
 
-    fn enter(&mut self, place: usize, outcome: Outcome) {
-        if let Outcome::Planned { object, .. } = &outcome {
+    /// Takes the values of a node. They are filled in when somebody reads them.
+    pub(crate) fn enter(&mut self, place: usize, settled: Settled) {
+        if let Settled::Planned { object, .. } = &settled {
             self.learn(place, object);
         }
-        let book = &mut self.books[place];
-        (book.settled, book.pending) = match outcome {
-            Outcome::Same => (Settled::Same, false),
-            Outcome::Planned { object, pending } => (Settled::Value(object), pending),
-            Outcome::Failed => (Settled::Failed, false),
-            Outcome::Held => (Settled::Held, false),
-        };
-        for down in self.estate.graph.downstream(place) {
-            let book = &mut self.books[*down];
-            book.waiting -= 1;
-            if book.waiting == 0 {
-                self.ready.push(Reverse(self.ranks[*down]));
+        self.books[place].settled = settled;
+        if !std::mem::take(&mut self.books[place].filled) {
+            return;
+        }
+        // The values that stand in the specification are outdated for everything below.
+        let mut open = self.estate.graph.downstream(place).to_vec();
+        while let Some(below) = open.pop() {
+            if std::mem::take(&mut self.books[below].above) {
+                open.extend(self.estate.graph.downstream(below));
             }
         }
-    }
-
-    /// Judges a node again that needed transients.
-    pub(crate) fn judge_again(&mut self, place: usize) -> Vec<Judged> {
-        self.ready.push(Reverse(self.ranks[place]));
-        self.judge_ready()
-    }
-
-    fn judge_ready(&mut self) -> Vec<Judged> {
-        let mut all = Vec::new();
-        while let Some(Reverse(rank)) = self.ready.pop() {
-            let place = self.estate.sorted[rank];
-            let verdict = self.judge(place);
-            self.books[place].held = matches!(verdict, Verdict::Held);
-            let outcome = match &verdict {
-                Verdict::Skipped | Verdict::Rewrite(_) => Some(Outcome::Same),
-                Verdict::Answered { answer, .. } => Some(Outcome::Planned {
-                    object: Arc::clone(answer),
-                    pending: false,
-                }),
-                Verdict::Deferred { planned, .. } => Some(Outcome::Planned {
-                    object: Arc::clone(planned),
-                    pending: true,
-                }),
-                Verdict::Failed(_) | Verdict::Blocked => Some(Outcome::Failed),
-                Verdict::Held if self.record(place).is_some() => Some(Outcome::Same),
-                Verdict::Held => Some(Outcome::Held),
-                Verdict::Reach(_) | Verdict::Needs => None,
-            };
-            if let Some(outcome) = outcome {
-                self.enter(place, outcome);
-            }
-            // Of most nodes of an estate there is nothing more to say.
-            if !matches!(verdict, Verdict::Skipped | Verdict::Blocked) {
-                all.push(Judged { place, verdict });
-            }
-        }
-        all
     }
 
     fn record(&self, place: usize) -> Option<&Record> {
@@ -326,9 +271,9 @@ impl Desk {
     /// The values of a node as its readers see them; nothing while there are none.
     fn value(&self, place: usize) -> Result<Option<Arc<Data>>, SpecErrors> {
         match &self.books[place].settled {
-            Settled::Value(object) => Ok(Some(Arc::clone(object))),
-            Settled::Failed | Settled::Held => Ok(None),
-            Settled::Same | Settled::Open => Ok(self.recorded(place)?.map(Arc::new)),
+            Settled::Planned { object, .. } => Ok(Some(Arc::clone(object))),
+            Settled::Failed => Ok(None),
+            Settled::Same | Settled::Held => Ok(self.recorded(place)?.map(Arc::new)),
         }
     }
 

@@ -1,8 +1,8 @@
 //! What the evaluator is asked about ephemeral resources and functions.
 
 use super::Evaluator;
-use super::desk::{Errand, Judged};
-use actix::{Handler, Message, MessageResult};
+use super::desk::Errand;
+use actix::{Handler, Message};
 use pravo_spec::SpecErrors;
 use pravo_state::Data;
 
@@ -25,11 +25,6 @@ pub(crate) struct Give {
 #[rtype(result = "()")]
 pub(crate) struct Forget;
 
-/// Judges a node again that needed transients. Answers what can be judged now.
-#[derive(Message)]
-#[rtype(result = "Vec<Judged>")]
-pub(crate) struct JudgeAgain(pub(crate) usize);
-
 impl Handler<AskErrand> for Evaluator {
     type Result = Result<Option<Errand>, SpecErrors>;
 
@@ -51,13 +46,5 @@ impl Handler<Forget> for Evaluator {
 
     fn handle(&mut self, _: Forget, _: &mut Self::Context) {
         self.desk.forget_transients();
-    }
-}
-
-impl Handler<JudgeAgain> for Evaluator {
-    type Result = MessageResult<JudgeAgain>;
-
-    fn handle(&mut self, again: JudgeAgain, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.judge_again(again.0))
     }
 }

@@ -1,17 +1,16 @@
 //! Locks while an apply takes its time. The clock stands but for what a test waits.
 
-use super::{Acquire, Confirm, Lock};
+use super::{Confirm, Lock};
 use crate::Class;
 use crate::halt::Halt;
-use crate::planner::Planner;
-use crate::supervision::{EndGuard, Who};
+
 use crate::testing::World;
 use crate::testing::estate::address;
 use crate::testing::mortal::Life;
-use actix::{Actor, Addr, System};
-use pravo_state::{Address, TransactionId};
-use pravo_store::Locker;
-use std::collections::{BTreeMap, BTreeSet};
+use actix::{Addr, System};
+use pravo_state::Address;
+use pravo_store::{Locker, Purpose};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,18 +20,10 @@ fn runtime() -> tokio::runtime::Runtime {
     builder.enable_all().start_paused(true).build().unwrap()
 }
 
-async fn take(world: &World, locker: Locker, halt: &Rc<Halt>) -> Addr<Lock> {
-    let guard = EndGuard::new(Who::Lock, Planner::new().start().recipient());
-    let txn = TransactionId::make(world.clock.as_ref());
-    let locks = Lock::new(locker, world.clock.clone(), Rc::clone(halt), guard).start();
+async fn take(world: &World, locker: Locker, halt: &Rc<Halt>) -> HashMap<Address, Addr<Lock>> {
     let addresses: BTreeSet<Address> = (0..100).map(|n| address(&format!("n{n}"))).collect();
-    let acquire = Acquire {
-        addresses,
-        txn,
-        patience: Duration::ZERO,
-    };
-    locks.send(acquire).await.unwrap().unwrap();
-    locks
+    let held = locker.acquire_all(&addresses, &Purpose::default()).await;
+    Lock::start_all(held.unwrap(), locker, world.clock.clone(), Rc::clone(halt))
 }
 
 /// How many locks were written since.
@@ -51,11 +42,10 @@ fn locks_are_renewed_a_few_at_a_time_and_one_that_is_lost_ends_the_apply() {
         let locks = take(&world, locker, &halt).await;
         let before = world.objects.contents();
         world.clock.advance(60);
-        tokio::time::sleep(Duration::from_secs(60)).await;
+        tokio::time::sleep(Duration::from_secs(120)).await;
         let half = renewed(&world, &before);
         assert!((16..=84).contains(&half), "{half}");
-        let own = Confirm(address("n50"));
-        assert_eq!(locks.send(own).await.unwrap(), Ok(()));
+        assert_eq!(locks[&address("n50")].send(Confirm).await.unwrap(), Ok(()));
         tokio::time::sleep(Duration::from_secs(65)).await;
         assert_eq!(renewed(&world, &before), 100);
         assert_eq!(halt.error(), None);

@@ -9,12 +9,12 @@ use super::plan::name_places;
 use crate::estate::Declared;
 use crate::halt::Halt;
 use crate::lock::{Confirm, Lock, NoteCreate};
-use crate::run::RunError;
+use crate::run::{Class, RunError};
 use crate::transaction::Transaction;
 use crate::world::World;
-use actix::Addr;
+use actix::{Addr, MailboxError};
 use pravo_plan::{Action, Change, Frozen, Order, Triggers};
-use pravo_state::{Address, Record, TransactionId};
+use pravo_state::{Address, Diagnostic, Record, TransactionId};
 use pravo_store::Kept;
 use std::sync::Arc;
 use tokio::sync::SemaphorePermit;
@@ -59,7 +59,9 @@ pub(crate) enum Part {
 pub(crate) struct ApplyWork {
     pub(crate) subject: Subject,
     pub(crate) part: Part,
-    pub(crate) locks: Addr<Lock>,
+    /// Whether the plan comes from a file.
+    pub(crate) is_saved: bool,
+    pub(crate) lock: Addr<Lock>,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
 }
@@ -97,7 +99,7 @@ pub(crate) struct Report {
     pub(crate) logged: bool,
     /// The record as the first part left it, where there is a second one that needs it.
     pub(crate) kept: Option<Box<Kept<Record>>>,
-    pub(crate) warnings: Vec<pravo_state::Diagnostic>,
+    pub(crate) warnings: Vec<Diagnostic>,
 }
 
 impl Report {
@@ -139,6 +141,8 @@ impl Report {
 pub(crate) enum Stopped {
     /// It failed; others go on.
     Failed(RunError),
+    /// The provider plans something else than was agreed to, which stops the whole apply.
+    Differs(String),
     /// The whole apply has to stop.
     Whole(RunError),
     /// The whole apply stopped before this step changed anything.
@@ -181,6 +185,11 @@ pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Re
             Ended::Failed(error)
         }
         Err(Stopped::Whole(error)) => {
+            world.halt.stop(error.clone());
+            Ended::Failed(error)
+        }
+        Err(Stopped::Differs(what)) => {
+            let error = run.difference(&what).await;
             world.halt.stop(error.clone());
             Ended::Failed(error)
         }
@@ -234,25 +243,39 @@ impl Run<'_> {
     /// Makes sure that the lock is one's own and that nothing else ended the run: the last thing
     /// before an object is changed.
     async fn confirm(&self) -> Result<(), Stopped> {
-        match self.work.locks.send(Confirm(self.address.clone())).await {
-            Ok(Ok(())) if self.halt().is_set() => Err(Stopped::NotStarted),
-            Ok(Ok(())) => Ok(()),
-            Ok(Err(lost)) => Err(Stopped::Whole(lost)),
-            Err(_) => Err(Stopped::Whole(RunError::failed(
-                "the keeper of the locks ended",
-            ))),
+        self.still_held(self.work.lock.send(Confirm).await)?;
+        match self.halt().is_set() {
+            true => Err(Stopped::NotStarted),
+            false => Ok(()),
         }
     }
 
     /// Leaves a trace in the lock before an object is created that no record knows of.
     async fn note_create(&self) -> Result<(), Stopped> {
-        let noted = self.work.locks.send(NoteCreate(self.address.clone())).await;
-        match noted {
-            Ok(Ok(())) => Ok(()),
-            Ok(Err(lost)) => Err(Stopped::Whole(lost)),
-            Err(_) => Err(Stopped::Whole(RunError::failed(
-                "the keeper of the locks ended",
-            ))),
+        self.still_held(self.work.lock.send(NoteCreate).await)
+    }
+
+    fn still_held(
+        &self,
+        answer: Result<Result<(), RunError>, MailboxError>,
+    ) -> Result<(), Stopped> {
+        let ended = |_| {
+            Err(RunError::failed(format!(
+                "{}: its lock ended",
+                self.address
+            )))
+        };
+        answer.unwrap_or_else(ended).map_err(Stopped::Whole)
+    }
+
+    /// The error about a provider that plans something else than was agreed to.
+    async fn difference(&self, what: &str) -> RunError {
+        let reason = format!("{}: {}", self.address, self.world.discreet(what).await);
+        if !self.work.is_saved {
+            return RunError::stale(false, &[reason]);
         }
+        let mut error = Diagnostic::error(reason);
+        error.detail = "  run \"pravo plan\" again".to_owned();
+        RunError::of(Class::Stale, error)
     }
 }

@@ -4,6 +4,9 @@
 mod adopt;
 mod look_up;
 mod protect;
+mod work;
+
+pub(crate) use work::{Aim, Entry, PlanWork, Planned, Report, Ticket};
 
 use super::ask::{Asked, Object, Proposal, Wanted, kept_identity};
 use super::stored;
@@ -11,117 +14,22 @@ use crate::estate::Typed;
 use crate::evaluator::PlaceOf;
 use crate::evaluator::desk::{ProviderNow, Task};
 use crate::plugin::Problem;
-use crate::provider::{Provider, Ready};
+use crate::provider::Ready;
 use crate::run::{Class, RunError};
-use crate::transaction::{Back, Transaction, WriteBack};
+use crate::transaction::{Back, WriteBack};
 use crate::world::World;
-use actix::Addr;
-use pravo_plan::drift::{Found, ReadBack, read_back};
+use pravo_plan::drift::{Found, ReadBack, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
 use pravo_plan::propose::proposed_new;
-use pravo_plan::reach::ReadCause;
-use pravo_plan::{Action, Age, Frozen, Path, ReadKind, Reason};
+use pravo_plan::reach::{ReadCause, drift_in};
+use pravo_plan::{Action, Frozen, Path, Reason};
 use pravo_spec::{Position, foreign_references};
 use pravo_state::{
     Action as Done, Address, AttributePath, Data, Diagnostic, Event, Mode, Operation, Record,
-    Severity, Time, Touched, TransactionId,
+    Severity, Touched,
 };
 use pravo_store::Kept;
 use std::sync::Arc;
-
-/// What is to be found out about one node.
-pub(crate) struct PlanWork {
-    pub(crate) address: Address,
-    /// The place of a declared node.
-    pub(crate) place: Option<usize>,
-    pub(crate) mode: Mode,
-    pub(crate) kind: String,
-    pub(crate) source: String,
-    pub(crate) typed: Arc<Typed>,
-    pub(crate) age: Age,
-    pub(crate) record: Option<Kept<Record>>,
-    /// An earlier walk of this plan read the record, because of this, and found this.
-    pub(crate) earlier: Option<(ReadCause, Found)>,
-    pub(crate) aim: Aim,
-    pub(crate) provider: Addr<Provider>,
-    pub(crate) transaction: Addr<Transaction>,
-    pub(crate) txn: TransactionId,
-    pub(crate) now: Time,
-}
-
-/// What for.
-pub(crate) enum Aim {
-    /// A declared node: its record is read if the task says so, and it is planned if it has to be.
-    Declared(Box<Task>),
-    /// Only its record is read, because a reached node reads it.
-    Read(ProviderNow),
-    /// It is to be destroyed.
-    Delete {
-        read: Option<ReadCause>,
-        causes: Vec<Reason>,
-        provider: ProviderNow,
-    },
-}
-
-impl Aim {
-    fn provider(&self) -> &ProviderNow {
-        match self {
-            Self::Declared(task) => &task.provider,
-            Self::Read(provider) | Self::Delete { provider, .. } => provider,
-        }
-    }
-}
-
-/// What was found out.
-pub(crate) struct Report {
-    pub(crate) address: Address,
-    pub(crate) place: Option<usize>,
-    /// The record was read, and that said this.
-    pub(crate) read: Option<Found>,
-    /// Its object existed before and was imported.
-    pub(crate) imported: bool,
-    /// The configuration that was written after it.
-    pub(crate) written: Option<Data>,
-    /// The record as a read left it, where it was written.
-    pub(crate) kept: Option<Kept<Record>>,
-    pub(crate) warnings: Vec<String>,
-    /// Why the state did not take what was read.
-    pub(crate) unrecorded: Option<String>,
-    pub(crate) result: Result<Planned, RunError>,
-}
-
-/// What follows for the node.
-pub(crate) enum Planned {
-    /// Its record stands for it. For a data source: so does its answer.
-    Same {
-        reasons: Vec<Reason>,
-        /// The object, where a read brought other values that nobody has to do anything about.
-        news: Option<Arc<Data>>,
-    },
-    /// A data source was asked and answered as its record says, or nothing but edges differ.
-    Entry(Box<Entry>),
-}
-
-/// An entry of the plan, as far as the node knows it.
-pub(crate) struct Entry {
-    pub(crate) action: Action,
-    pub(crate) before: Option<Arc<Data>>,
-    pub(crate) after: Option<Arc<Data>>,
-    pub(crate) reasons: Vec<Reason>,
-    pub(crate) requires_replace: Vec<Path>,
-    pub(crate) write_only_set: Vec<Path>,
-    pub(crate) read: Option<ReadKind>,
-    pub(crate) gone: bool,
-    pub(crate) drifted: bool,
-    pub(crate) frozen: Frozen,
-}
-
-impl Entry {
-    /// Whether an apply has to come first before the values of the node are known for sure.
-    pub(crate) fn is_pending(&self) -> bool {
-        self.action.is_change() || self.read == Some(ReadKind::Deferred)
-    }
-}
 
 /// What the reading of a record brought.
 #[derive(Default)]
@@ -148,10 +56,11 @@ pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
     if let Err(error) = &mut result {
         name_places(world, &work.address, error).await;
     }
+    let drift = work.mode == Mode::Managed && refreshed.found.is_some_and(Found::is_drift);
     Report {
         address: work.address,
-        place: work.place,
-        read: refreshed.found,
+        read: refreshed.found.map(|found| (work.aim.read_cause(), found)),
+        planned: matches!(&work.aim, Aim::Declared(task) if drift || !task.causes.is_empty()),
         imported: refreshed.imported.is_some(),
         written: refreshed.written,
         kept: refreshed.kept,
@@ -324,7 +233,8 @@ pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic
         Some(path) => format!(".{path}"),
         None => String::new(),
     };
-    diagnostic.summary = format!("{address}{path}: {summary}");
+    // Only the first line of an error begins at the margin, so that errors can be counted.
+    diagnostic.summary = format!("{address}{path}: {}", summary.replace('\n', "\n  "));
     if !diagnostic.detail.is_empty() {
         let lines: Vec<String> = diagnostic
             .detail
@@ -402,7 +312,14 @@ async fn known(
         found = Found::Ignored;
     }
     refreshed.found = Some(found);
-    keep((world, work), kept, (found, &object), provider, refreshed).await?;
+    keep(
+        (world, work),
+        kept,
+        (found, &stored.data, &object),
+        provider,
+        refreshed,
+    )
+    .await?;
     let gone = object.data.is_null();
     Ok(if gone { Object::default() } else { object })
 }
@@ -417,7 +334,7 @@ fn ignored<'a>(world: &'a World, work: &PlanWork) -> &'a [Path] {
 async fn keep(
     (world, work): (&World, &PlanWork),
     kept: &Kept<Record>,
-    (found, object): (Found, &Object),
+    (found, recorded, object): (Found, &Data, &Object),
     provider: &ProviderNow,
     refreshed: &mut Refreshed,
 ) -> Result<(), Problem> {
@@ -435,6 +352,9 @@ async fn keep(
             "what was read can't be kept: {error}"
         ))])
     })?;
+    if found == Found::Differs {
+        note_attributes(&mut next, recorded, &object.data);
+    }
     world.note_secrets(&mut next).await;
     let done = if found.is_drift() {
         Done::Drift
@@ -534,12 +454,16 @@ async fn declared(
     let drift = refreshed.found.is_some_and(Found::is_drift);
     let record = work.record.as_ref();
     let about = (read, &task.provider);
-    let reasons = reasons(&task.causes, about, found, record.is_some());
+    let mut causes = task.causes.clone();
+    if let Some(kept) = refreshed.kept.as_ref().filter(|_| drift) {
+        causes.retain(|cause| !matches!(cause, Reason::DriftIn(_)));
+        causes.extend(drift_in(kept));
+    }
+    let mut reasons = reasons(&causes, about, found, record.is_some());
+    let is_news = refreshed.found.is_some_and(Found::is_news);
+    let news = is_news.then(|| Arc::new(prior.data.clone()));
     if task.causes.is_empty() && !drift {
-        let mut reasons = reasons;
         reasons.push(Reason::Skipped);
-        let news = refreshed.found.is_some_and(Found::is_news);
-        let news = news.then(|| Arc::new(prior.data));
         return Ok(Planned::Same { reasons, news });
     }
     let tainted = record.is_some_and(|record| record.tainted);
@@ -552,15 +476,15 @@ async fn declared(
         let wanted = Wanted {
             config: &task.config,
             ignored,
-            anew: task
-                .causes
-                .iter()
-                .any(|c| matches!(c, Reason::Triggered(_))),
+            anew: task.causes.iter().any(Reason::forces_replacement),
         };
         asked.propose(&prior, tainted, wanted).await?
     };
-    protect::refuse_replacement(world, work, &proposal).await?;
+    protect::refuse_replacement(world, work, &task.causes, &proposal).await?;
     tell_warnings(world, &work.address, proposal.warnings.clone());
+    if proposal.action == Action::NoOp && task.causes == [Reason::Full] && !drift {
+        return Ok(Planned::Same { reasons, news });
+    }
     Ok(Planned::Entry(Box::new(entry(
         work,
         task,

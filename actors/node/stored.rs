@@ -26,12 +26,7 @@ impl Stored {
         paths: &[Path],
         sensitive: &[Path],
     ) -> Self {
-        let mut secrets = Secrets::default();
-        for object in [config, stored] {
-            secrets.take(block, object);
-            let parts = sensitive.iter().filter_map(|path| value_at(object, path));
-            parts.for_each(|part| secrets.all(part));
-        }
+        let secrets = secrets_of(block, [config, stored], sensitive);
         let (mut lines, mut configured) = (Vec::new(), Vec::new());
         for path in paths {
             let values = (simple(config, path), simple(stored, path));
@@ -54,6 +49,28 @@ impl Stored {
                 .flatten(),
         }
     }
+}
+
+fn secrets_of(block: &Block, objects: [&Data; 2], sensitive: &[Path]) -> Secrets {
+    let mut secrets = Secrets::default();
+    for object in objects {
+        secrets.take(block, object);
+        let parts = sensitive.iter().filter_map(|path| value_at(object, path));
+        parts.for_each(|part| secrets.all(part));
+    }
+    secrets
+}
+
+/// The values of two objects at a path as they may be shown; nothing unless both are simple.
+pub(crate) fn shown_pair(
+    block: &Block,
+    objects: [&Data; 2],
+    path: &Path,
+    sensitive: &[Path],
+) -> Option<(String, String)> {
+    let secrets = secrets_of(block, objects, sensitive);
+    let [one, other] = objects.map(|object| Some(secrets.mask(&simple(object, path)?.1)));
+    one.zip(other)
 }
 
 /// Why a plan changes attributes of which the configuration is the same as at the last apply.

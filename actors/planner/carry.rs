@@ -1,13 +1,17 @@
 //! The apply wave: takes the locks, checks that the plan still holds, lets the nodes carry it out.
 
 mod course;
+mod locks;
 mod outputs;
 
-use super::{Heard, Inbox};
-use crate::lock::{Acquire, Lock, Release};
+use super::{ApplyPlan, Heard, Inbox};
+use crate::evaluator::desk::{Settled, WalkInput};
+use crate::evaluator::{Load, Restore};
+use crate::known::Known;
+use crate::lock::Lock;
 use crate::node::apply::{ApplyWork, Ended as Was, Part, Report, Subject};
 use crate::node::{Node, Work};
-use crate::run::{Applied, Class, RunError};
+use crate::run::{Applied, RunError};
 use crate::supervision::Who;
 use crate::transaction::{Begin, Close, Note, Transaction};
 use crate::world::World;
@@ -17,10 +21,10 @@ use pravo_plan::order::{Fate, Order as Steps, Step, Task, apply_order};
 use pravo_plan::stale::stale;
 use pravo_plan::{Action, Plan};
 use pravo_state::{
-    Action as Did, Address, Diagnostic, Event, OutputChanges, Status, Touched, TransactionId,
+    Action as Did, Address, Event, OutputChanges, Revision, Status, Touched, TransactionId,
     TransactionKind,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +34,11 @@ pub(super) async fn apply_plan(
     world: &Rc<World>,
     inbox: Inbox,
     wave: u64,
-    (mut plan, patience): (Plan, Duration),
+    ApplyPlan {
+        mut plan,
+        patience,
+        later,
+    }: ApplyPlan,
 ) -> Result<Applied, RunError> {
     if plan.is_empty() {
         let outputs = world.state.merge_outputs(&OutputChanges::default()).await?;
@@ -38,6 +46,9 @@ pub(super) async fn apply_plan(
             outputs,
             ..Applied::default()
         });
+    }
+    if later.is_some() {
+        restore(world, &plan).await?;
     }
     let txn = TransactionId::make(world.outside.as_ref());
     let kind = match plan.is_destroy() {
@@ -53,18 +64,19 @@ pub(super) async fn apply_plan(
         guard,
     )
     .start();
-    let guard = world.guard(Who::Lock);
-    let (locker, outside) = (world.locker.clone(), Arc::clone(&world.outside));
-    let locks = Lock::new(locker, outside, Rc::clone(&world.halt), guard).start();
+
     let mut carry = Carry {
         world,
         inbox,
         wave,
         jobs: jobs(&mut plan),
-        plan,
+        plan: *plan,
+        is_saved: later.is_some(),
+        later: later.unwrap_or_default(),
         txn,
         transaction,
-        locks,
+        locks: HashMap::new(),
+        finished: 0,
     };
     let started = std::time::Instant::now();
     let applied = carry.run(patience).await;
@@ -76,6 +88,22 @@ pub(super) async fn apply_plan(
     applied
 }
 
+/// Gives the evaluator the values that it had when a saved plan was made.
+async fn restore(world: &World, plan: &Plan) -> Result<(), RunError> {
+    let records = Known::new(world.records().await?.records);
+    world
+        .evaluate(Load(WalkInput::of(records, world.outside.now())))
+        .await?;
+    let planned = plan.changes.iter().filter_map(|change| {
+        let settled = Settled::Planned {
+            object: change.after.clone()?,
+            pending: change.action.is_change() || change.deferred(),
+        };
+        Some((world.estate.place(&change.address)?, settled))
+    });
+    world.evaluate(Restore(planned.collect())).await
+}
+
 /// One apply while it runs.
 struct Carry<'a> {
     world: &'a Rc<World>,
@@ -83,10 +111,16 @@ struct Carry<'a> {
     wave: u64,
     /// The plan without its changes: those are in the jobs.
     plan: Plan,
+    /// Whether it comes from a file.
+    is_saved: bool,
+    /// The nodes whose changes wait for a later apply.
+    later: Vec<Address>,
     jobs: Vec<Job>,
+    /// How many of the jobs have come to their end.
+    finished: usize,
     txn: TransactionId,
     transaction: Addr<Transaction>,
-    locks: Addr<Lock>,
+    locks: HashMap<Address, Addr<Lock>>,
 }
 
 /// What an apply has to do with one node, and what became of it.
@@ -134,24 +168,12 @@ impl Carry<'_> {
                 "the apply was interrupted; nothing was changed",
             ));
         }
-        let addresses: BTreeSet<Address> = self.jobs.iter().map(|j| j.address.clone()).collect();
-        let count = addresses.len();
-        let acquire = Acquire {
-            addresses,
-            txn: self.txn.clone(),
-            patience,
-        };
-        let got = self
-            .locks
-            .send(acquire)
-            .await
-            .map_err(|_| ended("the keeper of the locks"))?;
-        if let Err(refused) = got {
+        if let Err(refused) = self.acquire(patience).await {
             self.close(Status::Rejected, &Applied::default(), Some(&refused))
                 .await?;
             return Err(refused);
         }
-        self.world.tell(Event::LocksAcquired { count });
+
         let order = match self.begin().await {
             Ok(order) => order,
             Err(error) => {
@@ -165,6 +187,12 @@ impl Carry<'_> {
         match outputs {
             Ok(outputs) => applied.outputs = outputs,
             Err(error) => fail(&mut applied, error),
+        }
+        if self.is_saved {
+            match self.done().await {
+                Ok(done) => applied.done = done,
+                Err(error) => fail(&mut applied, error),
+            }
         }
         let status = if applied.error.is_none() {
             Status::Applied
@@ -213,11 +241,7 @@ impl Carry<'_> {
             }
             return Ok(());
         }
-        let lines: Vec<String> = moved.iter().map(|m| format!("  - {m}")).collect();
-        let mut diagnostic =
-            Diagnostic::error("the plan changed while it waited; run \"pravo apply\" again:");
-        diagnostic.detail = lines.join("\n");
-        Err(RunError::of(Class::Stale, diagnostic))
+        Err(RunError::stale(self.is_saved, &moved))
     }
 
     /// The steps, and who waits for whom.
@@ -267,6 +291,13 @@ impl Carry<'_> {
             if let Some(Step::End(at) | Step::Make(at)) = course.end(step) {
                 let report = report.unwrap_or_else(|| lost(&self.jobs[at].address));
                 let is_done = report.is_done();
+                if self.jobs[at].subject.is_none() || report.settled || !is_done {
+                    self.finished += 1;
+                    self.world.tell(Event::Advanced {
+                        done: self.finished,
+                        total: self.jobs.len(),
+                    });
+                }
                 self.take(at, report).await;
                 course.pass_on(step, is_done);
             }
@@ -305,7 +336,8 @@ impl Carry<'_> {
         let work = ApplyWork {
             subject,
             part,
-            locks: self.locks.clone(),
+            is_saved: self.is_saved,
+            lock: self.locks[&job.address].clone(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
         };
@@ -336,7 +368,7 @@ impl Carry<'_> {
                             return Some((step, None));
                         }
                     }
-                    Who::Lock => self.world.halt.stop(ended("the keeper of the locks")),
+
                     Who::Transaction => self.world.halt.stop(ended("the transaction")),
                     Who::Evaluator => self.world.halt.stop(ended("the evaluator")),
                     Who::Provider(_) => {}
@@ -396,6 +428,8 @@ impl Carry<'_> {
         }
         let stopped = self.world.halt.error();
         let class = stopped.as_ref().map(|stopped| stopped.class);
+        // What stopped the whole apply comes last, where nobody misses it.
+        errors.retain(|error| Some(error) != stopped.as_ref());
         errors.extend(stopped);
         if applied.not_started > 0 && errors.is_empty() {
             let text = "the apply was interrupted before everything was started";
@@ -442,26 +476,31 @@ impl Carry<'_> {
         Ok(())
     }
 
-    async fn release(&self) -> Result<(), RunError> {
-        let of = |is: fn(&Report) -> bool| -> BTreeSet<Address> {
-            let jobs = self.jobs.iter();
-            jobs.filter(|job| job.report.as_ref().is_some_and(is))
-                .map(|job| job.address.clone())
-                .collect()
+    /// The nodes whose changes are made, with their records. Asked while the locks are held.
+    async fn done(&self) -> Result<BTreeMap<Address, Revision>, RunError> {
+        let done = self
+            .jobs
+            .iter()
+            .filter(|job| job.report.as_ref().is_some_and(Report::is_done));
+        let done: Vec<Address> = done.map(|job| job.address.clone()).collect();
+        let records = self.world.state.some_records(&done).await?;
+        let revision = |address: &Address| {
+            records
+                .get(address)
+                .map_or_else(Revision::none, |kept| kept.at())
         };
-        let release = Release {
-            done: of(|report| report.touched),
-            keep: of(|report| report.keep_lock),
-        };
-        let released = self.locks.send(release).await;
-        released.map_err(|_| ended("the keeper of the locks"))?
+        Ok(done
+            .iter()
+            .map(|address| (address.clone(), revision(address)))
+            .collect())
     }
 
-    /// The steps that did not come to a good end.
+    /// The nodes whose changes did not come to a good end, or wait for a later apply.
     fn unfinished(&self) -> impl Iterator<Item = &Address> {
         let jobs = self.jobs.iter();
         jobs.filter(|job| !job.report.as_ref().is_some_and(Report::is_done))
             .map(|job| &job.address)
+            .chain(&self.later)
     }
 }
 

@@ -1,10 +1,10 @@
 //! What a plan wave finds, as it goes along.
 
-use super::walk::Reads;
 use crate::estate::{Estate, open};
 use crate::known::Known;
 use crate::node::plan::{Entry, Planned, Report};
 use crate::run::RunError;
+use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Frozen, ReadKind, Reason};
 use pravo_spec::OpenContainer;
@@ -20,7 +20,7 @@ pub(super) struct Findings {
     pub(super) locks: Vec<Kept<Lock>>,
     pub(super) outputs: Option<Outputs>,
     /// Which records were read in this plan, why, and what that said.
-    pub(super) reads: Reads,
+    pub(super) reads: HashMap<Address, (ReadCause, Found)>,
     /// The nodes whose objects were imported in this plan.
     pub(super) imported: BTreeSet<Address>,
     /// Entries of declared nodes, by place.
@@ -59,12 +59,13 @@ impl Findings {
         }
     }
 
-    /// Forgets what another walk will find out anew. What was read stays read.
-    pub(super) fn start_over(&mut self) {
-        self.entries.clear();
-        self.gone.clear();
-        self.same.clear();
-        self.held.clear();
+    /// Forgets what the next wave finds out anew about these nodes. What was read stays read.
+    pub(super) fn forget(&mut self, estate: &Estate, places: &[usize]) {
+        for place in places {
+            self.entries.remove(place);
+            self.same.remove(place);
+            self.held.remove(estate.graph.address(*place));
+        }
     }
 
     /// The parts of the specification that this plan leaves open.
@@ -94,12 +95,11 @@ impl Findings {
     }
 
     /// Takes what a node read, whatever else became of it.
-    pub(super) fn note_read(&mut self, report: &Report, cause: Option<&ReadCause>) {
-        if let Some(found) = report.read
+    pub(super) fn note_read(&mut self, report: &Report) {
+        if let Some(read) = &report.read
             && self.records.get(&report.address).is_some()
         {
-            let cause = cause.cloned().unwrap_or(ReadCause::Older);
-            self.reads.insert(report.address.clone(), (cause, found));
+            self.reads.insert(report.address.clone(), read.clone());
         }
         if report.imported {
             self.imported.insert(report.address.clone());

@@ -1,18 +1,20 @@
 //! Puts together what a plan wave found.
 
 mod announce;
+mod needs;
 mod renamed;
 mod sensitive;
 mod summary;
 
+pub(super) use announce::{stopped_creates, warnings};
 pub(super) use sensitive::mark;
 
-use super::HeaderInput;
 use super::findings::Findings;
 use crate::estate::{Estate, open};
 use crate::evaluator::EvaluateOutputs;
-use crate::lock::refused;
-use crate::node::plan::{Aim, Entry, shown_id};
+use crate::session::Options;
+
+use crate::node::plan::{Entry, shown_id};
 use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
 use crate::world::World;
@@ -29,19 +31,10 @@ use pravo_store::Refusal;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Why a node of that aim is read.
-pub(super) fn read_cause_of(aim: &Aim) -> Option<&ReadCause> {
-    match aim {
-        Aim::Declared(task) => task.read.as_ref(),
-        Aim::Delete { read, .. } => read.as_ref(),
-        Aim::Read(_) => None,
-    }
-}
-
 pub(super) async fn gather(
     world: &World,
     findings: &mut Findings,
-    input: &HeaderInput,
+    input: &Options,
     transaction: &Addr<Transaction>,
 ) -> Result<Plan, RunError> {
     let estate = Arc::clone(&world.estate);
@@ -57,7 +50,7 @@ pub(super) async fn gather(
         true => Vec::new(),
         false => findings.open(&estate),
     };
-    let (mut outputs, all_outputs) = outputs(world, findings, input.destroy).await?;
+    let mut outputs = outputs(world, findings, input.destroy).await?;
     outputs
         .retain(|name, change| change.action != OutputAction::Delete || !open::is_in(&open, name));
     let (mut changes, frozen, graph) = changes(&estate, findings);
@@ -66,36 +59,38 @@ pub(super) async fn gather(
         refuse_reserved(world, findings, &changes)?;
     }
     let renamed = renamed::note(&estate, findings, &mut changes, &frozen);
-    let changed: BTreeSet<&Address> = changes.iter().map(|c| &c.address).collect();
-    let left_alone = match input.destroy {
-        true => Vec::new(),
-        false => left_alone(&estate, findings, &changed),
-    };
-    let order = match input.destroy {
-        true => Vec::new(),
-        false => estate
-            .nodes
-            .iter()
-            .map(|n| n.decl.address.clone())
-            .collect(),
-    };
     let mut summary = summary::count(&estate, (findings, &graph), &changes, input);
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = world.errands.counts();
     let (expects, reads) = expectations(&estate, findings, &changes);
+    let lists_all = (input.explain || input.full) && !input.destroy;
+    let left_alone = match lists_all {
+        true => left_alone(&estate, findings, &expects),
+        false => Vec::new(),
+    };
+    let is_named = |address: &&Address| {
+        lists_all
+            || !input.destroy && (expects.contains_key(*address) || reads.contains_key(*address))
+    };
+    let declared = estate.nodes.iter().map(|node| &node.decl.address);
+    let order = declared.filter(is_named).cloned().collect();
+    let stopped = findings
+        .locks
+        .iter()
+        .filter_map(|lock| world.locker.trace(lock));
     let open: Vec<String> = open.into_iter().map(open::announce).collect();
     let mut warnings = open.clone();
     warnings.extend(announce::nothing_declared(&estate, &changes, input));
     warnings.extend(renamed.into_iter().filter(|_| !input.drift));
     warnings.extend(announce::left_behind(&changes));
-    warnings.extend(announce::findings(findings));
-    Ok(Plan {
+    warnings.extend(announce::warnings(findings));
+    let mut plan = Plan {
         header: header(world, findings, input),
-        providers: providers(world, &changes),
+        providers: providers(world, findings, &changes),
         left_alone,
         order,
         outputs,
-        all_outputs,
+
         summary,
         open,
         warnings,
@@ -103,7 +98,13 @@ pub(super) async fn gather(
         reads,
         frozen,
         changes,
-    })
+        needs: BTreeMap::new(),
+        stopped: stopped.cloned().collect(),
+    };
+    if input.save {
+        plan.needs = needs::find(&estate, &findings.records, &plan);
+    }
+    Ok(plan)
 }
 
 type Changes = (Vec<Change>, BTreeMap<Address, Frozen>, Graph);
@@ -129,7 +130,7 @@ fn changes(estate: &Estate, findings: &mut Findings) -> Changes {
     (changes, frozen, graph)
 }
 
-fn header(world: &World, findings: &Findings, input: &HeaderInput) -> Header {
+fn header(world: &World, findings: &Findings, input: &Options) -> Header {
     let holder = world.locker.holder();
     Header {
         created: findings.now.to_string(),
@@ -149,35 +150,32 @@ fn header(world: &World, findings: &Findings, input: &HeaderInput) -> Header {
     }
 }
 
-fn providers(world: &World, changes: &[Change]) -> Vec<PlanProvider> {
-    let used: BTreeSet<String> = changes
+/// The instances that were started or that a change needs, declared or not.
+fn providers(world: &World, findings: &Findings, changes: &[Change]) -> Vec<PlanProvider> {
+    let (estate, started) = (&world.estate, world.providers.borrow());
+    let removed = changes
         .iter()
-        .map(|change| change.provider.clone())
-        .chain(world.providers.borrow().keys().cloned())
-        .collect();
-    let estate = &world.estate;
-    used.into_iter()
-        .filter_map(|key| {
-            let instance = estate.instances.get(&key)?;
-            Some(PlanProvider {
-                source: instance.decl.source.clone(),
-                version: instance.version.to_string(),
-                key,
-            })
-        })
-        .collect()
+        .filter(|change| change.action == Action::Delete);
+    let records = removed.filter_map(|change| findings.records.get(&change.address));
+    let mut sources: BTreeMap<_, _> = records.map(|r| (&r.provider_key, &r.provider)).collect();
+    let keys = changes
+        .iter()
+        .map(|change| &change.provider)
+        .chain(started.keys());
+    sources.extend(keys.filter_map(|key| Some((key, &estate.instances.get(key)?.decl.source))));
+    let provider = |(key, source): (&String, &String)| PlanProvider {
+        key: key.clone(),
+        source: source.clone(),
+        version: estate.version(source).to_owned(),
+    };
+    sources.into_iter().map(provider).collect()
 }
-
-type OutputsNow = (
-    BTreeMap<String, pravo_plan::OutputChange>,
-    BTreeMap<String, OutputValue>,
-);
 
 async fn outputs(
     world: &World,
     findings: &Findings,
     destroy: bool,
-) -> Result<OutputsNow, RunError> {
+) -> Result<BTreeMap<String, pravo_plan::OutputChange>, RunError> {
     let recorded = recorded_outputs(findings.outputs.as_ref())?;
     let mut wanted = BTreeMap::new();
     if !destroy {
@@ -190,7 +188,7 @@ async fn outputs(
             wanted.insert(name, value?);
         }
     }
-    Ok((output_changes(&recorded, &wanted), wanted))
+    Ok(output_changes(&recorded, &wanted))
 }
 
 /// The recorded outputs as plain data.
@@ -257,6 +255,7 @@ pub(super) fn declared_change(
             .get(&address)
             .and_then(|r| r.imported.clone()),
         heir: None,
+        applied: None,
         warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
         address,
     }
@@ -338,6 +337,7 @@ fn gone_change(
         },
         imported: record.and_then(|record| record.imported.clone()),
         heir: None,
+        applied: None,
         warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
         address,
     }
@@ -350,19 +350,16 @@ fn refuse_reserved(world: &World, findings: &Findings, changes: &[Change]) -> Re
         .filter(|c| c.is_change() || c.deferred())
         .map(|c| &c.address)
         .collect();
-    let mut held = findings
-        .locks
-        .iter()
-        .filter(|lock| changed.contains(&lock.addr) && world.locker.is_reserved_by_other(lock));
-    match held.next() {
+    let mut locks = findings.locks.iter();
+    match locks.find(|lock| changed.contains(&lock.addr) && world.locker.is_reserved_by_other(lock))
+    {
         None => Ok(()),
         Some(first) => {
             let lock = Box::new(first.value.clone());
-            let refusal = Refusal::Held {
-                lock,
-                others: held.count(),
-            };
-            Err(refused("plan", &refusal))
+            Err(RunError::rejected(
+                "plan",
+                &Refusal::Held { lock, others: 0 },
+            ))
         }
     }
 }
@@ -370,12 +367,12 @@ fn refuse_reserved(world: &World, findings: &Findings, changes: &[Change]) -> Re
 fn left_alone(
     estate: &Estate,
     findings: &Findings,
-    changed: &BTreeSet<&Address>,
+    changed: &BTreeMap<Address, Revision>,
 ) -> Vec<LeftAlone> {
     let mut left = Vec::new();
     for (place, node) in estate.nodes.iter().enumerate() {
         let address = &node.decl.address;
-        if changed.contains(address) {
+        if changed.contains_key(address) {
             continue;
         }
         let reasons = match findings.same.get(&place) {
@@ -387,7 +384,7 @@ fn left_alone(
             address: address.clone(),
             mode: node.decl.mode,
             type_name: node.decl.kind.clone(),
-            skipped: true,
+            skipped: !reasons.contains(&Reason::Full),
             reasons,
         });
     }

@@ -55,7 +55,8 @@ pub(crate) async fn instance_of(
     let block = &plugin.schema.provider.block;
     let needs =
         block.attributes.iter().any(|a| a.required) || block.blocks.iter().any(|b| b.min_items > 0);
-    if needs || declared.is_some() {
+    // Without the configuration that it had, it would look for the object in another place.
+    if needs || declared.is_some() || record.provider_config.is_some() {
         return Err(None);
     }
     Ok(ProviderNow {
@@ -87,7 +88,6 @@ pub(super) async fn plan(
     (transaction, txn): (Addr<Transaction>, TransactionId),
     (refresh, now): (Refresh, Time),
 ) -> Follows {
-    let address = &kept.addr;
     let causes = if destroy {
         Vec::new()
     } else {
@@ -109,18 +109,9 @@ pub(super) async fn plan(
         Err(None) => return Follows::Missing,
         Err(Some(error)) => return Follows::Failed(error),
     };
-    if !provider.is_known() {
-        return Follows::Failed(RunError::failed(format!(
-            "{address}: its provider {} cannot be configured before other changes are applied",
-            provider.key
-        )));
-    }
-    let Some(typed) = world.estate.type_of(kept).cloned() else {
-        return Follows::Failed(RunError::failed(format!(
-            "{address}: the provider {} has no resource {}",
-            world.estate.named(&kept.provider),
-            kept.kind
-        )));
+    let typed = match usable_type(world, kept, &provider) {
+        Ok(typed) => typed,
+        Err(error) => return Follows::Failed(error),
     };
     Follows::Work(Box::new(work(
         world,
@@ -130,6 +121,28 @@ pub(super) async fn plan(
         (transaction, txn),
         (refresh, now),
     )))
+}
+
+/// The type of a record, if its provider can be asked about it now.
+pub(super) fn usable_type(
+    world: &World,
+    record: &Record,
+    provider: &ProviderNow,
+) -> Result<Arc<Typed>, RunError> {
+    let address = &record.addr;
+    if !provider.is_known() {
+        return Err(RunError::failed(format!(
+            "{address}: its provider {} cannot be configured before other changes are applied",
+            provider.key
+        )));
+    }
+    world.estate.type_of(record).cloned().ok_or_else(|| {
+        let named = world.estate.named(&record.provider);
+        RunError::failed(format!(
+            "{address}: the provider {named} has no resource {}",
+            record.kind
+        ))
+    })
 }
 
 /// The error about a resource that must not be destroyed, with the way out.

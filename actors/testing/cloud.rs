@@ -63,6 +63,8 @@ pub(crate) struct Inner {
     pub(crate) deleted_at: BTreeMap<String, Data>,
     /// Whether the plugin refuses a configuration that is not wholly known.
     pub(crate) strict: bool,
+    /// Whether a new thing gets its `id` from its name, whoever came before it.
+    pub(crate) named_ids: bool,
     mishaps: BTreeMap<String, Mishap>,
     plans: BTreeMap<String, usize>,
     /// Counts calls and objects, and so decides who goes first.
@@ -308,7 +310,10 @@ impl Inner {
         }
         let id = id.unwrap_or_else(|| {
             self.serial += 1;
-            format!("id-{}", self.serial)
+            match self.named_ids {
+                true => format!("id-{}", name_of(&request.planned)),
+                false => format!("id-{}", self.serial),
+            }
         });
         let thing = with(
             &request.planned,

@@ -5,8 +5,8 @@ use super::SOURCE;
 use crate::Specified;
 use pravo_spec::saved::{Configured, Proof, Subject};
 use pravo_spec::{
-    Age, Lifecycle, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl, Recorded,
-    Settings, SpecErrors,
+    Age, AttributeReads, Lifecycle, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
+    Recorded, Settings, SpecErrors,
 };
 use pravo_state::{Address, AttributeKind, Block, Data, Mode, Schema, Type};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -317,6 +317,7 @@ impl Specified for Sketch {
                 refresh: node.refresh.clone(),
                 lifecycle: node.lifecycle.clone(),
                 imports: node.import.is_some(),
+                from: Vec::new(),
                 hangs_on: node.hangs_on.clone(),
                 position: None,
             })
@@ -358,6 +359,29 @@ impl Specified for Sketch {
         all.extend(endpoint);
         all.remove(of);
         all.into_iter().collect()
+    }
+
+    fn attribute_reads(&self) -> AttributeReads {
+        let mut reads = AttributeReads::default();
+        let places: HashMap<&String, usize> =
+            self.nodes.iter().map(|node| &node.name).zip(0..).collect();
+        for (reader, node) in self.nodes.iter().enumerate() {
+            let pieces = node
+                .attributes
+                .values()
+                .chain(&node.triggers)
+                .chain(&node.import)
+                .flatten();
+            for piece in pieces.chain(self.endpoint_of(node.instance)) {
+                if let Piece::Of(name, attribute) = piece
+                    && let Some(read) = places.get(name)
+                    && !node.depends_on.contains(name)
+                {
+                    reads.add(reader, *read, attribute);
+                }
+            }
+        }
+        reads
     }
 
     fn proof(&self, subject: Subject<'_>) -> Option<Proof> {

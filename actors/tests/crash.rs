@@ -23,7 +23,7 @@ fn second() -> Sketch {
 }
 
 /// Dies at a step of applying `sketch`, then checks that the next process finds everything.
-fn dies(world: &World, sketch: &Sketch, step: u64) {
+pub(super) fn dies(world: &World, sketch: &Sketch, step: u64) {
     if let Ok(running) = world.start(sketch, Some(step))
         && let Ok(plan) = running.session.plan()
     {

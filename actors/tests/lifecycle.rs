@@ -302,7 +302,11 @@ fn drift_is_marked_planned_and_ended_by_the_apply() {
     assert!(plan.changes[0].drifted && plan.changes[0].refreshed);
     assert_eq!(
         plan.changes[0].reasons,
-        [Reason::Drift, Reason::Refreshed(true)]
+        [
+            Reason::Drift,
+            Reason::DriftIn(vec!["input".into()]),
+            Reason::Refreshed(true)
+        ]
     );
     assert_eq!(plan.summary.drifted, 1);
     let record = world.records()[&address("a")].value.clone();

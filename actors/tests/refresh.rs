@@ -151,8 +151,11 @@ fn drift_is_reported_until_an_apply_ends_it() {
         panic!("{found:?}")
     };
     assert_eq!(changed.address, address("c"));
-    assert_eq!(changed.action, Action::Update);
-    assert_eq!(changed.reasons, [Reason::Drift]);
+    assert_eq!(changed.action, Some(Action::Update));
+    assert_eq!(
+        changed.reasons,
+        [Reason::Drift, Reason::DriftIn(vec!["input".into()])]
+    );
     assert!(world.records()[&address("c")].is_marked());
     assert!(report(&world).is_drift(), "nothing was done about it");
     world.drift = false;

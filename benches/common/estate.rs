@@ -1,7 +1,8 @@
 //! One estate written twice: as a specification for pravo and as a configuration for the peer.
 //!
 //! Zones of ten `null_resource`s: one network, three subnets that read it, six machines that read
-//! a subnet. The tag and variable `rev` changes the network of the middle zone.
+//! a subnet. The tag and variable `rev` changes the network of the middle zone, `wide` that of
+//! every tenth zone.
 
 use std::fmt::Write;
 use std::fs;
@@ -25,12 +26,15 @@ pub fn write(dir: &Path, count: usize) -> std::io::Result<()> {
 fn cue(zones: usize) -> String {
     let mut out = String::from(
         "package estate\n\nimport (\n\t\"pravo.dev/pravo\"\n\tnul \"pravo.dev/providers/hashicorp/null:null_\"\n)\n\n\
-         $settings: pravo.#Settings & {refresh: \"24h\"}\n\n$null: nul.#Provider\n\nrevision: *\"1\" | string @tag(rev)\n",
+         $settings: pravo.#Settings & {refresh: \"24h\"}\n\n$null: nul.#Provider\n\nrevision: *\"1\" | string @tag(rev)\n\
+         wide: *\"1\" | string @tag(wide)\n",
     );
     let resource = "$null.#Resource.null_resource & {triggers:";
     for zone in 0..zones {
         let rev = if zone == zones / 2 {
             ", rev: revision"
+        } else if zone % 10 == 1 {
+            ", rev: wide"
         } else {
             ""
         };
@@ -53,11 +57,13 @@ fn cue(zones: usize) -> String {
 fn hcl(zones: usize) -> String {
     let mut out = String::from(
         "terraform {\n  required_providers {\n    null = { source = \"hashicorp/null\" }\n  }\n}\n\
-         variable \"rev\" { default = \"1\" }\n",
+         variable \"rev\" { default = \"1\" }\nvariable \"wide\" { default = \"1\" }\n",
     );
     for zone in 0..zones {
         let rev = if zone == zones / 2 {
             ", rev = var.rev"
+        } else if zone % 10 == 1 {
+            ", rev = var.wide"
         } else {
             ""
         };

@@ -2,17 +2,17 @@
 //! one in `refusal`.
 
 mod hints;
+mod plans;
 mod refusal;
 mod spelling;
 mod state;
 
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
-use pravo_plan::Refresh;
+pub(crate) use plans::{Apply, Destroy, Drift, Plan, Show, Why};
 pub(crate) use refusal::Refusal;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::State;
 use std::path::PathBuf;
-use std::time::Duration;
 
 /// Plans and applies infrastructure from a CUE specification, as a graph of resources.
 #[derive(Debug, Parser)]
@@ -29,7 +29,7 @@ pub(crate) struct Cli {
 
 /// Flags of every command. They are hidden so that the help of a command begins with its own
 /// flags; `refusal` puts these at its end.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub(crate) struct Global {
     /// Run in this directory, the root of a specification
     #[arg(short = 'C', global = true, hide = true, value_name = "DIR")]
@@ -56,7 +56,7 @@ pub(crate) struct Global {
     #[arg(default_value_t = 10, hide_default_value = true)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) parallelism: u32,
-    /// Print one JSON document as the result, all else on standard error
+    /// Print the result as JSON, all else on standard error
     #[arg(long, global = true, hide = true)]
     pub(crate) json: bool,
     /// Print no progress
@@ -116,6 +116,12 @@ pub(crate) enum Command {
     /// Show what apply would do
     #[command(after_help = "Example:\n  pravo plan -t env=prod")]
     Plan(Plan),
+    /// Say why each resource is changed or left alone
+    #[command(after_help = "Example:\n  pravo why web")]
+    Why(Why),
+    /// Print a saved plan
+    #[command(after_help = "Example:\n  pravo show next.plan")]
+    Show(Show),
     /// Make the infrastructure as the specification says
     #[command(after_help = "Example:\n  pravo apply -reason 'more room for logs'")]
     Apply(Apply),
@@ -124,7 +130,7 @@ pub(crate) enum Command {
     Destroy(Destroy),
     /// Compare every recorded resource with its object and say what changed outside pravo
     #[command(after_help = "Example:\n  pravo drift || echo 'somebody was faster'")]
-    Drift,
+    Drift(Drift),
     /// Record an object that exists as the one of a declared resource
     #[command(after_help = "Example:\n  pravo import web i-0abc123")]
     Import(Import),
@@ -177,55 +183,6 @@ pub(crate) struct Eval {
     /// Print definitions, hidden fields and provider structs too
     #[arg(short = 'a', long = "all")]
     pub(crate) all: bool,
-}
-
-/// How a plan is made, for each command that makes one.
-#[derive(Debug, Args)]
-pub(crate) struct Planning {
-    /// Read old records that the plan looks at (age), all old ones (expired), all, or none (false)
-    #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
-    #[arg(default_value = "age", hide_default_value = true)]
-    pub(crate) refresh: Refresh,
-}
-
-/// Arguments of `plan`.
-#[derive(Debug, Args)]
-pub(crate) struct Plan {
-    /// How it is made.
-    #[command(flatten)]
-    pub(crate) planning: Planning,
-    /// Plan to destroy everything that the state records
-    #[arg(long)]
-    pub(crate) destroy: bool,
-    /// Exit with 2 when there are changes
-    #[arg(long)]
-    pub(crate) detailed_exitcode: bool,
-}
-
-/// Arguments of `apply`.
-#[derive(Debug, Args)]
-pub(crate) struct Apply {
-    /// Destroy everything that the state records, as "pravo destroy" does
-    #[arg(long)]
-    pub(crate) destroy: bool,
-    /// How it is done.
-    #[command(flatten)]
-    pub(crate) doing: Destroy,
-}
-
-/// Arguments of `destroy`, which `apply` has too.
-#[derive(Debug, Args)]
-pub(crate) struct Destroy {
-    /// Do not ask
-    #[arg(long)]
-    pub(crate) auto_approve: bool,
-    /// Keep trying for locks that others hold, such as 30s or 5m
-    #[arg(long, value_name = "DURATION", value_parser = pravo_state::time::parse_span)]
-    #[arg(default_value = "0s", hide_default_value = true)]
-    pub(crate) lock_timeout: Duration,
-    /// How the plan is made.
-    #[command(flatten)]
-    pub(crate) planning: Planning,
 }
 
 /// Arguments of `output`.
@@ -287,7 +244,7 @@ pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, Refusal> {
     let matches = grammar.try_get_matches_from_mut(words);
     match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => {
-            refusal::without_document(&cli)?;
+            refusal::unfit_for_json(&cli)?;
             Ok(Parsed {
                 cli,
                 recorded: line.recorded(),

@@ -9,18 +9,20 @@ mod init;
 mod interrupt;
 mod output;
 mod plan;
+mod plan_file;
 pub(crate) mod plugin;
 mod run;
 mod schemas;
 pub(crate) mod shell;
+mod show;
 mod state;
 mod validate;
+mod why;
 
 use crate::args::{Command, Plugin};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_state::json;
-use run::Target;
 
 /// Carries out a command that runs in a root.
 ///
@@ -29,7 +31,7 @@ use run::Target;
 pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> {
     if !matches!(
         command,
-        Command::Version | Command::Cue(_) | Command::Plugin(_)
+        Command::Version | Command::Show(_) | Command::Cue(_) | Command::Plugin(_)
     ) {
         warn_of_names(context);
     }
@@ -38,15 +40,11 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Validate => validate::run(context),
         Command::Eval(arguments) => eval::run(context, &arguments),
         Command::Plan(arguments) => plan::run(context, &arguments),
-        Command::Apply(arguments) => {
-            let target = match arguments.destroy {
-                true => Target::Nothing,
-                false => Target::Specification,
-            };
-            apply::run(context, &arguments.doing, target)
-        }
-        Command::Destroy(arguments) => apply::run(context, &arguments, Target::Nothing),
-        Command::Drift => drift::run(context),
+        Command::Why(arguments) => why::run(context, &arguments),
+        Command::Show(arguments) => show::run(context, &arguments),
+        Command::Apply(arguments) => apply::run(context, &arguments),
+        Command::Destroy(arguments) => apply::destroy(context, &arguments),
+        Command::Drift(arguments) => drift::run(context, &arguments),
         Command::Import(arguments) => import::run(context, &arguments),
         Command::Output(arguments) => output::run(context, &arguments),
         Command::State(command) => state::run(context, command),

@@ -6,6 +6,7 @@ use crate::outside::{self, Machine};
 use crate::render::named;
 use crate::render::paint::Paint;
 use crate::screen::Screen;
+use pravo_plan::saved::{Inputs, Saved};
 use pravo_spec::settings::Part;
 use pravo_spec::{
     Cache, Environment, LoadOptions, Remembered, Settings, Specification, StateLocation,
@@ -35,6 +36,7 @@ impl From<Refusal> for Failure {
 }
 
 /// The context of one command.
+#[derive(Clone)]
 pub(crate) struct Context {
     /// The flags of every command.
     pub(crate) global: Global,
@@ -46,6 +48,8 @@ pub(crate) struct Context {
     pub(crate) start: PathBuf,
     /// The absolute path of the root.
     pub(crate) root: PathBuf,
+    /// The system variables of `-T`, the same for the whole command.
+    system: Option<Vec<(String, String)>>,
 }
 
 impl Context {
@@ -53,7 +57,7 @@ impl Context {
     ///
     /// # Errors
     /// A root that is no directory.
-    pub(crate) fn enter(global: Global, recorded: String) -> Result<Self, Failure> {
+    pub(crate) fn enter(global: Global, recorded: String, screen: Screen) -> Result<Self, Failure> {
         named::remember(&global);
         let start = outside::current_dir()?;
         std::env::set_current_dir(&global.root)
@@ -72,16 +76,38 @@ impl Context {
             error_paint: Paint {
                 on: colour(outside::stderr_is_terminal()),
             },
-            json: global.json,
             quiet: global.quiet,
+            ..screen
         };
         Ok(Self {
+            system: global.inject_vars.then(outside::system_variables),
             global,
             recorded,
             screen,
             start,
             root,
         })
+    }
+
+    /// What a specification took from this machine, for a saved plan.
+    pub(crate) fn inputs(&self, specification: &Remembered) -> Inputs {
+        let names = specification.variables().into_iter();
+        let values = names.map(|name| (name.clone(), outside::environment(&name).ok()));
+        Inputs {
+            system: self.system.clone(),
+            environment: values.collect(),
+        }
+    }
+
+    /// The same command with the tags and variables that a saved plan was made with.
+    pub(crate) fn as_planned(&self, saved: &Saved) -> Self {
+        let mut context = self.clone();
+        context.global.tags = saved.plan.header.tags.clone();
+        context.global.inject_vars = saved.plan.header.inject_vars;
+        context.system = saved.inputs.system.clone();
+        outside::pin_environment(saved.inputs.environment.clone());
+        named::remember(&context.global);
+        context
     }
 
     /// The clock and randomness.
@@ -99,7 +125,7 @@ impl Context {
         LoadOptions {
             root: self.root.clone(),
             tags: self.global.tags.clone(),
-            variables: self.global.inject_vars.then(outside::system_variables),
+            variables: self.system.clone(),
             modules: outside::module_cache_dir(),
             environment: Environment(outside::environment),
             unfinished: false,

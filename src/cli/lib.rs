@@ -122,19 +122,26 @@ fn cue(screen: Screen, arguments: &[String]) -> u8 {
 
 fn in_root(screen: Screen, global: Global, recorded: String, command: Command) -> Code {
     let json = global.json;
-    let context = match Context::enter(global, recorded) {
-        Ok(context) => context,
-        Err(failure) => return fail(Screen { json, ..screen }, &failure),
+    let events = json && matches!(command, Command::Apply(_) | Command::Destroy(_));
+    let screen = Screen {
+        json,
+        events,
+        ..screen
     };
-    match command::run(&context, command) {
-        Ok(code) => code,
-        Err(failure) => fail(context.screen, &failure),
-    }
+    screen.emit([render::events::version()]);
+    let code = match Context::enter(global, recorded, screen) {
+        Ok(context) => {
+            command::run(&context, command).unwrap_or_else(|failure| fail(context.screen, &failure))
+        }
+        Err(failure) => fail(screen, &failure),
+    };
+    screen.emit([render::events::end(code)]);
+    code
 }
 
 /// Tells why a command failed: in words, and where JSON was asked for as the document too.
 fn fail(screen: Screen, failure: &Failure) -> Code {
-    if screen.json {
+    if screen.json && !screen.events {
         screen.result(&exit::document(failure));
     }
     for error in &failure.errors {

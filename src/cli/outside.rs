@@ -6,8 +6,10 @@
 )]
 
 use pravo_state::{Outside, Time};
+use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// The clock and randomness of this machine.
@@ -34,12 +36,23 @@ pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
+/// The variables of a saved plan. A process has one environment, so there is one of these.
+static PINNED: OnceLock<BTreeMap<String, Option<String>>> = OnceLock::new();
+
+/// Makes the specification see these variables in the place of those of the process.
+pub(crate) fn pin_environment(variables: BTreeMap<String, Option<String>>) {
+    PINNED.get_or_init(|| variables);
+}
+
 /// An environment variable that the specification names, also one that is empty.
 ///
 /// # Errors
 /// One that is not set or not Unicode.
 pub(crate) fn environment(name: &str) -> Result<String, std::env::VarError> {
-    std::env::var(name)
+    match PINNED.get().and_then(|pinned| pinned.get(name)) {
+        Some(value) => value.clone().ok_or(std::env::VarError::NotPresent),
+        None => std::env::var(name),
+    }
 }
 
 /// Every environment variable, for the processes that are started.
@@ -146,6 +159,16 @@ pub(crate) fn ignores_hangup() -> bool {
 /// Whether standard output is a terminal.
 pub(crate) fn stdout_is_terminal() -> bool {
     std::io::stdout().is_terminal()
+}
+
+/// The columns and rows of standard output, if it is a terminal on which pravo may draw: one that
+/// can move its cursor, has this process in the foreground, and is no log of a CI job.
+pub(crate) fn window() -> Option<(usize, usize)> {
+    let out = std::io::stdout();
+    let size = rustix::termios::tcgetwinsize(&out).ok()?;
+    let is_own = rustix::termios::tcgetpgrp(&out).ok()? == rustix::process::getpgrp();
+    let draws = variable("TERM")? != "dumb" && variable("CI").or(variable("PRAVO_LOG")).is_none();
+    (is_own && draws && size.ws_col > 0).then_some((size.ws_col.into(), size.ws_row.into()))
 }
 
 /// Whether standard input is a terminal.

@@ -2,7 +2,9 @@
 
 pub(crate) mod declaration;
 pub(crate) mod diff;
+pub(crate) mod events;
 mod lines;
+pub(crate) mod live;
 pub(crate) mod named;
 pub(crate) mod paint;
 pub(crate) mod plan;

@@ -2,6 +2,7 @@
 //! standard error; with `--json` standard output holds the document alone.
 
 use crate::exit::{self, Code};
+use crate::render::events;
 use crate::render::paint::Paint;
 use pravo_state::Diagnostic;
 use std::io::{self, ErrorKind, Write};
@@ -21,6 +22,8 @@ pub(crate) struct Screen {
     pub(crate) error_paint: Paint,
     /// Whether standard output is kept for a document.
     pub(crate) json: bool,
+    /// Whether that document is a stream of events.
+    pub(crate) events: bool,
     /// Whether progress is left out.
     pub(crate) quiet: bool,
 }
@@ -30,6 +33,24 @@ impl Screen {
     pub(crate) fn result(self, text: &str) {
         let mut out = io::stdout().lock();
         remember(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
+    }
+
+    /// Prints text for people: on standard error where standard output is kept for a document.
+    pub(crate) fn say(self, text: &str) {
+        if !self.json {
+            self.result(text);
+        } else if !text.trim().is_empty() {
+            self.note(text.trim_matches('\n'));
+        }
+    }
+
+    /// Prints events, one a line, where they were asked for.
+    pub(crate) fn emit(self, events: impl IntoIterator<Item = serde_json::Value>) {
+        if self.events {
+            for event in events {
+                self.result(&format!("{event}\n"));
+            }
+        }
     }
 
     /// The exit code of a process that would end with `code`: an error if its output was lost.
@@ -67,6 +88,7 @@ impl Screen {
 
     /// Prints an error or a warning.
     pub(crate) fn tell(self, diagnostic: &Diagnostic) {
+        self.emit([events::diagnostic(diagnostic)]);
         let text = exit::diagnostic(diagnostic, self.error_paint);
         let mut out = io::stderr().lock();
         let _ = out.write_all(text.as_bytes());

@@ -3,11 +3,13 @@
 use crate::reason::imported_as;
 use crate::{Path, Reason};
 use pravo_state::schema::Block;
-use pravo_state::{Address, Data, Mode};
+use pravo_state::{Address, Data, Mode, TransactionId};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// What an apply of the plan does with the node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Action {
     /// The object is made.
     Create,
@@ -46,7 +48,8 @@ impl Action {
 }
 
 /// What a replacement does with the old object, and when.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Order {
     /// The old object goes before the new one is made.
     #[default]
@@ -58,7 +61,8 @@ pub enum Order {
 }
 
 /// Why the action of a data source is a read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ReadKind {
     /// It waits for the apply: its configuration or a dependency is not settled before.
     Deferred,
@@ -69,7 +73,7 @@ pub enum ReadKind {
 }
 
 /// One entry of a plan.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Change {
     /// The node.
     pub address: Address,
@@ -86,9 +90,11 @@ pub struct Change {
     /// Attributes that the provider cannot change in place and that change.
     pub requires_replace: Vec<Path>,
     /// The object as it is; nothing before a create and for a first read.
+    #[serde(with = "crate::saved::forms::shared")]
     pub before: Option<Arc<Data>>,
     /// The object as it will be, with unknown parts; nothing after a delete. Write-only values
     /// are null in it.
+    #[serde(with = "crate::saved::forms::shared")]
     pub after: Option<Arc<Data>>,
     /// Attributes that the configuration sets and that are never recorded.
     pub write_only_set: Vec<Path>,
@@ -97,6 +103,7 @@ pub struct Change {
     /// Those that were when the record was written.
     pub sensitive_before: Vec<Path>,
     /// The schema of both sides: which values are sensitive, which lists are sets.
+    #[serde(skip)]
     pub schema: Arc<Block>,
     /// Why a data source is read; nothing for a resource.
     pub read: Option<ReadKind>,
@@ -125,6 +132,8 @@ pub struct Change {
     pub heir: Option<Address>,
     /// Warnings about this node, one line each.
     pub warnings: Vec<String>,
+    /// The transaction that applied it, where a saved plan is applied in parts.
+    pub applied: Option<TransactionId>,
 }
 
 impl Change {
@@ -136,17 +145,30 @@ impl Change {
     /// The heading after `# ADDR (TYPE) `; nothing for an entry that is not shown.
     /// `destroy` is whether the whole plan is one of a destroy.
     pub fn heading(&self, destroy: bool) -> Option<String> {
-        let imported = self.imported.as_deref().map(imported_as);
-        if let (Action::NoOp, Some(imported)) = (self.action, &imported) {
-            return Some(format!("was {imported}"));
-        }
-        let imported = imported.map_or_else(String::new, |words| format!(" ({words})"));
-        let first = match self.order {
-            Order::CreateFirst => " (created first)",
-            Order::DeleteFirst | Order::LeaveOld => "",
+        let mut moved = self.moved_from().map(|from| format!("moved from {from}"));
+        let mut imported = self.imported.as_deref().map(imported_as);
+        let mut heading = match self.action {
+            Action::NoOp if moved.is_some() => format!("has {}", moved.take()?),
+            Action::NoOp if imported.is_some() => format!("was {}", imported.take()?),
+            _ => self.what_happens(destroy)?.to_owned(),
         };
-        let heading = self.what_happens(destroy)?;
-        Some(format!("{heading}{imported}{first}"))
+        let first = (self.order == Order::CreateFirst).then(|| "created first".to_owned());
+        let applied = self
+            .applied
+            .as_ref()
+            .map(|txn| format!("already applied in txn {txn}"));
+        for remark in [moved, imported, first, applied].into_iter().flatten() {
+            heading.push_str(&format!(" ({remark})"));
+        }
+        Some(heading)
+    }
+
+    /// The address that its record had before this plan.
+    pub fn moved_from(&self) -> Option<&Address> {
+        self.reasons.iter().find_map(|reason| match reason {
+            Reason::Moved(from) => Some(from),
+            _ => None,
+        })
     }
 
     fn what_happens(&self, destroy: bool) -> Option<&'static str> {

@@ -1,9 +1,10 @@
 //! The counts of a plan and the lines that close it.
 
 use crate::{Action, Change, Order};
+use serde::{Deserialize, Serialize};
 
 /// What a plan counted. A replacement counts in `add`, `destroy` and `replace`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary {
     /// Objects to be made.
     pub add: usize,

@@ -1,9 +1,11 @@
-//! The plan as one JSON document: what `plan --json` prints and policies judge. Not masked.
+//! The plan as one JSON document: what `plan --json` prints and policies judge. Not masked
+//! unless [`redact`] is called first.
 
-use crate::{Change, LeftAlone, Order, OutputChange, Plan, Summary};
+use crate::{Change, LeftAlone, Order, OutputChange, PathStep, Plan, Summary};
 use pravo_state::{Address, Data};
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
+use std::sync::Arc;
 
 /// Which entries a document has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,6 +58,46 @@ pub fn document(plan: &Plan, shown: Shown) -> Value {
     top.into()
 }
 
+/// Puts `{"$sensitive": true}` in the place of every sensitive value. The plan is good for nothing
+/// but its document afterwards.
+pub fn redact(plan: &mut Plan) {
+    for change in &mut plan.changes {
+        for object in [&mut change.before, &mut change.after]
+            .into_iter()
+            .flatten()
+        {
+            let by_schema = pravo_state::sensitive(&change.schema, object);
+            let marked = change.sensitive.iter().chain(&change.sensitive_before);
+            for path in by_schema.iter().chain(marked) {
+                hide(Arc::make_mut(object), &path.0);
+            }
+        }
+    }
+    for output in plan.outputs.values_mut().filter(|output| output.sensitive) {
+        for value in [&mut output.before, &mut output.after]
+            .into_iter()
+            .flatten()
+        {
+            hide(value, &[]);
+        }
+    }
+}
+
+/// Hides the value at a path. A list on the way is hidden whole, as its elements may have other
+/// places on the other side of the change.
+fn hide(data: &mut Data, path: &[PathStep]) {
+    match (data, path) {
+        (Data::Null | Data::Unknown, _) => {}
+        (Data::Dynamic(_, inner), _) => hide(inner, path),
+        (Data::Map(entries), [PathStep::Attribute(key) | PathStep::Key(key), rest @ ..]) => {
+            if let Some(entry) = entries.get_mut(key) {
+                hide(entry, rest);
+            }
+        }
+        (data, _) => *data = Data::Map([("$sensitive".to_owned(), true.into())].into()),
+    }
+}
+
 /// The text form of a document: two spaces, one final newline.
 pub fn text(document: &Value) -> String {
     format!("{document:#}\n")
@@ -106,8 +148,14 @@ fn entry(change: &Change) -> Value {
     flag(&mut fields, "deferred", change.deferred());
     flag(&mut fields, "refreshed", change.refreshed);
     flag(&mut fields, "drifted", change.drifted);
+    if let Some(txn) = &change.applied {
+        fields.insert("applied".into(), json!(txn));
+    }
     list(&mut fields, "dependencies", &change.dependencies);
     list(&mut fields, "dependents", &change.dependents);
+    if let Some(from) = change.moved_from() {
+        fields.insert("moved_from".into(), json!(from));
+    }
     if let Some(id) = &change.imported {
         fields.insert("imported_id".into(), json!(id));
     }

@@ -46,6 +46,21 @@ impl Found {
     }
 }
 
+/// Adds the attributes in which a read differs from the recorded object to those that the record
+/// names.
+pub fn note_attributes(record: &mut Record, recorded: &Data, read: &Data) {
+    let Data::Map(attributes) = read else {
+        return;
+    };
+    for (name, value) in attributes {
+        if !is_alike(recorded.get(name).unwrap_or(&Data::Null), value) {
+            record.drifted_in.push(name.clone());
+        }
+    }
+    record.drifted_in.sort();
+    record.drifted_in.dedup();
+}
+
 /// Whether two values are the same but for what is null in one and empty in the other.
 fn is_alike(one: &Data, other: &Data) -> bool {
     match (one, other) {
@@ -138,6 +153,8 @@ pub struct Report {
     pub total: usize,
     /// How many of them were read.
     pub read: usize,
+    /// How many are older than their refresh age and were left for the next sweep.
+    pub due: usize,
     /// Those that differ from their records, in the order of the plan.
     pub changed: Vec<Drifted>,
 }
@@ -149,8 +166,8 @@ pub struct Drifted {
     pub address: Address,
     /// Whether its provider does not find the object any more, else it differs.
     pub gone: bool,
-    /// What the next plan does about it.
-    pub action: Action,
+    /// What the next plan does about it; nothing after a sweep, which does not plan.
+    pub action: Option<Action>,
     /// Why.
     pub reasons: Vec<Reason>,
 }
@@ -162,6 +179,7 @@ impl Report {
         Self {
             total: plan.summary.resources,
             read: plan.summary.resources_read,
+            due: 0,
             changed: drifted.map(Drifted::of).collect(),
         }
     }
@@ -184,7 +202,7 @@ impl Drifted {
         Self {
             address: change.address.clone(),
             gone: change.gone,
-            action: change.action,
+            action: Some(change.action),
             reasons: reasons.filter(|r| !of_the_read(r)).cloned().collect(),
         }
     }

@@ -6,6 +6,8 @@
 //! - [`Plan`] and its [`Change`]s with their [`Reason`]s: what a run found it has to do.
 //! - [`Summary`]: the counts of the closing lines.
 //! - [`document()`]: the plan as one JSON document.
+//! - [`wave`]: the messages along edges that decide which nodes a plan works on.
+//! - [`saved`]: the plan as a file, and the parts in which it is applied.
 
 pub mod change;
 pub mod closing;
@@ -20,9 +22,10 @@ pub mod plan;
 pub mod propose;
 pub mod reach;
 pub mod reason;
-pub mod refresh;
+pub mod saved;
 pub mod stale;
 pub mod triggers;
+pub mod wave;
 pub mod written;
 
 pub use change::{Action, Change, Order, ReadKind};
@@ -32,9 +35,8 @@ pub use outputs::{OutputAction, OutputChange, OutputValue};
 pub use plan::{Frozen, Header, LeftAlone, Plan, PlanMode, PlanProvider};
 pub use pravo_state::Mode;
 pub use pravo_state::{AttributePath as Path, PathStep};
-pub use reach::Age;
+pub use reach::{Age, Refresh};
 pub use reason::Reason;
-pub use refresh::Refresh;
 pub use triggers::Triggers;
 
 #[cfg(test)]

@@ -1,10 +1,12 @@
 //! How the published outputs change.
 
 use pravo_state::Data;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// What happens to one output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum OutputAction {
     /// It was not recorded.
     Create,
@@ -35,13 +37,17 @@ pub struct OutputValue {
 }
 
 /// The change of one output.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutputChange {
     /// What happens.
     pub action: OutputAction,
     /// The recorded value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::saved::forms::present")]
     pub before: Option<Data>,
     /// The value after the apply, with unknown parts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "crate::saved::forms::present")]
     pub after: Option<Data>,
     /// Whether either side is hidden.
     pub sensitive: bool,

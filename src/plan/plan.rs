@@ -1,13 +1,14 @@
 //! The whole of what a run found it has to do.
 
-use crate::outputs::OutputValue;
 use crate::{Change, OutputChange, Reason, Summary};
-use pravo_state::{Address, Data, Mode, Revision};
-use std::collections::BTreeMap;
+use pravo_state::{Address, Data, Mode, Revision, TransactionId};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Whether a plan makes the infrastructure match the specification or takes it down.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum PlanMode {
     /// Match the specification.
     Apply,
@@ -26,7 +27,7 @@ impl PlanMode {
 }
 
 /// Who made the plan, when and of what.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
     /// The time, RFC 3339 in UTC.
     pub created: String,
@@ -51,7 +52,7 @@ pub struct Header {
 }
 
 /// A provider instance that the plan used.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanProvider {
     /// The key of the instance.
     pub key: String,
@@ -78,15 +79,19 @@ pub struct LeftAlone {
 
 /// What the apply needs of a change besides what is shown: what the provider was asked and what
 /// it answered.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Frozen {
     /// The object that the plan started from; null without one.
+    #[serde(skip)]
     pub prior: Arc<Data>,
     /// The planned object; for a data source that was read, its answer.
+    #[serde(skip)]
     pub planned: Arc<Data>,
     /// The provider's private data of the prior object.
+    #[serde(with = "crate::saved::forms::bytes")]
     pub private: Vec<u8>,
     /// The private data of the provider's plan.
+    #[serde(with = "crate::saved::forms::bytes")]
     pub planned_private: Vec<u8>,
     /// The schema version of these objects.
     pub schema_version: i64,
@@ -97,7 +102,7 @@ pub struct Frozen {
 }
 
 /// The whole plan.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
     /// Who, when, of what.
     pub header: Header,
@@ -106,14 +111,15 @@ pub struct Plan {
     /// What happens: declared nodes in the order of the specification, then removed ones by
     /// address.
     pub changes: Vec<Change>,
-    /// Everything else that is declared, in the order of the specification.
+    /// Everything else that is declared, in the order of the specification. Skipped nodes are
+    /// listed only on request.
+    #[serde(skip)]
     pub left_alone: Vec<LeftAlone>,
-    /// Every declared node, in the order of the specification: how entries are interleaved.
+    /// The declared nodes that the plan names anywhere, in the order of the specification.
     pub order: Vec<Address>,
     /// The outputs that change, by name.
     pub outputs: BTreeMap<String, OutputChange>,
-    /// Every output as it will be, by name.
-    pub all_outputs: BTreeMap<String, OutputValue>,
+
     /// The counts.
     pub summary: Summary,
     /// Where only an apply decides which resources there are, a sentence each. What stands there is
@@ -127,6 +133,11 @@ pub struct Plan {
     pub reads: BTreeMap<Address, Revision>,
     /// What the apply needs of each change.
     pub frozen: BTreeMap<Address, Frozen>,
+    /// For each node that is changed or read, those that a part of the plan has to take with it.
+    /// Filled only for a plan that is to be saved.
+    pub needs: BTreeMap<Address, Vec<Address>>,
+    /// The stopped applies whose locks the plan found. Its apply takes over no others.
+    pub stopped: BTreeSet<TransactionId>,
 }
 
 impl Plan {

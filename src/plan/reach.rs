@@ -1,6 +1,10 @@
 //! Which nodes a run must touch: what differs from the record, and which records are read.
 
-use crate::{Reason, Refresh, Triggers};
+mod refresh;
+
+pub use refresh::{Refresh, UnknownRefresh};
+
+use crate::{Reason, Triggers};
 use pravo_state::record::Mode;
 use pravo_state::time::brief_span;
 use pravo_state::{Address, Lock, Promises, Record, Time};
@@ -124,6 +128,7 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     } else if record.gone {
         causes.push(Reason::Drift);
     }
+    causes.extend(drift_in(record));
     if causes.is_empty() && record.dependencies != now.dependencies {
         causes.push(Reason::DependenciesChanged);
     }
@@ -142,6 +147,12 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     }
     causes.sort();
     causes
+}
+
+/// Names the attributes of a marked record that changed outside pravo.
+pub fn drift_in(record: &Record) -> Option<Reason> {
+    let known = !record.gone && !record.drifted_in.is_empty();
+    known.then(|| Reason::DriftIn(record.drifted_in.clone()))
 }
 
 /// Whether a record can be used as it stands, without an upgrade: same type, provider and schema.

@@ -2,11 +2,13 @@
 
 use crate::Path;
 use pravo_state::{Address, Promises};
+use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// One reason. Their order here is the order in which they are shown: causes, then the refresh,
 /// then consequences.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Reason {
     /// There is no record.
     New,
@@ -18,6 +20,10 @@ pub enum Reason {
     InputsUnknown(Vec<Address>),
     /// These values changed, for which it is to be replaced.
     Triggered(Vec<String>),
+    /// Its record was moved here from that address by this plan.
+    Moved(Address),
+    /// Every resource was to go to its provider.
+    Full,
     /// A person asked for the replacement.
     ReplacementRequested,
     /// The object existed before and was imported under this name; no apply has written its record
@@ -47,6 +53,8 @@ pub enum Reason {
     DriftEarlier(String),
     /// A read of this plan found drift.
     Drift,
+    /// Reads found drift in these attributes.
+    DriftIn(Vec<String>),
     /// A data source answered something else than its record holds.
     DataDiffers,
     /// An apply stopped while it held the node: transaction, holder, host.
@@ -85,7 +93,13 @@ impl Reason {
                 | Self::LifecycleChanged(..)
                 | Self::TriggersDiffer
                 | Self::Deposed
+                | Self::Moved(_)
         )
+    }
+
+    /// Whether it asks for a new object, whatever the provider says.
+    pub fn forces_replacement(&self) -> bool {
+        matches!(self, Self::Triggered(_) | Self::ReplacementRequested)
     }
 }
 
@@ -109,13 +123,12 @@ impl fmt::Display for Reason {
                 "inputs depend on values known only after apply: {}",
                 joined(nodes)
             ),
-            Self::Triggered(values) => {
-                write!(
-                    f,
-                    "replaced because {} changed ($lifecycle)",
-                    values.join(", ")
-                )
+            Self::Triggered(by) => {
+                write!(f, "replaced because {} changed ($lifecycle)", joined(by))
             }
+            Self::Moved(from) => write!(f, "moved from {from}"),
+            Self::Full => f.write_str("planned because of -full"),
+            Self::DriftIn(names) => write!(f, "changed outside pravo: {}", joined(names)),
             Self::ReplacementRequested => f.write_str("replacement requested with -replace"),
             Self::Imported(id) => f.write_str(&imported_as(id)),
             Self::LastApplyUnfinished => f.write_str("the last apply did not finish"),

@@ -251,15 +251,11 @@ fn refuse_fields(view: &mut View, path: &[Label], v: VId, errors: &mut SpecError
     let mut refused: Vec<(Path, VId)> = Vec::new();
     for (path, field) in children(view, path, inner) {
         let label = path.last().map(|l| view.label(*l)).unwrap_or_default();
-        match label.as_str() {
-            "$from" => refused.push((path, field)),
-            "$lifecycle" => {
-                let mut fields = children(view, &path, field);
-                let is_kept = |l: &Label| lifecycle::FIELDS.contains(&view.label(*l).as_str());
-                fields.retain(|(p, _)| !p.last().is_some_and(is_kept));
-                refused.extend(fields);
-            }
-            _ => {}
+        if label == "$lifecycle" {
+            let mut fields = children(view, &path, field);
+            let is_kept = |l: &Label| lifecycle::FIELDS.contains(&view.label(*l).as_str());
+            fields.retain(|(p, _)| !p.last().is_some_and(is_kept));
+            refused.extend(fields);
         }
     }
     for (path, field) in refused {

@@ -1,5 +1,9 @@
 //! What discovery finds: resources and data sources, providers, outputs.
 
+mod reads;
+
+pub use reads::AttributeReads;
+
 use crate::{Age, Lifecycle, Position};
 use pravo_state::{Address, Data, Mode};
 use serde::{Deserialize, Serialize};
@@ -23,6 +27,8 @@ pub struct NodeDecl {
     pub lifecycle: Lifecycle,
     /// Whether it says which existing object it is: `$import`.
     pub imports: bool,
+    /// The addresses that it had before: `$from`.
+    pub from: Vec<Address>,
     /// The nodes whose recorded values decided that it exists, sorted; it depends on each of them.
     pub hangs_on: Vec<Address>,
     /// Where it is declared.

@@ -12,8 +12,8 @@ pub use cache::Cache;
 
 use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
 use crate::{
-    Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings, SpecErrors,
-    TransientDecl,
+    AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings,
+    SpecErrors, TransientDecl,
 };
 use pravo_load::{Disk, Seen};
 use pravo_state::Address;
@@ -53,6 +53,7 @@ pub(crate) struct Outline {
     pub(crate) dependencies: Vec<Vec<u32>>,
     pub(crate) transients: Vec<TransientDecl>,
     pub(crate) needs: Needs,
+    pub(crate) reads: AttributeReads,
     /// What the environment answered.
     pub(crate) answers: Answers,
     pub(crate) open: Vec<OpenContainer>,
@@ -194,6 +195,17 @@ impl Remembered {
     /// As [`Specification::transients`].
     pub fn transients(&self) -> &[TransientDecl] {
         self.either(|o| o.transients.as_slice(), Specification::transients)
+    }
+
+    /// As [`Specification::attribute_reads`].
+    pub fn attribute_reads(&self) -> &AttributeReads {
+        self.either(|o| &o.reads, Specification::attribute_reads)
+    }
+
+    /// The names of the environment variables that `#Env` read.
+    pub fn variables(&self) -> Vec<String> {
+        let answers = self.either(|o| &o.answers, Specification::answers);
+        answers.keys().cloned().collect()
     }
 
     /// As [`Specification::needs`].

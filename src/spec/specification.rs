@@ -6,6 +6,7 @@ mod containers;
 mod edges;
 mod environment;
 mod foreign;
+mod former;
 mod mask;
 mod place;
 mod query;
@@ -32,8 +33,8 @@ use crate::refill::Refill;
 use crate::saved::Outline;
 use crate::view::{Path, View};
 use crate::{
-    Counts, Needs, NodeDecl, OpenContainer, OutputDecl, Position, ProviderDecl, Settings,
-    TransientDecl,
+    AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, Position, ProviderDecl,
+    Settings, TransientDecl,
 };
 use pravo_cue::eval::label::Label;
 use pravo_state::{Address, Data, Schema};
@@ -73,6 +74,7 @@ pub struct Specification {
     /// Per provider, the nodes that its configuration refers to, sorted.
     provider_dependencies: Vec<Vec<Address>>,
     needs: Needs,
+    reads: AttributeReads,
     nodes: Vec<NodeDecl>,
     /// What has a value only while a command runs. Their numbers follow those of the nodes.
     transients: Vec<TransientDecl>,
@@ -131,6 +133,16 @@ impl Specification {
         &self.outputs
     }
 
+    /// Which attributes the edges read.
+    pub fn attribute_reads(&self) -> &AttributeReads {
+        &self.reads
+    }
+
+    /// What the environment answered to `#Env`.
+    pub(crate) fn answers(&self) -> &Answers {
+        &self.answers
+    }
+
     /// What was found, by kind.
     pub fn counts(&self) -> Counts {
         self.counts
@@ -166,6 +178,7 @@ impl Specification {
             dependencies: self.links.iter().map(places).collect(),
             transients: self.transients.clone(),
             needs: self.needs.clone(),
+            reads: self.reads.clone(),
             answers: self.answers.clone(),
             open: self.open.clone(),
             outputs: self.outputs.clone(),

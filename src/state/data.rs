@@ -1,5 +1,7 @@
 //! Plain data: the values that providers, records and plans hold.
 
+mod stored;
+
 use crate::Number;
 use std::collections::BTreeMap;
 

@@ -54,6 +54,13 @@ pub enum Event {
         /// How many.
         count: usize,
     },
+    /// An apply is done with one more node.
+    Advanced {
+        /// The nodes that it is done with.
+        done: usize,
+        /// All that it works on.
+        total: usize,
+    },
     /// The transaction of the run was begun and recorded as running.
     TransactionBegun {
         /// Its name.

@@ -37,9 +37,10 @@ impl std::fmt::Display for Mode {
 
 /// Which writing of a record is meant: how often it was written, and the transaction that created
 /// it. The count of an address without record is 0.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Revision {
     /// Writes so far.
+    #[serde(rename = "revision")]
     pub count: u64,
     /// The transaction that created the record; old records have none.
     pub generation: Option<TransactionId>,
@@ -75,7 +76,7 @@ impl Revision {
 
 /// What a resource is promised beyond its configuration: `$lifecycle`, as far as its record keeps
 /// it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Promises {
     /// It must not be destroyed.
     pub prevent_destroy: bool,
@@ -154,6 +155,8 @@ pub struct Record {
     pub provider_config: Option<String>,
     /// Since when reads find it different from its record.
     pub drifted_at: Option<Time>,
+    /// The attributes in which reads found a difference since then, sorted.
+    pub drifted_in: Vec<String>,
     /// A read found the object gone.
     pub gone: bool,
     /// Counts the writes of the node.
@@ -214,6 +217,7 @@ impl Record {
             config_hash: String::new(),
             provider_config: None,
             drifted_at: None,
+            drifted_in: Vec::new(),
             gone: false,
             revision: 1,
             generation: None,
@@ -348,6 +352,9 @@ impl Record {
         if let Some(version) = self.identity_schema_version {
             out.put("identity_schema_version", version);
         }
+        if !self.drifted_in.is_empty() {
+            out.put("drifted_in", self.drifted_in.clone());
+        }
         if !self.sensitive.is_empty() {
             out.put("sensitive", self.sensitive.clone());
         }
@@ -415,6 +422,9 @@ impl Record {
         self.identity_schema_version = fields.optional("identity_schema_version")?;
         self.sensitive = fields.optional("sensitive")?.unwrap_or_default();
         self.configured = fields.optional("configured")?;
+        // An earlier release keeps the field when it ends the mark.
+        let drifted_in = fields.optional("drifted_in")?;
+        self.drifted_in = self.drifted_at.and(drifted_in).unwrap_or_default();
         let deposed: Option<Vec<&serde_json::value::RawValue>> = fields.optional("deposed")?;
         for raw in deposed.unwrap_or_default() {
             self.deposed.push(Deposed::parse(raw.get())?);

@@ -7,11 +7,14 @@ use pravo_state::{
     Action, Address, Record, Status, Touched, Transaction, TransactionId, TransactionKind,
 };
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// An edit that holds its locks.
 struct Edit {
     locker: Locker,
-    open: OpenTransaction,
+    txn: TransactionId,
+    /// What it did, for the log.
+    touched: Vec<Touched>,
     held: Vec<HeldLock>,
     /// The nodes on which an apply that stopped had left its lock.
     left: BTreeSet<Address>,
@@ -27,9 +30,9 @@ impl Locker {
     /// can't be written.
     pub async fn remove_records(&self, records: &[Kept<Record>]) -> Result<(), Refusal> {
         let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
-        let mut edit = Edit::begin(self, &addrs).await?;
+        let (mut edit, open) = Edit::begin(self, &addrs).await?;
         let done = edit.remove(records).await;
-        edit.end(done, "removed").await
+        edit.end(open, done, "removed").await
     }
 
     /// Moves records to addresses that have none, in one edit, and with them the recorded edges
@@ -39,21 +42,29 @@ impl Locker {
     /// Who holds one of the nodes, a record at a new address, one that another command wrote
     /// meanwhile, or a state that can't be written.
     pub async fn move_records(&self, moves: &[(Kept<Record>, Address)]) -> Result<(), Refusal> {
-        let places = moves
-            .iter()
-            .map(|(from, to)| (from.addr.clone(), to.clone()));
-        let places: BTreeMap<Address, Address> = places.collect();
-        let records = self.state().records().await?;
-        let readers = records.into_values().filter(|record| {
-            let moved = |addr: &Address| places.contains_key(addr);
-            !moved(&record.addr) && record.dependencies.iter().any(moved)
-        });
-        let readers: Vec<Kept<Record>> = readers.collect();
-        let mut addrs: BTreeSet<Address> = readers.iter().map(|r| r.addr.clone()).collect();
-        addrs.extend(places.iter().flat_map(|(from, to)| [from, to]).cloned());
-        let mut edit = Edit::begin(self, &addrs).await?;
-        let done = edit.relocate_all(moves, &readers, &places).await;
-        edit.end(done, "moved").await
+        let moving = Moving::find(self, moves).await?;
+        let (mut edit, open) = Edit::begin(self, &moving.addresses()).await?;
+        let done = edit.relocate_all(moves, &moving).await;
+        edit.end(open, done, "moved").await
+    }
+
+    /// As [`Locker::move_records`], as a part of the caller's transaction. What was done is added
+    /// to `touched`, also after an error.
+    ///
+    /// # Errors
+    /// As for [`Locker::move_records`].
+    pub async fn move_within(
+        &self,
+        txn: TransactionId,
+        moves: &[(Kept<Record>, Address)],
+        patience: Duration,
+        touched: &mut Vec<Touched>,
+    ) -> Result<(), Refusal> {
+        let moving = Moving::find(self, moves).await?;
+        let mut edit = Edit::hold(self, &moving.addresses(), txn, patience).await?;
+        let done = edit.relocate_all(moves, &moving).await;
+        touched.append(&mut edit.touched);
+        Ok(done.and(edit.release().await)?)
     }
 
     /// Puts back what a failing state did not take, as far as the state still holds what the run
@@ -63,48 +74,92 @@ impl Locker {
     /// Who holds one of the nodes, or a state that can't be written.
     pub async fn recover(&self, recovery: &Recovery) -> Result<Vec<(Address, PutBack)>, Refusal> {
         let addrs = recovery.writes.iter().map(|w| w.addr.clone()).collect();
-        let mut edit = Edit::begin(self, &addrs).await?;
+        let (mut edit, open) = Edit::begin(self, &addrs).await?;
         let mut results = Vec::with_capacity(recovery.writes.len());
         let done = edit.put_back(recovery, &mut results).await;
-        edit.end(done, "put back").await?;
+        edit.end(open, done, "put back").await?;
         Ok(results)
     }
 }
 
+/// Who takes part in a move.
+struct Moving {
+    /// The new addresses, by the old ones.
+    places: BTreeMap<Address, Address>,
+    /// The records that stay and have an edge to one that moves.
+    readers: Vec<Kept<Record>>,
+}
+
+impl Moving {
+    async fn find(locker: &Locker, moves: &[(Kept<Record>, Address)]) -> Result<Self, Error> {
+        let places = moves
+            .iter()
+            .map(|(from, to)| (from.addr.clone(), to.clone()));
+        let places: BTreeMap<Address, Address> = places.collect();
+        let records = locker.state().records().await?;
+        let readers = records.into_values().filter(|record| {
+            let moved = |addr: &Address| places.contains_key(addr);
+            !moved(&record.addr) && record.dependencies.iter().any(moved)
+        });
+        Ok(Self {
+            readers: readers.collect(),
+            places,
+        })
+    }
+
+    fn addresses(&self) -> BTreeSet<Address> {
+        let readers = self.readers.iter().map(|reader| &reader.addr);
+        let moved = self.places.iter().flat_map(|(from, to)| [from, to]);
+        readers.chain(moved).cloned().collect()
+    }
+}
+
 impl Edit {
-    async fn begin(locker: &Locker, addrs: &BTreeSet<Address>) -> Result<Self, Refusal> {
+    /// Takes the locks and begins a transaction of its own.
+    async fn begin(
+        locker: &Locker,
+        addrs: &BTreeSet<Address>,
+    ) -> Result<(Self, OpenTransaction), Refusal> {
         let txn = TransactionId::make(locker.outside.as_ref());
-        let purpose = Purpose {
-            txn: Some(txn.clone()),
-            ..Purpose::default()
-        };
-        let held = locker.acquire_all(addrs, &purpose).await?;
-        let now = locker.outside.now();
-        let holder = locker.holder().clone();
+        let edit = Self::hold(locker, addrs, txn.clone(), Duration::ZERO).await?;
+        let (holder, now) = (locker.holder().clone(), locker.outside.now());
         let transaction = Transaction::new(txn, TransactionKind::Edit, holder, now);
         match locker.state().begin(transaction).await {
-            Ok(open) => Ok(Self {
-                locker: locker.clone(),
-                open,
-                left: held
-                    .iter()
-                    .filter(|held| held.inherited().is_some())
-                    .map(|held| held.lock.addr.clone())
-                    .collect(),
-                held,
-                done: BTreeSet::new(),
-            }),
+            Ok(open) => Ok((edit, open)),
             Err(error) => {
-                locker.release_all(held, Ending::Nothing).await?;
+                edit.release().await?;
                 Err(error.into())
             }
         }
     }
 
+    async fn hold(
+        locker: &Locker,
+        addrs: &BTreeSet<Address>,
+        txn: TransactionId,
+        patience: Duration,
+    ) -> Result<Self, Refusal> {
+        let purpose = Purpose {
+            txn: Some(txn.clone()),
+            patience,
+            ..Purpose::default()
+        };
+        let held = locker.acquire_all(addrs, &purpose).await?;
+        let left = held.iter().filter(|held| held.inherited().is_some());
+        Ok(Self {
+            locker: locker.clone(),
+            txn,
+            touched: Vec::new(),
+            left: left.map(|held| held.lock.addr.clone()).collect(),
+            held,
+            done: BTreeSet::new(),
+        })
+    }
+
     fn note(&mut self, addr: &Address, action: Action, before: u64, after: u64) {
         self.done.insert(addr.clone());
         let touched = Touched::new(addr.clone(), action, before, after);
-        self.open.append(touched);
+        self.touched.push(touched);
     }
 
     /// The record as this edit writes it. After an apply that stopped it is read by the next plan
@@ -114,7 +169,7 @@ impl Edit {
         Record {
             refreshed_at: record.refreshed_at.filter(|_| known),
             revision: record.revision + 1,
-            txn: Some(self.open.transaction().id.clone()),
+            txn: Some(self.txn.clone()),
             updated_at: Some(self.locker.outside.now()),
             ..record.clone()
         }
@@ -133,8 +188,7 @@ impl Edit {
     async fn relocate_all(
         &mut self,
         moves: &[(Kept<Record>, Address)],
-        readers: &[Kept<Record>],
-        places: &BTreeMap<Address, Address>,
+        Moving { places, readers }: &Moving,
     ) -> Result<usize, Error> {
         for (from, to) in moves {
             self.relocate(from, to, places).await?;
@@ -209,26 +263,37 @@ impl Edit {
     }
 
     /// Ends the edit. What it did not do stays as it was, its locks included.
-    async fn end(mut self, done: Result<usize, Error>, verb: &str) -> Result<(), Refusal> {
+    async fn end(
+        mut self,
+        mut open: OpenTransaction,
+        done: Result<usize, Error>,
+        verb: &str,
+    ) -> Result<(), Refusal> {
+        for touched in self.touched.drain(..) {
+            open.append(touched);
+        }
         let (status, count) = match &done {
             Ok(count) => (Status::Applied, *count),
             Err(error) => {
-                self.open.add_error(&error.to_string());
+                open.add_error(&error.to_string());
                 (Status::Failed, self.done.len())
             }
         };
         let word = if count == 1 { "record" } else { "records" };
         let summary = format!("{count} {word} {verb}");
         let now = self.locker.outside.now();
-        let finished = self.open.finish(status, &summary, now).await;
+        let finished = open.finish(status, &summary, now).await;
+        Ok(done.and(finished).and(self.release().await)?)
+    }
+
+    async fn release(mut self) -> Result<(), Error> {
         let done_with = &self.done;
         let (written, left) = std::mem::take(&mut self.held)
             .into_iter()
             .partition(|held| done_with.contains(&held.lock.addr));
         let released = self.locker.release_all(written, Ending::Written).await;
         let restored = self.locker.release_all(left, Ending::Nothing).await;
-        done?;
-        finished.and(released).and(restored).map_err(Refusal::from)
+        released.and(restored)
     }
 }
 

@@ -63,7 +63,7 @@ pub struct HeldLock {
     /// The lock as it was last written.
     pub lock: Lock,
     /// What it was taken over from: an own reservation, or what a dead command left.
-    pub previous: Option<Lock>,
+    pub previous: Option<Box<Lock>>,
     version: Version,
 }
 

@@ -181,6 +181,7 @@ fn stable(text: &str) -> String {
         ),
         (r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z", "<time>"),
         (r"took=\S+", "took=<time>"),
+        (r"is \d+s old", "is <n>s old"),
         (r"after \d+s", "after <n>s"),
         (r"\(pid \d+ on [^),]+", "(pid <pid> on <host>"),
         (r"tester@\S+", "tester@<host>"),

@@ -6,10 +6,11 @@ use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-const HEAD: &str = "package main\n\nimport \"pravo.dev/providers/acme/test\"\n\n\
+const HEAD: &str = "package main\n\nimport \"pravo.dev/providers/acme/test\"\n\
+                    import \"pravo.dev/pravo\"\n#Output: pravo.#Output\n\n\
                     $test: test.#Provider & {endpoint: \"here\", token: \"t\"}\n";
 
 /// The provider, which plain `cargo test` builds beside the program. A run of this suite alone does
@@ -117,6 +118,40 @@ impl Estate {
         self.ok(&["apply", "-auto-approve"]);
     }
 
+    /// Runs a command line that must end with this code, and gives all that it prints.
+    #[track_caller]
+    pub(crate) fn ends(&self, code: i32, line: &str) -> String {
+        let output = self.run(&line.split(' ').collect::<Vec<_>>());
+        let printed = text(&output.stdout) + &text(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{line}: {printed}");
+        printed
+    }
+
+    /// Starts a command line whose output is kept.
+    pub(crate) fn start(&self, line: &str) -> Child {
+        let mut command = self.command(&line.split(' ').collect::<Vec<_>>());
+        command
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap()
+    }
+
+    /// The changes that the plugin was asked for since the last time, in order: `create a`.
+    pub(crate) fn deeds(&self) -> Vec<String> {
+        let deed = |call: &Value| match (
+            call["prior"]["name"].as_str(),
+            call["planned"]["name"].as_str(),
+        ) {
+            (None, name) => format!("create {}", name.unwrap()),
+            (Some(name), None) => format!("delete {name}"),
+            (Some(name), Some(_)) => format!("update {name}"),
+        };
+        let deeds = self.asked("apply").iter().map(deed).collect();
+        self.forget();
+        deeds
+    }
+
     /// Applies, which must fail, and gives what it complains of.
     #[track_caller]
     pub(crate) fn fail(&self) -> String {
@@ -128,7 +163,11 @@ impl Estate {
     /// All requests since the last [`Self::forget`].
     pub(crate) fn log(&self) -> Vec<Value> {
         let log = fs::read_to_string(self.world.dir.join("log")).unwrap_or_default();
-        let lines = log.lines().map(|line| serde_json::from_str(line).unwrap());
+        // The last line may be half written.
+        let lines = log
+            .split_inclusive('\n')
+            .filter(|line| line.ends_with('\n'))
+            .map(|line| serde_json::from_str(line).unwrap());
         lines.collect()
     }
 

@@ -30,7 +30,7 @@ $tls: tls.#Provider & {proxy: [{url: "http://127.0.0.1:1", username: "u-\(pass.v
 key: $tls.#Resource.tls_private_key & {algorithm: "ED25519"}
 
 rev:   *"1" | string @tag(rev)
-break: *"no" | "yes" @tag(break)
+break: *"no" | "yes" | "provider" | "text" @tag(break)
 
 svc: {
 	for n in list.Range(0, 10, 1) {
@@ -46,7 +46,7 @@ svc: {
 			used: $null.#Resource.null_resource & {triggers: {by: strings.Join(texts, rev)}}
 			if break == "yes" {
 				wrong: $local.#Resource.local_sensitive_file & {
-					filename: "files/0/\(texts[0])"
+					filename: "estate.cue/\(texts[0])"
 					content:  texts[1]
 				}
 			}
@@ -54,9 +54,11 @@ svc: {
 	}
 }
 
-if break == "yes" {
+if break == "provider" {
 	$odd: tls.#Provider & {proxy: [{url: "no address \(pass.value)"}]}
 	odd: $odd.#Resource.tls_private_key & {algorithm: "ED25519"}
+}
+if break == "text" {
 	bare: $null.#Resource.null_resource & {triggers: by: pass.value}
 }
 
@@ -74,6 +76,13 @@ const COMMANDS: &[(&str, bool)] = &[
     ("apply -auto-approve", false),
     ("plan -t rev=2", false),
     ("apply -t rev=2 -t break=yes -auto-approve", true),
+    ("apply -t rev=2 -t break=yes -auto-approve --json", true),
+    ("plan -t rev=2 -t break=provider", true),
+    ("plan -t rev=2 -t break=text", true),
+    ("plan -out p --json --redact", false),
+    ("show p", false),
+    ("why", false),
+    ("apply p --json", false),
     ("drift", false),
     ("eval", false),
     ("output", false),

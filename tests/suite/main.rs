@@ -15,6 +15,7 @@ mod install;
 mod leaks;
 mod manual;
 mod mishaps;
+mod plans;
 mod question;
 mod rules;
 mod saved;

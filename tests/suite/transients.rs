@@ -126,7 +126,7 @@ fn a_function_is_called_when_its_arguments_are_known() {
     estate.rules = json!([{"call": "function", "name": "k", "error": "too short"}]);
     let told = text(&estate.run(&["plan"]).stderr);
     assert!(
-        told.contains("Error: k: too short\n    ./main.cue:9:1"),
+        told.contains("Error: k: too short\n    ./main.cue:11:1"),
         "{told}"
     );
     estate.rules = json!([{"call": "function", "name": "x-made-a", "error": "no such zone"}]);

@@ -68,7 +68,7 @@ impl World {
     }
 
     /// The processes that run in the directory.
-    fn processes(&self) -> Vec<String> {
+    pub(crate) fn processes(&self) -> Vec<String> {
         let Ok(entries) = fs::read_dir("/proc") else {
             return Vec::new();
         };

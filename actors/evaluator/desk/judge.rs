@@ -1,6 +1,6 @@
 //! The judgement on one node whose dependencies are all settled.
 
-use super::{Desk, ProviderNow, Settled, Task, Verdict};
+use super::{Desk, ProviderNow, Task, Verdict};
 use crate::estate::Estate;
 use crate::estate::transients::Reader;
 use pravo_plan::normal::without_write_only;
@@ -11,27 +11,20 @@ use pravo_state::{Address, Data, Mode, Record, hash};
 use std::sync::Arc;
 
 impl Desk {
-    pub(super) fn judge(&mut self, place: usize) -> Verdict {
+    /// Evaluates a node and compares it with its record.
+    pub(crate) fn judge(&mut self, place: usize) -> Verdict {
         let estate = Arc::clone(&self.estate);
         let upstream = estate.graph.upstream(place);
-        if upstream
-            .iter()
-            .any(|up| matches!(self.books[*up].settled, Settled::Failed))
-        {
-            return Verdict::Blocked;
-        }
-        let held = |up: &usize| matches!(self.books[*up].settled, Settled::Held);
-        let may_change = |up: usize| self.books[up].pending || self.books[up].held;
+        self.books[place].inputs = self.inputs(place);
+        let held = |up: &usize| self.books[*up].is_held() && self.record(*up).is_none();
+        let may_change = |up: usize| self.books[up].is_pending() || self.books[up].is_held();
         if upstream.iter().any(held) || estate.open.holds(place, may_change) {
             return Verdict::Held;
         }
         if self.lacks_call(Reader::Node(place)) {
             return Verdict::Needs;
         }
-        self.books[place].inputs = self.inputs(place);
-        if let Some(verdict) = self.judge_remembered(place) {
-            return verdict;
-        }
+
         match self.judge_configured(place) {
             // Only who is worked on needs ephemeral resources.
             Ok(Verdict::Reach(_)) if self.lacks(Reader::Node(place)) => Verdict::Needs,
@@ -65,6 +58,8 @@ impl Desk {
         {
             self.prove(place, hash);
         }
+        let recorded = self.record(place).map(|record| &record.config_hash);
+        self.books[place].as_recorded = recorded.is_some() && recorded == hash.as_ref();
         let import = self.import(place)?;
         let provider = self.provider(&node.decl.provider_key)?;
         let waits_for = self.pending_upstream(place);
@@ -74,9 +69,21 @@ impl Desk {
             ..present(&estate, (place, record), hash.as_deref(), &waits_for)
         };
         let drift = self.input.drifted.contains(address);
-        let causes = reach::causes(record, &present, drift);
+        let mut causes = reach::causes(record, &present, drift);
+        causes.extend(
+            self.input
+                .requests
+                .get(address)
+                .into_iter()
+                .flatten()
+                .cloned(),
+        );
         if node.decl.mode == Mode::Data {
             return Ok(self.judge_data(place, config, hash, causes, provider));
+        }
+
+        if self.input.full && causes.iter().all(Reason::is_about_record) {
+            causes.push(Reason::Full);
         }
         // A provider that is not configured for good can plan, but it can't read.
         let read = record.filter(|_| provider.is_settled()).and_then(|record| {
@@ -191,7 +198,7 @@ impl Desk {
     /// The direct dependencies that an apply has to change first, sorted.
     fn pending_upstream(&self, place: usize) -> Vec<Address> {
         let upstream = self.estate.graph.upstream(place);
-        let pending = upstream.iter().filter(|up| self.books[**up].pending);
+        let pending = upstream.iter().filter(|up| self.books[**up].is_pending());
         let mut addresses: Vec<Address> = pending
             .map(|up| self.estate.nodes[*up].decl.address.clone())
             .collect();
@@ -217,7 +224,7 @@ fn is_new_question(causes: &[Reason]) -> bool {
 }
 
 /// The verdict on a node that nobody has to work on.
-pub(super) fn untouched(causes: &[Reason], read: Option<&ReadCause>) -> Option<Verdict> {
+fn untouched(causes: &[Reason], read: Option<&ReadCause>) -> Option<Verdict> {
     match (causes, read) {
         ([], None) => Some(Verdict::Skipped),
         (all, None) if all.iter().all(Reason::is_about_record) => {

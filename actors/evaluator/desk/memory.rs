@@ -4,15 +4,14 @@
 //! came out. It is made with the identity of the record that it confirms, which nothing but the
 //! state holds, so that it tells nothing to who does not have the state.
 
-use super::judge::{present, untouched};
-use super::{Desk, Settled, Verdict};
+use super::{Desk, Settled};
 use crate::estate::Typed;
 use crate::estate::transients::Reader;
 use pravo_plan::OutputValue;
-use pravo_plan::reach;
+
 use pravo_spec::OutputDecl;
 use pravo_spec::saved::{Configured, Proof, Subject};
-use pravo_state::{Address, Mode, Record, hash, json};
+use pravo_state::{Address, Record, hash, json};
 use sha2::{Digest, Sha256};
 
 /// A digest of parts, each with its length.
@@ -32,31 +31,10 @@ impl Tally {
 }
 
 impl Desk {
-    /// Judges a node by what an earlier run proved, if nothing has to be done about it.
-    pub(super) fn judge_remembered(&self, place: usize) -> Option<Verdict> {
-        let node = &self.estate.nodes[place];
-        let address = &node.decl.address;
-        let record = self.record(place)?;
-        let hash = record.config_hash.as_str();
-        let read_now = self.input.answers.contains_key(address);
-        if hash.is_empty() || self.input.drifted.contains(address) || read_now {
-            return None;
-        }
-        let proof = self.proof(place, record, hash)?;
-        if self.spec.proof(Subject::Node(place)) != Some(proof) {
-            return None;
-        }
-        let provider = self.remembered_provider(&node.decl.provider_key)?;
-        let present = present(&self.estate, (place, Some(record)), Some(hash), &[]);
-        let causes = reach::causes(Some(record), &present, false);
-        let read = match node.decl.mode {
-            Mode::Data => self.data_read(place),
-            Mode::Managed => {
-                let digest = Some(provider.digest.as_deref());
-                self.resource_read(place, record, &causes, digest)
-            }
-        };
-        untouched(&causes, read.as_ref())
+    /// Whether an earlier run proved that the configuration of a node is the one its record holds.
+    pub(super) fn is_proved_node(&self, place: usize, record: &Record) -> bool {
+        let saved = self.spec.proof(Subject::Node(place));
+        saved.is_some() && saved == self.proof(place, record, &record.config_hash)
     }
 
     /// Keeps that the configuration of a node is the one its record holds.
@@ -108,7 +86,10 @@ impl Desk {
                     tally.add(record.attributes.text().as_bytes());
                     tally.add(&record.schema_version.to_le_bytes());
                 }
-                Settled::Value(object) if !book.pending => {
+                Settled::Planned {
+                    object,
+                    pending: false,
+                } => {
                     let block = &node.typed.schema.block;
                     tally.add(hash::config_hash(object, block, &[]).ok()?.as_bytes());
                 }
@@ -129,7 +110,7 @@ impl Desk {
     }
 
     /// What an instance was configured with when the same went in.
-    fn remembered_provider(&self, key: &str) -> Option<Configured> {
+    pub(super) fn remembered_provider(&self, key: &str) -> Option<Configured> {
         let inputs = self.instance_inputs(key)?;
         self.spec
             .configured(key)

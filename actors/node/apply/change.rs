@@ -1,6 +1,5 @@
 //! Steps that change objects: create, update, replace, delete.
 
-use super::keep::differs;
 use super::{Run, Stopped};
 use crate::estate::Declared;
 use crate::evaluator::desk::ProviderNow;
@@ -8,7 +7,7 @@ use crate::lock::NoteRecorded;
 use crate::node::ask::{Asked, Object, Proposal, Wanted, identity_of};
 use crate::node::plan::shown_id;
 use crate::node::record::Succession;
-use crate::node::stored::Stored;
+use crate::node::stored::{Stored, shown_pair};
 use crate::planner::instance_of;
 use crate::plugin::Problem;
 use crate::run::{Class, RunError};
@@ -97,24 +96,32 @@ impl Run<'_> {
             let violations = check_result(block, planned, &prior.data);
             return match violations.first() {
                 None => Ok(true),
-                Some(v) => Err(differs(
-                    self.address,
-                    format!("nothing is left to do, but {v}"),
-                )),
+                Some(v) => Err(Stopped::Differs(format!("nothing is left to do, but {v}"))),
             };
         }
         if agreed != found {
             let (now, then) = (found.as_str(), agreed.as_str());
             let what = format!("the provider now plans {now} instead of {then}");
-            return Err(differs(self.address, what));
+            return Err(Stopped::Differs(what));
         }
-        match check_result(block, planned, &now.planned).first() {
-            None => Ok(false),
-            Some(v) => Err(differs(
-                self.address,
-                format!("in what the provider now plans, {v}"),
-            )),
-        }
+        let violations = check_result(block, planned, &now.planned);
+        let Some(v) = violations.first() else {
+            return Ok(false);
+        };
+        let (path, sensitive) = (&v.path, &self.work.subject.change.sensitive);
+        let plan = if self.work.is_saved {
+            "saved plan"
+        } else {
+            "plan"
+        };
+        Err(Stopped::Differs(
+            match shown_pair(block, [&now.planned, planned], path, sensitive) {
+                Some((new, old)) => {
+                    format!("the provider now plans {path}: {new}, the {plan} has {old}")
+                }
+                None => format!("in what the provider now plans, {v}"),
+            },
+        ))
     }
 
     /// The object is as planned already: only its record is written.
@@ -364,11 +371,8 @@ impl Run<'_> {
         };
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        if create {
-            let recorded = NoteRecorded(self.address.clone());
-            if self.work.locks.send(recorded).await.is_err() {
-                tracing::debug!("the keeper of the locks ended before a note");
-            }
+        if create && self.work.lock.send(NoteRecorded).await.is_err() {
+            tracing::debug!("a lock ended before a note");
         }
         if let Some(error) = made.error {
             return Err(Stopped::Failed(error));
@@ -511,7 +515,7 @@ impl Run<'_> {
         };
         let tainted = self.work.subject.frozen.tainted;
         let proposed = asked
-            .propose(prior, tainted, node.wants(&config, self.is_triggered()))
+            .propose(prior, tainted, node.wants(&config, self.is_forced()))
             .await;
         let proposal = proposed.map_err(|problem| self.problem(problem))?;
         if !self.compare(node, Action::Replace, prior, &proposal)? {

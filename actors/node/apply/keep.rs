@@ -14,8 +14,7 @@ use crate::run::{Class, RunError};
 use crate::transaction::{Append, Write};
 use pravo_plan::{ReadKind, Reason, Triggers};
 use pravo_state::{
-    Action as Done, Address, Data, Diagnostic, Operation, Record, Revision, Severity, Touched,
-    hash, json,
+    Action as Done, Data, Diagnostic, Operation, Record, Revision, Severity, Touched, hash, json,
 };
 use pravo_store::{Kept, Version};
 use std::sync::Arc;
@@ -108,10 +107,15 @@ impl Run<'_> {
             .map_err(|errors| self.wrong(errors))
     }
 
-    /// Whether the node is to be replaced for others. The plan decided that: an object that was
-    /// made anew has changed, also where its values came out as before.
-    pub(super) fn is_triggered(&self) -> bool {
-        self.work.subject.change.is_triggered()
+    /// Whether the node is replaced on request or for others. The plan decided that: an object that
+    /// was made anew has changed, also where its values came out as before.
+    pub(super) fn is_forced(&self) -> bool {
+        self.work
+            .subject
+            .change
+            .reasons
+            .iter()
+            .any(Reason::forces_replacement)
     }
 
     /// The instance of the node, as it is configured now.
@@ -359,14 +363,6 @@ impl Run<'_> {
         self.told(warnings);
         Ok((answer, hash))
     }
-}
-
-/// Names an address in a message about the plan that no longer holds.
-pub(super) fn differs(address: &Address, what: impl std::fmt::Display) -> Stopped {
-    let mut diagnostic =
-        Diagnostic::error("the plan changed while it waited; run \"pravo apply\" again:");
-    diagnostic.detail = format!("  - {address}: {what}");
-    Stopped::Whole(RunError::of(Class::Stale, diagnostic))
 }
 
 /// Whether a new record differs from the old one in nothing but when it was written.

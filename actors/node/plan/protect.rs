@@ -4,7 +4,7 @@ use super::{PlanWork, place_of};
 use crate::node::ask::Proposal;
 use crate::plugin::Problem;
 use crate::world::World;
-use pravo_plan::{Action, Path};
+use pravo_plan::{Action, Path, Reason};
 use pravo_state::Diagnostic;
 
 /// Refuses to replace a resource with `prevent_destroy`, and says what asks for it and where that
@@ -12,6 +12,7 @@ use pravo_state::Diagnostic;
 pub(super) async fn refuse_replacement(
     world: &World,
     work: &PlanWork,
+    causes: &[Reason],
     proposal: &Proposal,
 ) -> Result<(), Problem> {
     let Some(record) = &work.record else {
@@ -26,9 +27,11 @@ pub(super) async fn refuse_replacement(
         .iter()
         .map(Path::to_string)
         .collect();
-    let because = match paths.is_empty() {
-        true => "the last apply did not finish it".to_owned(),
-        false => format!("{} cannot change in place", paths.join(", ")),
+    let because = match causes.iter().find(|cause| cause.forces_replacement()) {
+        _ if !paths.is_empty() => format!("{} cannot change in place", paths.join(", ")),
+        Some(Reason::Triggered(values)) => format!("{} changed", values.join(", ")),
+        Some(_) => "-replace names it".to_owned(),
+        None => "the last apply did not finish it".to_owned(),
     };
     let mut diagnostic = Diagnostic::error(format!(
         "would be replaced, as {because}, but prevent_destroy is set"

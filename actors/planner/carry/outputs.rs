@@ -61,7 +61,8 @@ impl Carry<'_> {
             .filter(|name| !held.contains(*name))
         {
             match values.remove(name) {
-                None => changes.removed.push(name.clone()),
+                None if self.later.is_empty() => changes.removed.push(name.clone()),
+                None => {}
                 Some(Ok(value)) if value.value.is_wholly_known() => {
                     changes.set.insert(name.clone(), recordable(name, &value)?);
                 }

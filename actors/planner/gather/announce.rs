@@ -2,23 +2,25 @@
 
 use crate::estate::Estate;
 use crate::lock::{says_creating, was_creating};
-use crate::planner::HeaderInput;
 use crate::planner::findings::Findings;
+use crate::session::Options;
 use crate::world::World;
 use pravo_plan::{Action, Change, Order, reach};
-use pravo_state::{Address, Lock, Standing};
+use pravo_state::{Address, Lock};
 use std::collections::{HashMap, HashSet};
 
 /// Warns of creates that stopped halfway: of them the lock is the only trace. Answers the nodes of
 /// other locks that stopped applies left and that no record needs.
-pub(super) fn stopped_creates(world: &World, findings: &mut Findings) -> Vec<Address> {
+pub(in crate::planner) fn stopped_creates(world: &World, findings: &mut Findings) -> Vec<Address> {
     let mut settled = Vec::new();
     for lock in &findings.locks {
-        let stale = world.locker.standing(lock) == Standing::Stale;
-        let Some(txn) = lock.txn.as_ref().filter(|_| stale) else {
+        let Some(txn) = world.locker.trace(lock) else {
             continue;
         };
-        if findings.records.get(&lock.addr).is_some() && !says_creating(lock) {
+        // The mark stays in the lock for a while after the new object is recorded.
+        if let Some(record) = findings.records.get(&lock.addr)
+            && (!says_creating(lock) || record.generation.as_ref() == Some(txn))
+        {
             continue;
         }
         if !was_creating(lock) {
@@ -47,7 +49,7 @@ pub(super) fn unread(world: &World, findings: &mut Findings) {
     let left: HashMap<&Address, &Lock> = findings
         .locks
         .iter()
-        .filter(|lock| world.locker.standing(lock) == Standing::Stale)
+        .filter(|lock| world.locker.trace(lock).is_some())
         .map(|lock| (&lock.addr, &lock.value))
         .collect();
     for record in findings.records.iter() {
@@ -60,7 +62,7 @@ pub(super) fn unread(world: &World, findings: &mut Findings) {
 }
 
 /// What was found along the way, each sentence once.
-pub(super) fn findings(findings: &Findings) -> Vec<String> {
+pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
     let mut told = HashSet::new();
     let mut all: Vec<String> = held(findings).into_iter().collect();
     let about_nodes = findings.warnings.values().flatten();
@@ -91,7 +93,7 @@ fn held(findings: &Findings) -> Option<String> {
 pub(super) fn nothing_declared(
     estate: &Estate,
     changes: &[Change],
-    input: &HeaderInput,
+    input: &Options,
 ) -> Option<String> {
     let gone = changes.iter().filter(|change| change.is_change()).count();
     (!input.destroy && estate.nodes.is_empty() && gone > 0).then(|| {

@@ -1,8 +1,8 @@
 //! The counts of a plan.
 
 use crate::estate::Estate;
-use crate::planner::HeaderInput;
 use crate::planner::findings::Findings;
+use crate::session::Options;
 use pravo_plan::drift::Found;
 use pravo_plan::order::Graph;
 use pravo_plan::{Change, Refresh, Summary};
@@ -13,7 +13,7 @@ pub(super) fn count(
     estate: &Estate,
     (findings, graph): (&Findings, &Graph),
     changes: &[Change],
-    input: &HeaderInput,
+    input: &Options,
 ) -> Summary {
     let mut summary = Summary {
         refresh_off: input.refresh == Refresh::Nothing,
@@ -21,6 +21,7 @@ pub(super) fn count(
     };
     for change in changes {
         summary.count(change);
+        summary.moved += usize::from(change.moved_from().is_some());
     }
     let undeclared = findings
         .records
@@ -31,7 +32,10 @@ pub(super) fn count(
         true => findings.records.len(),
         false => estate.nodes.len() + undeclared,
     };
-    summary.planned = changes.len();
+    summary.planned = match input.full {
+        true => summary.total - findings.held.len(),
+        false => changes.len(),
+    };
     summary.skipped = summary.total.saturating_sub(summary.planned);
     for record in findings.records.iter() {
         let managed = record.mode == Mode::Managed;
@@ -48,9 +52,10 @@ pub(super) fn count(
             summary.drifted += usize::from(marked);
             continue;
         }
-        let place = estate.place(&record.addr);
-        let age = place.map_or(&estate.default_age, |place| &estate.nodes[place].age);
-        if age.is_older(record.refreshed_at, findings.now) {
+        if estate
+            .age_of(&record.addr)
+            .is_older(record.refreshed_at, findings.now)
+        {
             summary.not_read += 1;
         } else {
             summary.within_refresh_age += 1;

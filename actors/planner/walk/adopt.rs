@@ -1,15 +1,16 @@
 //! Takes over one existing object by hand, and looks at what a plan would do with it.
 
-use super::{Walk, open_log};
+use super::Walk;
+use crate::estate::transients::Reader;
 use crate::evaluator::desk::Task;
 use crate::evaluator::{Configure, Desire, Load};
-use crate::node::plan::{self, Planned};
+use crate::node::plan::{self, Aim, Planned};
 use crate::planner::{AdoptObject, Inbox, gather};
 use crate::run::RunError;
-use crate::session::Adopted;
+use crate::session::{Adopted, Options};
 use crate::transaction::Close;
 use crate::world::World;
-use pravo_plan::{Reason, Refresh};
+use pravo_plan::Reason;
 use pravo_state::{Data, Mode, Status, TransactionKind};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -35,9 +36,13 @@ pub(in crate::planner) async fn adopt(
             "{address} is a data source; only resources are imported"
         )));
     }
-    let by = open_log(world, TransactionKind::Import);
-    let (transaction, txn) = by.clone();
-    let mut walk = Walk::new(world, inbox, wave, by, Refresh::Age).await?;
+    let mut walk = Walk::new(
+        world,
+        (inbox, wave),
+        TransactionKind::Import,
+        Options::default(),
+    )
+    .await?;
     if walk.findings.records.get(address).is_some() {
         return Err(RunError::failed(format!(
             "{address} is recorded already; if it is to be another object, run \"pravo state rm \
@@ -57,19 +62,20 @@ pub(in crate::planner) async fn adopt(
         summary: summary.to_owned(),
         errors,
     };
-    let closed = transaction.send(close).await;
+    let closed = walk.transaction.send(close).await;
     closed.map_err(|_| RunError::failed("the transaction of the import ended"))??;
-    adopted.map(|adopted| Adopted { txn, ..adopted })
+    adopted
 }
 
 impl Walk<'_> {
     async fn adopt(&mut self, place: usize, asked: &AdoptObject) -> Result<Adopted, RunError> {
-        self.ask_evaluator(Load(self.input())).await?;
+        self.world.evaluate(Load(self.input())).await?;
         let estate = Arc::clone(&self.world.estate);
         let node = &estate.nodes[place];
+        self.world.run_errands(Reader::Node(place)).await?;
         let config = match asked.write {
             true => Data::Null,
-            false => self.ask_evaluator(Desire(asked.address.clone())).await??,
+            false => self.world.evaluate(Desire(asked.address.clone())).await??,
         };
         let key = node.decl.provider_key.clone();
         let task = Task {
@@ -79,10 +85,13 @@ impl Walk<'_> {
             read: None,
             import: Some(asked.id.clone()),
             write: asked.write,
-            provider: self.ask_evaluator(Configure(key)).await??,
+            provider: self.world.evaluate(Configure(key)).await??,
         };
-        let mut report = plan::run(self.world, self.work_on(place, task)).await;
-        self.findings.note_read(&report, None);
+        let work = self
+            .ticket(place)
+            .work(self.world, Aim::Declared(Box::new(task)));
+        let mut report = plan::run(self.world, work).await;
+        self.findings.note_read(&report);
         let written = report.written.take();
         let next = match report.result {
             Err(error) if !report.imported => return Err(error),

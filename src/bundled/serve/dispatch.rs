@@ -58,7 +58,10 @@ impl Service<Request<Body>> for Services {
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let name = request.uri().path().split('/').nth(1).unwrap_or_default();
         match name {
-            "tfplugin5.Provider" => self.provider.call(request),
+            "tfplugin5.Provider" => {
+                tracing::trace!(call = request.uri().path(), "asked");
+                self.provider.call(request)
+            }
             "plugin.GRPCStdio" => self.stdio.call(request),
             "plugin.GRPCBroker" => self.broker.call(request),
             "plugin.GRPCController" => self.controller.call(request),

@@ -15,8 +15,8 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
     (&["chdir"], "use -C DIR"),
     (
         &["target", "target-file", "exclude", "exclude-file"],
-        "a plan asks the providers only about what changed and what depends on it; what is to be \
-         planned apart belongs into a root of its own",
+        "a plan asks the providers only about what changed and what depends on it; to apply a \
+         part, save the plan with -out FILE and run \"pravo apply FILE -only ADDRESS\"",
     ),
     (
         &["lock"],
@@ -73,8 +73,7 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
 ];
 
 /// Nobody can mark a resource for its replacement.
-const NO_TAINT: &str = "no resource is marked for replacement by hand; a plan replaces what its \
-                        provider cannot change in place";
+const NO_TAINT: &str = "use \"pravo apply -replace ADDRESS\"; no mark is kept in the state";
 
 /// Commands of terraform and tofu that pravo does not have, and what to do instead.
 const PEER_COMMANDS: [(&str, &str); 15] = [
@@ -115,8 +114,6 @@ const PEER_COMMANDS: [(&str, &str); 15] = [
 
 /// Commands that pravo has by name but that this version does not carry out.
 const ABSENT_COMMANDS: &[&str] = &[
-    "why",
-    "show",
     "id",
     "protect",
     "view",
@@ -133,21 +130,7 @@ const ABSENT_COMMANDS: &[&str] = &[
 ];
 
 /// Flags that pravo has by name but that this version does not carry out.
-const ABSENT_FLAGS: [&str; 13] = [
-    "no-state",
-    "out",
-    "store",
-    "ttl",
-    "reserve",
-    "include-skipped",
-    "full",
-    "replace",
-    "policy",
-    "redact",
-    "concise",
-    "only",
-    "except",
-];
+const ABSENT_FLAGS: [&str; 5] = ["no-state", "store", "ttl", "policy", "concise"];
 
 /// Whether a word is a flag of the peers, or one that this version does not carry out.
 pub(super) fn knows_flag(name: &str) -> bool {

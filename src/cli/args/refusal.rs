@@ -38,6 +38,7 @@ pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> Refusal {
             _ => sentence(error),
         },
         ErrorKind::InvalidValue | ErrorKind::ValueValidation => invalid_value(error),
+        ErrorKind::ArgumentConflict => conflict(error),
         ErrorKind::TooManyValues => match text(error, ContextKind::InvalidArg) {
             Some(flag) => format!("-{} takes no value", name(flag)),
             None => sentence(error),
@@ -46,17 +47,21 @@ pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> Refusal {
     })
 }
 
-/// Refuses `--json` of commands that have no document to print.
-pub(super) fn without_document(cli: &Cli) -> Result<(), Refusal> {
-    let name = match &cli.command {
-        Command::Apply(_) => "apply",
-        Command::Destroy(_) => "destroy",
+/// Refuses flags that mean nothing without `--json`, and a question that nobody sees with it.
+pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), Refusal> {
+    let text = match (&cli.command, cli.global.json) {
+        (Command::Apply(apply), true) if apply.file.is_none() && !apply.doing.auto_approve => {
+            "apply --json cannot ask for a confirmation; add -auto-approve or a saved plan"
+        }
+        (Command::Destroy(destroy), true) if !destroy.auto_approve => {
+            "destroy --json cannot ask for a confirmation; add -auto-approve"
+        }
+        (Command::Plan(plan), false) if plan.include_skipped => {
+            "--include-skipped needs --json; \"pravo why\" lists skipped resources as text"
+        }
         _ => return Ok(()),
     };
-    if cli.global.json {
-        return Err(Refusal::Usage(absent(&format!("{name} --json"))));
-    }
-    Ok(())
+    Err(Refusal::Usage(text.to_owned()))
 }
 
 /// The flags of every command, for the end of a help text.
@@ -89,6 +94,21 @@ fn text(error: &Error, kind: ContextKind) -> Option<&str> {
 fn name(flag: &str) -> &str {
     let flag = flag.trim_start_matches('-');
     flag.split(['=', ' ', '[']).next().unwrap_or(flag)
+}
+
+/// Two arguments that exclude each other.
+fn conflict(error: &Error) -> String {
+    match (
+        text(error, ContextKind::InvalidArg),
+        text(error, ContextKind::PriorArg),
+    ) {
+        (Some("[FILE]"), Some(flag)) | (Some(flag), Some("[FILE]")) => format!(
+            "a saved plan is applied as it is; give -{} to \"pravo plan\" instead",
+            name(flag)
+        ),
+        (Some(one), Some(other)) => format!("-{} cannot be used with -{}", name(one), name(other)),
+        _ => sentence(error),
+    }
 }
 
 /// A value that a flag or argument does not take, and what it wants.
@@ -172,9 +192,7 @@ fn unknown_word(word: &str, line: &Line) -> String {
     if hints::is_absent_command(&full) {
         return absent(&format!("the command \"pravo {full}\""));
     }
-    if line.command == "apply" {
-        return absent(&format!("applying a saved or stored plan ({word})"));
-    }
+
     format!(
         "\"{}\" takes no argument \"{word}\"; run \"{0} --help\" to see what it takes",
         called(line)

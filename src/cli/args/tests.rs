@@ -3,6 +3,7 @@
 mod named;
 
 use super::*;
+use pravo_plan::Refresh;
 
 fn take(line: &str) -> Result<Parsed, String> {
     let arguments: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
@@ -71,13 +72,7 @@ fn global_flags_stand_before_or_after_the_command() {
 #[test]
 fn what_this_version_does_not_do_is_refused_by_name() {
     for (line, name) in [
-        ("plan -replace=all", "-replace of \"pravo plan\""),
-        ("plan --out x", "--out of \"pravo plan\""),
         ("plan -ttl 7d", "-ttl of \"pravo plan\""),
-        ("apply c.plan", "a saved or stored plan (c.plan)"),
-        ("apply -only a,b", "-only of \"pravo apply\""),
-        ("destroy -json", "destroy --json"),
-        ("why x", "\"pravo why\""),
         ("plan list", "\"pravo plan list\""),
         ("state pull x", "\"pravo state pull\""),
     ] {
@@ -114,7 +109,7 @@ fn what_nobody_knows_is_refused_in_one_sentence_with_the_nearest_word() {
         ),
         (
             "taint web",
-            "no command \"pravo taint\"; no resource is marked",
+            "no command \"pravo taint\"; use \"pravo apply -replace",
         ),
         ("state lst", "did you mean \"pravo state list\"?"),
         (

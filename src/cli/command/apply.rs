@@ -1,40 +1,61 @@
 //! `pravo apply` and `pravo destroy`: plan, show, ask, do.
 
+mod saved;
+
 use super::output;
-use super::run::{How, Run, Target};
+use super::plan_file::PlanFile;
+use super::run::Run;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::outside;
 use crate::render::named::runnable;
-use crate::render::plan;
-use pravo_actors::Applied;
+use crate::render::{events, plan};
+use pravo_actors::{Applied, Options};
 use pravo_plan::Plan;
+use pravo_plan::saved::Selection;
 
-/// Runs one of the commands.
-pub(super) fn run(
+/// Runs `apply`.
+pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
+    let options = arguments.scope.options(&arguments.doing.planning);
+    match (&arguments.file, arguments.selection()) {
+        (Some(path), selection) => saved::run(context, PlanFile(path), &selection, options),
+        (None, Selection::All) => plan_and_apply(context, &arguments.doing, options),
+        (None, _) => Err(Failure::new(
+            "-only and -except choose from a saved plan; run \"pravo plan -out FILE\" first",
+        )),
+    }
+}
+
+/// Runs `destroy`.
+pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Code, Failure> {
+    plan_and_apply(context, arguments, arguments.planning.options(true))
+}
+
+fn plan_and_apply(
     context: &Context,
     arguments: &args::Destroy,
-    target: Target,
+    options: Options,
 ) -> Result<Code, Failure> {
+    let (screen, destroy) = (context.screen, options.destroy);
     if !arguments.auto_approve && !outside::stdin_is_terminal() {
         return Err(Failure::new(format!(
-            "{} asks for a confirmation and stdin is not a terminal; use -auto-approve",
-            target.word()
+            "{} asks for a confirmation and stdin is not a terminal; use -auto-approve or apply a \
+             saved plan",
+            if destroy { "destroy" } else { "apply" }
         )));
     }
-    let how = How {
-        refresh: arguments.planning.refresh,
-        lock_timeout: arguments.lock_timeout,
-        ..How::default()
-    };
-    let run = Run::start(context, target, how)?;
+    let run = Run::start(context, options)?;
     let planned = run.plan()?;
-    run.settle(context.screen);
+    run.settle(screen);
     warn(context, &planned);
-    context
-        .screen
-        .result(&plan::plan(&planned, context.screen.paint));
+    match screen.events {
+        true => screen.emit(events::of_plan(&planned)),
+        false => screen.result(&plan::plan(&planned, screen.paint)),
+    }
+    if let Some(span) = arguments.reserve {
+        run.reserve(context, &planned, span)?;
+    }
     if planned.has_changes() && !arguments.auto_approve && !confirmed(context, &run, &planned) {
         context
             .screen
@@ -43,19 +64,14 @@ pub(super) fn run(
     }
     let (is_empty, is_open) = (planned.is_empty(), !planned.open.is_empty());
     if !is_empty {
-        context.screen.result("\n");
+        screen.say("\n");
     }
     let applied = run.apply(planned);
     run.close();
     let applied = applied?;
-    if is_empty && applied.txn.is_none() && applied.error.is_none() {
-        push_outputs(context, &applied)?;
-        return Ok(Code::Done);
-    }
-    let code = report(context, &applied, target)?;
-    if code == Code::Done && is_open {
-        let text = "\nWhat waited for this apply can be planned now: run \"pravo apply\" again.\n";
-        context.screen.result(&runnable(text));
+    let code = report(context, &applied, destroy);
+    if code == Code::Done {
+        close(context, &applied, is_open && !is_empty)?;
     }
     Ok(code)
 }
@@ -78,7 +94,9 @@ fn confirmed(context: &Context, run: &Run, planned: &Plan) -> bool {
     run.ask(context.screen, &question).as_deref() == Some("yes")
 }
 
-fn report(context: &Context, applied: &Applied, target: Target) -> Result<Code, Failure> {
+/// Tells what an apply did and what went wrong.
+fn report(context: &Context, applied: &Applied, destroy: bool) -> Code {
+    context.screen.emit(events::of_applied(applied));
     let Applied {
         added,
         changed,
@@ -103,26 +121,31 @@ fn report(context: &Context, applied: &Applied, target: Target) -> Result<Code, 
             "Apply failed. Resources: {added} added, {changed} changed, {destroyed} \
              destroyed{forgotten}; {failed} failed, {not_started} not started.{txn}"
         ));
-        return Ok(Code::of(error.class));
+        return Code::of(error.class);
     }
-    let line = match target {
-        Target::Specification => format!(
+    let line = match destroy {
+        _ if applied.txn.is_none() => return Code::Done,
+        false => format!(
             "\nApply complete! Resources: {added} added, {changed} changed, {destroyed} \
              destroyed{forgotten}.{txn}\n"
         ),
-        Target::Nothing => {
+        true => {
             format!("\nDestroy complete! Resources: {destroyed} destroyed{forgotten}.{txn}\n")
         }
     };
-    context.screen.result(&line);
-    push_outputs(context, applied)?;
-    Ok(Code::Done)
+    context.screen.say(&line);
+    Code::Done
 }
 
-fn push_outputs(context: &Context, applied: &Applied) -> Result<(), Failure> {
-    if !applied.outputs.0.is_empty() {
+/// Prints the outputs after an apply that went well, and whether another one has to follow.
+fn close(context: &Context, applied: &Applied, is_open: bool) -> Result<(), Failure> {
+    if !applied.outputs.0.is_empty() && !context.screen.events {
         let list = output::list(&applied.outputs)?;
         context.screen.result(&format!("\nOutputs:\n\n{list}"));
+    }
+    if is_open {
+        let text = "\nWhat waited for this apply can be planned now: run \"pravo apply\" again.\n";
+        context.screen.say(&runnable(text));
     }
     Ok(())
 }

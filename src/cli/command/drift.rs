@@ -1,27 +1,32 @@
-//! `pravo drift`: reads every recorded resource and says what changed outside pravo.
+//! `pravo drift`: reads recorded resources and says what changed outside pravo.
 
-use super::apply::warn;
-use super::run::{How, Run, Target};
+use super::run::Run;
+use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_plan::drift::Report;
-use pravo_plan::{Action, Reason, Refresh};
+use pravo_actors::Options;
+use pravo_plan::drift::{Drifted, Report};
 use pravo_state::json;
 
 /// Runs the command.
-pub(super) fn run(context: &Context) -> Result<Code, Failure> {
-    let how = How {
-        refresh: Refresh::All,
-        drift: true,
-        ..How::default()
+pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Failure> {
+    let run = Run::start(
+        context,
+        Options {
+            drift: true,
+            ..Options::default()
+        },
+    )?;
+    let found = match arguments.due {
+        true => run.sweep(arguments.limit.map_or(usize::MAX, usize::from)),
+        false => run.plan().map(|plan| (Report::of(&plan), plan.warnings)),
     };
-    let run = Run::start(context, Target::Specification, how)?;
-    let planned = run.plan();
     run.settle(context.screen);
     run.close();
-    let planned = planned?;
-    warn(context, &planned);
-    let report = Report::of(&planned);
+    let (report, warnings) = found?;
+    for warning in &warnings {
+        context.screen.warn(warning);
+    }
     context.screen.result(&if context.global.json {
         json::pretty(&document(&report))
     } else {
@@ -38,38 +43,41 @@ fn text(report: &Report) -> String {
     let Report {
         total,
         read,
+        due,
         changed,
     } = report;
+    let sweep = match due {
+        0 => format!("{read} of {total} records read.\n"),
+        1 => format!("{read} of {total} records read; 1 more is older than its refresh age.\n"),
+        _ => format!(
+            "{read} of {total} records read; {due} more are older than their refresh age.\n"
+        ),
+    };
     if changed.is_empty() {
-        return format!("No drift. {read} of {total} records read.\n");
+        return format!("No drift. {sweep}");
     }
     let count = changed.len();
     let mut out = format!("Drift. {count} of {total} resources changed outside pravo:\n");
     for node in changed {
-        let found = if node.gone {
-            "its provider reports it as gone"
-        } else {
-            "it was changed"
-        };
-        let next = next(node.action);
-        out.push_str(&format!("  {}: {found}; {next}\n", node.address));
-        for reason in node.reasons.iter().filter(|r| **r != Reason::Drift) {
-            out.push_str(&format!("    - {reason}\n"));
-        }
+        out.push_str(&format!("  {}: {}\n", node.address, action(node)));
+        out.extend(
+            node.reasons
+                .iter()
+                .map(|reason| format!("    - {reason}\n")),
+        );
+    }
+    if read < total {
+        out.push_str(&sweep);
     }
     out
 }
 
-/// What the next apply does about it.
-fn next(action: Action) -> &'static str {
-    match action {
-        Action::Create => "apply creates it again",
-        Action::Update => "apply updates it in place",
-        Action::Replace => "apply replaces it",
-        Action::Delete => "apply destroys it",
-        Action::Read => "apply reads it again",
-        Action::Forget => "apply forgets it",
-        Action::NoOp => "apply leaves it as it is",
+/// What the next apply does about it; where nothing was planned, what was found.
+fn action(node: &Drifted) -> &'static str {
+    match node.action {
+        Some(action) => action.as_str(),
+        None if node.gone => "gone",
+        None => "changed",
     }
 }
 
@@ -79,13 +87,14 @@ fn document(report: &Report) -> serde_json::Value {
         serde_json::json!({
             "addr": node.address.as_str(),
             "gone": node.gone,
-            "action": node.action.as_str(),
+            "action": action(node),
             "reasons": reasons.collect::<Vec<_>>(),
         })
     });
     serde_json::json!({
         "total": report.total,
         "read": report.read,
+        "due": report.due,
         "changed": changed.collect::<Vec<_>>(),
     })
 }

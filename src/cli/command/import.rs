@@ -1,11 +1,12 @@
 //! `pravo import`: records an object that exists as the one of a declared resource.
 
-use super::run::{How, Run, Target};
+use super::run::{Footing, Run};
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::{declaration, plan};
 use pravo_actors::Adopted;
+use pravo_actors::Options;
 use pravo_plan::{Action, written};
 use pravo_spec::{Remembered, Specification, root_package};
 use pravo_state::{Address, Step, json};
@@ -21,18 +22,20 @@ pub(super) fn run(context: &Context, arguments: &args::Import) -> Result<Code, F
         return Err(Failure::new("the ID of the object is empty"));
     }
     let run = match file {
-        None => Run::start(context, Target::Specification, How::default())?,
+        None => Run::start(context, Options::default())?,
         Some(file) => {
             check(file, &address)?;
             let mut options = context.load_options();
             options.unfinished = true;
             let mut specification = Remembered::load(options, None)?;
             check_unwritten(specification.specification()?, &address)?;
-            let how = How {
-                unfinished: true,
-                ..How::default()
-            };
-            Run::with(context, specification, Target::Specification, how)?
+
+            Run::with(
+                context,
+                specification,
+                Options::default(),
+                Footing::Unfinished,
+            )?
         }
     };
     let adopted = run.import(&address, &arguments.id, file.is_some());

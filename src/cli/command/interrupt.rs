@@ -103,5 +103,6 @@ fn leave(screen: Screen, running: &Running) {
             names.join(", ")
         ));
     }
+    screen.emit([crate::render::events::end(Code::Error)]);
     std::process::exit(i32::from(Code::Error as u8));
 }

@@ -1,39 +1,71 @@
 //! `pravo plan`: shows what an apply would do.
 
 use super::apply::warn;
-use super::run::{How, Run, Target};
+use super::plan_file::PlanFile;
+use super::run::Run;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::named::runnable;
 use crate::render::plan;
-use pravo_plan::{Shown, document};
+use pravo_actors::Options;
+use pravo_plan::saved::Saved;
+use pravo_plan::{Plan, Shown, document};
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Failure> {
-    let target = match arguments.destroy {
-        true => Target::Nothing,
-        false => Target::Specification,
+    let file = arguments
+        .out
+        .as_deref()
+        .map(PlanFile::to_write)
+        .transpose()?;
+    let options = Options {
+        explain: arguments.include_skipped,
+        save: file.is_some(),
+        ..arguments.scope.options(&arguments.planning)
     };
-    let how = How {
-        refresh: arguments.planning.refresh,
-        ..How::default()
-    };
-    let run = Run::start(context, target, how)?;
+    let run = Run::start(context, options)?;
     let planned = run.plan();
     run.settle(context.screen);
-    run.close();
     let mut planned = planned?;
     for warning in &mut planned.warnings {
         *warning = runnable(warning);
     }
     warn(context, &planned);
-    let shown = if context.global.json {
-        document::text(&document(&planned, Shown::Planned))
-    } else {
-        plan::plan(&planned, context.screen.paint)
-    };
-    context.screen.result(&shown);
-    let changes = arguments.detailed_exitcode && planned.has_work();
+    if !context.global.json {
+        context
+            .screen
+            .result(&plan::plan(&planned, context.screen.paint));
+    }
+    if let Some(span) = arguments.reserve {
+        run.reserve(context, &planned, span)?;
+    }
+    let saved = Saved::new(planned, run.inputs.clone());
+    run.close();
+    if let Some(file) = file {
+        file.write(&saved)?;
+        let text = format!("\nSaved the plan to {file}. To apply exactly these actions, run:\n");
+        context.screen.say(&format!("{text}  {}\n", file.command()));
+    }
+    let changes = arguments.detailed_exitcode && saved.plan.has_work();
+    // The document comes last, as an error would be a second one.
+    if context.global.json {
+        let shown = if arguments.include_skipped {
+            Shown::WithSkipped
+        } else {
+            Shown::Planned
+        };
+        context
+            .screen
+            .result(&as_json(saved.plan, shown, arguments.redact));
+    }
     Ok(if changes { Code::Changes } else { Code::Done })
+}
+
+/// The text of the plan document.
+pub(super) fn as_json(mut plan: Plan, shown: Shown, redact: bool) -> String {
+    if redact {
+        document::redact(&mut plan);
+    }
+    document::text(&document(&plan, shown))
 }

@@ -1,57 +1,41 @@
 //! What `plan`, `apply` and `destroy` share: a session of the engine, its events on the screen,
 //! and the wish to stop.
 
+mod printer;
+
 use super::interrupt::{self, Question, Running};
 use super::validate;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::outside;
-use crate::render::progress;
+
 use crate::screen::Screen;
-use crossbeam_channel::{Receiver, Sender};
+use crossbeam_channel::Sender;
 use pravo_actors::plugins::{Bundled, ConfigPlaces, LaunchOptions, Options as Places};
-use pravo_actors::{Adopted, Applied, Class, Installer, Job, Loaded, Options, RunError, Session};
-use pravo_plan::{Plan, Refresh};
+use pravo_actors::{
+    Adopted, Applied, Class, Installed, Installer, Job, Loaded, Options, RunError, Session,
+};
+use pravo_plan::saved::{Inputs, Part, Root, Saved};
+use pravo_plan::{Plan, drift};
 use pravo_spec::{ProviderDecl, Remembered};
-use pravo_state::{Address, Event};
-use pravo_store::State;
-use std::collections::BTreeMap;
+use pravo_state::Address;
+use pravo_store::{Locker, State};
+use printer::Printer;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// What the infrastructure is to become.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Target {
-    /// What the specification says.
-    Specification,
-    /// Nothing: everything is destroyed.
-    Nothing,
-}
-
-impl Target {
-    /// The command that does it.
-    pub(super) fn word(self) -> &'static str {
-        match self {
-            Self::Specification => "apply",
-            Self::Nothing => "destroy",
-        }
-    }
-}
-
-/// How a run looks at the infrastructure and waits for others.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct How {
-    /// Which records are read.
-    pub(super) refresh: Refresh,
-    /// Whether it only looks for what changed outside pravo.
-    pub(super) drift: bool,
-    /// How long to keep trying for a lock that is held.
-    pub(super) lock_timeout: Duration,
-    /// Whether the configuration of a resource is still to be written, so that nothing can be said
-    /// of the specification as a whole.
-    pub(super) unfinished: bool,
+/// What a run starts from, and so what is checked before it starts.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Footing<'a> {
+    /// A whole specification.
+    Whole,
+    /// One that may lack parts: for a destroy, or while a configuration is still to be written.
+    Unfinished,
+    /// A saved plan.
+    Saved(&'a Saved),
 }
 
 /// A running session of the engine.
@@ -60,6 +44,10 @@ pub(super) struct Run {
     screen: Option<JoinHandle<()>>,
     settle: Sender<Sender<bool>>,
     question: Question,
+    locker: Locker,
+    lock_timeout: Duration,
+    /// What the specification took from this machine.
+    pub(super) inputs: Inputs,
 }
 
 impl Run {
@@ -67,12 +55,13 @@ impl Run {
     ///
     /// # Errors
     /// A wrong specification, a state that cannot be opened, a provider that is not there.
-    pub(super) fn start(context: &Context, target: Target, how: How) -> Result<Self, Failure> {
-        let specification = match target {
-            Target::Specification => validate::load(context)?,
-            Target::Nothing => context.for_destroy()?,
+    pub(super) fn start(context: &Context, options: Options) -> Result<Self, Failure> {
+        let footing = if options.destroy {
+            Footing::Unfinished
+        } else {
+            Footing::Whole
         };
-        Self::with(context, specification, target, how)
+        Self::with(context, load(context, options.destroy)?, options, footing)
     }
 
     /// As [`Run::start`], with a specification that is evaluated already.
@@ -82,30 +71,35 @@ impl Run {
     pub(super) fn with(
         context: &Context,
         mut specification: Remembered,
-        target: Target,
-        how: How,
+        options: Options,
+        footing: Footing<'_>,
     ) -> Result<Self, Failure> {
         let objects = Context::objects(specification.settings());
         let outside = context.outside();
         let started = std::time::Instant::now();
         let found = context.wait(State::open_read(objects.clone()))?;
         let records = context.wait(found.records())?;
-        if found.meta().is_none() && target == Target::Specification && !how.unfinished {
-            // A wrong specification makes no state.
-            validate::check(specification.specification()?)?;
-        }
-        let state = context.wait(State::open_write(objects, outside.as_ref()))?;
         let loaded = Loaded {
             took: started.elapsed(),
             records,
         };
+        if found.meta().is_none() && matches!(footing, Footing::Whole) {
+            // A wrong specification makes no state.
+            validate::check(specification.specification()?)?;
+        }
+
         let sources = sources(&specification, &loaded);
         let installer = installer(context, &specification)?;
         let (installed, plugins) = installer.installed(Path::new("."), sources)?;
+        if let Footing::Saved(saved) = footing {
+            refuse_stale(saved, &specification, (&found, &loaded), &installed)?;
+        }
+        let locker = context.locker(context.wait(State::open_write(objects, outside.as_ref()))?);
+        let (inputs, lock_timeout) = (context.inputs(&specification), options.lock_timeout);
         let (events, received) = crossbeam_channel::unbounded();
         let job = Job {
             specification: Box::new(specification),
-            locker: context.locker(state),
+            locker: locker.clone(),
             loaded,
             plugins: Arc::new(plugins),
             installed,
@@ -114,36 +108,32 @@ impl Run {
             events,
             options: Options {
                 parallelism: usize::try_from(context.global.parallelism).unwrap_or(usize::MAX),
-                destroy: target == Target::Nothing,
-                refresh: how.refresh,
-                drift: how.drift,
-                lock_timeout: how.lock_timeout,
+
                 tags: context.global.tags.clone(),
                 inject_vars: context.global.inject_vars,
+                ..options
             },
         };
-        let (screen, verbose) = (context.screen, context.global.verbose > 0);
+
         let running = Running::default();
-        let calls = Arc::clone(&running);
+
         let (settle, asked) = crossbeam_channel::bounded(0);
-        let printer = Printer {
-            screen,
-            verbose,
-            calls,
-            printed: false,
-        };
+        let printer = Printer::new(context, Arc::clone(&running));
         let printer = std::thread::Builder::new()
             .name("screen".to_owned())
             .spawn(move || printer.run(&received, &asked));
         let printer = printer.map_err(|error| format!("no thread for the screen: {error}"))?;
         let session = Arc::new(Session::start(job)?);
         let question = Question::default();
-        interrupt::watch(screen, &session, running, question.clone())?;
+        interrupt::watch(context.screen, &session, running, question.clone())?;
         Ok(Self {
             session: Some(session),
             screen: Some(printer),
             settle,
             question,
+            locker,
+            lock_timeout,
+            inputs,
         })
     }
 
@@ -173,6 +163,52 @@ impl Run {
     ) -> Result<Adopted, Failure> {
         let imported = self.session().import(address.clone(), id.to_owned(), write);
         Ok(imported?)
+    }
+
+    /// Reads at most so many records that are due. Answers what that found, and warnings.
+    ///
+    /// # Errors
+    /// Records that could not be read.
+    pub(super) fn sweep(&self, limit: usize) -> Result<(drift::Report, Vec<String>), Failure> {
+        Ok(self.session().sweep(limit)?)
+    }
+
+    /// Reserves the nodes that a plan changes, all or none, and says so.
+    ///
+    /// # Errors
+    /// Who holds one of them.
+    pub(super) fn reserve(
+        &self,
+        context: &Context,
+        plan: &Plan,
+        span: Duration,
+    ) -> Result<(), Failure> {
+        let pending = plan
+            .changes
+            .iter()
+            .filter(|c| c.is_change() || c.deferred());
+        let nodes: BTreeSet<Address> = pending.map(|change| change.address.clone()).collect();
+        let until = context.wait(async {
+            let reserved = self
+                .locker
+                .reserve_all(&nodes, span, self.lock_timeout)
+                .await;
+            reserved.map_err(|refusal| RunError::rejected("plan", &refusal))
+        })?;
+        context.screen.say(&match nodes.len() {
+            0 => "\nNothing was reserved, as the plan changes no resource.\n".to_owned(),
+            1 => format!("\nReserved 1 node until {until}.\n"),
+            count => format!("\nReserved {count} nodes until {until}.\n"),
+        });
+        Ok(())
+    }
+
+    /// Applies a saved plan, or a part of it.
+    ///
+    /// # Errors
+    /// What stands against it before anything is changed.
+    pub(super) fn apply_saved(&self, part: Part) -> Result<Applied, Failure> {
+        Ok(self.session().apply_saved(part)?)
     }
 
     /// Asks the person; nothing where there is no answer.
@@ -216,77 +252,47 @@ impl Drop for Run {
     }
 }
 
-/// Keeps the list of calls that run.
-fn follow(running: &Running, event: &Event) {
-    let mut running = running.lock().unwrap_or_else(PoisonError::into_inner);
-    match event {
-        Event::Started { addr, .. } => {
-            running.insert(addr.clone());
-        }
-        Event::Completed { addr, .. } | Event::Failed { addr, .. } => {
-            running.remove(addr);
-        }
-        _ => {}
+/// Loads what a plan needs of the specification.
+///
+/// # Errors
+/// What is wrong with that.
+pub(super) fn load(context: &Context, destroy: bool) -> Result<Remembered, Failure> {
+    match destroy {
+        true => context.for_destroy(),
+        false => validate::load(context),
     }
 }
 
-/// Prints what happens, on a thread of its own.
-struct Printer {
-    screen: Screen,
-    verbose: bool,
-    calls: Running,
-    /// Whether a line was printed since the last time somebody asked.
-    printed: bool,
-}
-
-impl Printer {
-    /// Prints events until the engine has ended. Whoever sends through `asked` hears, once all
-    /// events so far are printed, whether there were lines.
-    fn run(mut self, events: &Receiver<Event>, asked: &Receiver<Sender<bool>>) {
-        loop {
-            crossbeam_channel::select! {
-                recv(events) -> event => match event {
-                    Ok(event) => self.show(&event),
-                    Err(_) => return,
-                },
-                recv(asked) -> answer => {
-                    events.try_iter().for_each(|event| self.show(&event));
-                    match answer {
-                        // Whoever asked and went away needs no answer.
-                        Ok(answer) => drop(answer.send(std::mem::take(&mut self.printed))),
-                        Err(_) => return,
-                    }
-                }
-            }
-        }
-    }
-
-    fn show(&mut self, event: &Event) {
-        follow(&self.calls, event);
-        if self.verbose
-            && let Some(line) = progress::verbose(event)
-        {
-            self.screen.note(&line);
-        }
-        match event {
-            Event::Diagnosed { diagnostic, .. } => self.screen.tell(diagnostic),
-            Event::StopRequested { running } => self.screen.note(&progress::stopping(*running)),
-            _ => {}
-        }
-        if let Some(line) = progress::line(event) {
-            self.screen.progress(&line);
-            self.printed = true;
-        }
+/// Refuses a saved plan that was made from other files, providers or records.
+fn refuse_stale(
+    saved: &Saved,
+    specification: &Remembered,
+    (state, loaded): (&State, &Loaded),
+    installed: &BTreeMap<String, Installed>,
+) -> Result<(), RunError> {
+    let versions = installed
+        .iter()
+        .map(|(source, plugin)| (source.as_str(), plugin.version.as_str()));
+    let root = Root {
+        fingerprint: specification.fingerprint(),
+        lineage: state.lineage(),
+        versions: versions.collect(),
+    };
+    let reasons = saved.stale(&root, |address| {
+        loaded.records.get(address).map(|kept| &kept.value)
+    });
+    match reasons.is_empty() {
+        true => Ok(()),
+        false => Err(RunError::stale(true, &reasons)),
     }
 }
 
 /// The sources whose plugins are asked for: declared ones must be there, recorded ones may be.
 fn sources(specification: &Remembered, loaded: &Loaded) -> BTreeMap<String, bool> {
-    let records = &loaded.records;
-    let mut sources: BTreeMap<String, bool> = records
-        .values()
-        .map(|record| (record.value.provider.clone(), false))
-        .collect();
+    let mut recorded = BTreeSet::new();
+    recorded.extend(loaded.records.values().map(|record| &record.provider));
+    let recorded = recorded.into_iter().map(|source| (source.clone(), false));
+    let mut sources: BTreeMap<String, bool> = recorded.collect();
     sources.extend(
         specification
             .providers()

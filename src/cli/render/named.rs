@@ -3,10 +3,13 @@
 
 use crate::args::Global;
 use pravo_state::diagnostic::shell_word;
-use std::sync::OnceLock;
+use std::sync::{Mutex, PoisonError};
 
 /// The flags of this command line. A process has one command line, so there is one of these.
-static FLAGS: OnceLock<Flags> = OnceLock::new();
+static FLAGS: Mutex<Flags> = Mutex::new(Flags {
+    root: String::new(),
+    tags: String::new(),
+});
 
 /// The flags that choose a state, each with a space behind it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,16 +39,15 @@ impl Flags {
 
 /// Remembers the flags of the command line for all messages.
 pub(crate) fn remember(global: &Global) {
-    // A second command line would be another process.
-    let _ = FLAGS.set(Flags::of(global));
+    *FLAGS.lock().unwrap_or_else(PoisonError::into_inner) = Flags::of(global);
 }
 
 /// A message in which the commands that it names have the flags of the command line.
 pub(crate) fn runnable(message: &str) -> String {
-    match FLAGS.get() {
-        Some(flags) => with_flags(message, flags),
-        None => message.to_owned(),
-    }
+    with_flags(
+        message,
+        &FLAGS.lock().unwrap_or_else(PoisonError::into_inner),
+    )
 }
 
 fn with_flags(message: &str, flags: &Flags) -> String {
@@ -55,6 +57,8 @@ fn with_flags(message: &str, flags: &Flags) -> String {
     for part in parts {
         out.push_str(START);
         match part.split([' ', '"']).next() {
+            // It stands for an earlier command line of the user, which had more flags than these.
+            Some("plan") if part.starts_with("plan\" again:") => {}
             Some("cue") => out.push_str(&flags.root),
             // What begins with a dash has its flags already, or asks for help.
             Some(word) if word.starts_with(|c: char| c.is_ascii_lowercase()) => {

@@ -41,6 +41,11 @@ fn words(operation: Operation) -> Words {
     }
 }
 
+/// What a person reads while a call runs.
+pub(super) fn running(operation: Operation) -> &'static str {
+    words(operation).running
+}
+
 /// The line of progress for an event; nothing for one that is not shown.
 pub(crate) fn line(event: &Event) -> Option<String> {
     let bracket = |id: &Option<String>| match id {

@@ -52,6 +52,7 @@ fn created() -> Change {
         deposed: vec![],
         imported: None,
         heir: None,
+        applied: None,
         warnings: vec![],
     }
 }
@@ -81,7 +82,8 @@ fn plan() -> Plan {
         }],
         order: vec![address("ports.a"), address("deploy.a")],
         outputs: BTreeMap::new(),
-        all_outputs: BTreeMap::new(),
+        needs: BTreeMap::new(),
+        stopped: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),
         warnings: vec![],

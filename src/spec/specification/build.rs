@@ -3,7 +3,7 @@
 use super::check;
 use super::edges::Edges;
 use super::environment::{Answers, Environment, nameless};
-use super::{Links, Specification, settings, transient};
+use super::{Links, Specification, former, settings, transient};
 use crate::desired::{missing_fields, missing_line};
 use crate::discover::{Discovery, Found, Gap, Kind, discover};
 use crate::graph::{Graph, Target};
@@ -80,8 +80,7 @@ impl Specification {
             .collect();
         let open = edges.open(&view);
         let transients = transient::declared(&mut view, &found, (&graph, &edges), &providers)?;
-        let needs = std::mem::take(&mut edges.needs);
-        let links = links(&found, edges, &nodes, &is_known);
+
         let paths = |kind: &dyn Fn(Kind) -> bool| -> Vec<Path> {
             let found = found.iter().filter(|f| kind(f.kind));
             found.map(|f| f.path.clone()).collect()
@@ -89,7 +88,9 @@ impl Specification {
         Ok(Self {
             counts: counts(&found, &nodes),
             provider_dependencies,
-            needs,
+            needs: std::mem::take(&mut edges.needs),
+            reads: std::mem::take(&mut edges.reads),
+            links: links(&found, edges, &nodes, &is_known),
             provider_paths: paths(&|kind| kind == Kind::Provider),
             output_paths: paths(&|kind| kind == Kind::Output),
             numbers: numbers(&nodes),
@@ -102,7 +103,6 @@ impl Specification {
             refill,
             settings,
             providers,
-            links,
             open,
             outputs,
             fingerprint,
@@ -228,6 +228,10 @@ fn graph(found: &[Found]) -> Graph<Label> {
 fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
     let mut counts = Counts {
         imports: nodes.iter().filter(|(node, _)| node.imports).count(),
+        moves: nodes
+            .iter()
+            .filter(|(node, _)| !node.from.is_empty())
+            .count(),
         ..Counts::default()
     };
     for thing in found {
@@ -437,6 +441,7 @@ fn node(
         refresh,
         lifecycle,
         imports,
+        from: former::addresses(view, thing)?,
         hangs_on: Vec::new(),
         position: thing.position.clone(),
     };

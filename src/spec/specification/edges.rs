@@ -7,7 +7,7 @@ use crate::discover::{Found, Gap, Kind};
 use crate::graph::{Graph, Hit, cycles};
 use crate::reason::{Reasons, depends};
 use crate::view::{Path, View};
-use crate::{Needs, OpenContainer, SpecErrors};
+use crate::{AttributeReads, Needs, OpenContainer, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::syntax::source::Pos;
 use pravo_state::{Address, Diagnostic};
@@ -29,6 +29,7 @@ pub(super) struct Edges {
     pub(super) nodes: Vec<BTreeMap<usize, Pos>>,
     /// Per output likewise.
     pub(super) outputs: Vec<Vec<usize>>,
+    pub(super) reads: AttributeReads,
     /// Per provider likewise.
     pub(super) providers: Vec<Vec<usize>>,
     /// What undecided clauses around a node may say about it, by its number.
@@ -60,6 +61,7 @@ impl Edges {
             nodes: Vec::new(),
             outputs: Vec::new(),
             providers: Vec::new(),
+            reads: AttributeReads::default(),
             outer: HashMap::new(),
             wrong: Vec::new(),
             to_themselves: Vec::new(),
@@ -69,12 +71,17 @@ impl Edges {
             refused: HashSet::new(),
         };
         edges.close(gaps, &mut Reasons { view, graph, known });
+        let recorded = found.iter().filter(|f| f.kind.is_node()).count();
         for thing in found {
             if has_value(thing.kind) {
                 let this = edges.nodes.len();
                 let references = view.node_references(&thing.path);
                 let (hits, mut positions) = graph.lead(references, view);
                 edges.look_at(thing, &hits, (&*graph, &*view));
+                // What passes through a transient or an undecided clause is not followed further.
+                if hits.iter().all(|hit| hit.node < recorded) && !edges.outer.contains_key(&this) {
+                    edges.note_attributes(this, &hits, view);
+                }
                 let to_itself = |hit: &Hit<Label>| hit.node == this && hit.by_provider;
                 if positions.contains_key(&this) {
                     edges.to_themselves.push(this);
@@ -95,6 +102,20 @@ impl Edges {
             }
         }
         edges
+    }
+
+    /// Notes the attributes of the edges whose references all name one. The hits are sorted.
+    fn note_attributes(&mut self, reader: usize, hits: &[Hit<Label>], view: &View) {
+        for edge in hits.chunk_by(|a, b| a.node == b.node) {
+            if edge
+                .iter()
+                .all(|hit| !hit.by_provider && !hit.rest.is_empty())
+            {
+                for hit in edge {
+                    self.reads.add(reader, hit.node, &view.label(hit.rest[0]));
+                }
+            }
+        }
     }
 
     /// Notes a thing that refers to what no node has.

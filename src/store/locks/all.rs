@@ -198,8 +198,13 @@ impl Locker {
         &self,
         addrs: &BTreeSet<Address>,
         span: Duration,
+        patience: Duration,
     ) -> Result<Time, Refusal> {
-        let held = self.acquire_all(addrs, &Purpose::default()).await?;
+        let purpose = Purpose {
+            patience,
+            ..Purpose::default()
+        };
+        let held = self.acquire_all(addrs, &purpose).await?;
         let since = self.outside.now();
         let expires = since + span;
         let mut reserved: Vec<HeldLock> = Vec::with_capacity(held.len());

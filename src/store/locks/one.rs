@@ -30,7 +30,18 @@ impl Locker {
             let Some(found) = self.state.lock(addr).await? else {
                 continue;
             };
-            if !self.may_take(&found, purpose)? {
+            let may_take = self.may_take(&found, purpose);
+            // Its holder may have given it back and ended since it was read.
+            if may_take.is_err()
+                && self
+                    .state
+                    .lock(addr)
+                    .await?
+                    .is_none_or(|now| now.nonce != found.nonce)
+            {
+                continue;
+            }
+            if !may_take? {
                 return Err(held(found.value));
             }
             if let Some(held) = self.take_over(&found, &nonce, purpose).await? {
@@ -69,14 +80,18 @@ impl Locker {
         purpose: &Purpose,
     ) -> Result<Option<HeldLock>, Refusal> {
         let txn = purpose.txn.clone().or_else(|| found.txn.clone());
-        let lock = self.draft(&found.addr, nonce, txn);
+        let mut lock = self.draft(&found.addr, nonce, txn);
+        if purpose.txn.is_none() {
+            // A plan or a reservation must not wipe out the mark of a create.
+            lock.rest = found.rest.clone();
+        }
         let key = lock_key(&found.addr);
         let (text, lasting) = (lock.to_text(), Lasting::Always);
         let written = self.state.replace(&key, text, &found.version, lasting);
         Ok(match written.await? {
             Written::Done(version) => Some(HeldLock {
                 lock,
-                previous: Some(found.value.clone()),
+                previous: Some(Box::new(found.value.clone())),
                 version,
             }),
             Written::Refused => None,
@@ -178,7 +193,7 @@ impl Locker {
 
     /// What the lock was taken over from, if that has to stand there again.
     fn restored(&self, held: &HeldLock, ending: Ending) -> Option<Lock> {
-        let previous = held.previous.as_ref()?;
+        let previous = held.previous.as_deref()?;
         let keep = match (ending, previous.kind) {
             (Ending::Done, _) | (Ending::Written, LockKind::Lock) => false,
             (_, LockKind::Reservation) => self.standing(previous) != Standing::Stale,

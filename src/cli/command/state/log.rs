@@ -144,6 +144,7 @@ fn change(touched: &Touched) -> String {
     } = touched;
     let revisions = match (before_revision, after_revision) {
         (0, 0) => String::new(),
+        _ if *action == pravo_state::Action::MoveFrom => String::new(),
         (before, after) => format!(" r{before} -> r{after}"),
     };
     let unknown = if *unknown { " (result not known)" } else { "" };

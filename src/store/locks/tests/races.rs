@@ -126,7 +126,7 @@ proptest! {
             let addrs = set(&["a", "b", "c"]);
             let dying = scene.command(1, "u");
             if reserved {
-                dying.reserve_all(&set(&["b"]), minutes(10)).await.unwrap();
+                dying.reserve_all(&set(&["b"]), minutes(10), minutes(0)).await.unwrap();
             }
             let base = scene.memory.operations();
             scene.memory.inject(base + second, if lost { Fault::AnswerLost } else { Fault::NotDone });

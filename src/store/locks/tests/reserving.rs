@@ -7,7 +7,7 @@ async fn a_reserved_node_is_kept_from_other_actors_only() {
     let scene = Scene::new().await;
     let alice = scene.command(1, "alice");
     let until = alice
-        .reserve_all(&set(&["a", "b"]), minutes(10))
+        .reserve_all(&set(&["a", "b"]), minutes(10), minutes(0))
         .await
         .unwrap();
     assert_eq!(until, scene.now() + minutes(10));
@@ -40,7 +40,10 @@ async fn a_reserved_node_is_kept_from_other_actors_only() {
 async fn an_own_reservation_outlives_a_rejected_apply_and_a_written_refresh() {
     let scene = Scene::new().await;
     let alice = scene.command(1, "alice");
-    alice.reserve_all(&set(&["a"]), minutes(10)).await.unwrap();
+    alice
+        .reserve_all(&set(&["a"]), minutes(10), minutes(0))
+        .await
+        .unwrap();
     let reserved = scene.lock_of("a").await;
     for ending in [Ending::Nothing, Ending::Written] {
         let held = alice
@@ -64,17 +67,22 @@ async fn an_own_reservation_outlives_a_rejected_apply_and_a_written_refresh() {
 async fn own_reservations_are_extended_and_expired_ones_are_free() {
     let scene = Scene::new().await;
     let alice = scene.command(1, "alice");
-    alice.reserve_all(&set(&["a"]), minutes(10)).await.unwrap();
+    alice
+        .reserve_all(&set(&["a"]), minutes(10), minutes(0))
+        .await
+        .unwrap();
     scene.world.pass(minutes(5));
     let until = alice
-        .reserve_all(&set(&["a", "b"]), minutes(10))
+        .reserve_all(&set(&["a", "b"]), minutes(10), minutes(0))
         .await
         .unwrap();
     assert_eq!(scene.lock_of("a").await.unwrap().expires, Some(until));
     scene.world.pass(minutes(10));
     let bob = scene.command(2, "bob");
     assert!(!bob.is_reserved_by_other(&scene.lock_of("a").await.unwrap()));
-    bob.reserve_all(&set(&["a"]), minutes(1)).await.unwrap();
+    bob.reserve_all(&set(&["a"]), minutes(1), minutes(0))
+        .await
+        .unwrap();
     assert_eq!(scene.lock_of("a").await.unwrap().holder.user, "bob");
     let released = bob.unlock_stale().await.unwrap();
     assert_eq!(released[0].addr.as_str(), "b");
@@ -88,7 +96,7 @@ async fn all_nodes_are_reserved_or_none() {
     scene.begin(&bob, "T2").await;
     let alice = scene.command(1, "alice");
     let refusal = alice
-        .reserve_all(&set(&["a", "b", "c"]), minutes(10))
+        .reserve_all(&set(&["a", "b", "c"]), minutes(10), minutes(0))
         .await
         .unwrap_err();
     assert!(
@@ -105,11 +113,17 @@ async fn a_reservation_keeps_the_trace_of_a_stopped_apply() {
     one.acquire(&address("a"), &apply("T1")).await.unwrap();
     scene.machine.kill(1);
     let alice = scene.command(2, "alice");
-    alice.reserve_all(&set(&["a"]), minutes(10)).await.unwrap();
+    alice
+        .reserve_all(&set(&["a"]), minutes(10), minutes(0))
+        .await
+        .unwrap();
     let lock = scene.lock_of("a").await.unwrap();
     assert_eq!(alice.trace(&lock), Some(&id("T1")));
     assert_eq!(alice.standing(&lock), Standing::Live);
-    alice.reserve_all(&set(&["a"]), minutes(10)).await.unwrap();
+    alice
+        .reserve_all(&set(&["a"]), minutes(10), minutes(0))
+        .await
+        .unwrap();
     let held = alice.acquire(&address("a"), &apply("T2")).await.unwrap();
     assert_eq!(held.inherited(), Some(&id("T1")));
 }
@@ -118,7 +132,10 @@ async fn a_reservation_keeps_the_trace_of_a_stopped_apply() {
 async fn by_hand_a_reservation_needs_no_force() {
     let scene = Scene::new().await;
     let alice = scene.command(1, "alice");
-    alice.reserve_all(&set(&["a"]), minutes(10)).await.unwrap();
+    alice
+        .reserve_all(&set(&["a"]), minutes(10), minutes(0))
+        .await
+        .unwrap();
     let bob = scene.command(2, "bob");
     assert!(matches!(
         bob.unlock(&address("a"), false).await.unwrap(),

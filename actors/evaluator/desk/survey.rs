@@ -1,0 +1,84 @@
+//! Finds the sources of a wave in one pass: the nodes that have a cause of their own.
+
+use super::judge::present;
+use super::{Book, Desk, Verdict, WalkInput};
+use pravo_plan::reach;
+use pravo_plan::wave::Suspicion;
+use pravo_spec::saved::Configured;
+use pravo_state::{Mode, Record};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+impl Desk {
+    /// Forgets what these nodes had settled on, and finds those among them that need a look. Each
+    /// comes after all that it depends on.
+    ///
+    /// Nothing below a source is evaluated here: the values of the source are not known yet, and
+    /// the node would have to be evaluated again with them.
+    pub(crate) fn survey(&mut self, input: WalkInput, places: &[usize]) -> Vec<(usize, Suspicion)> {
+        self.take_input(input);
+        let estate = Arc::clone(&self.estate);
+        let mut in_cone = vec![false; estate.nodes.len()];
+        let mut providers = BTreeMap::new();
+        let mut suspects = Vec::new();
+        for place in places.iter().copied() {
+            self.books[place] = Book {
+                inputs: self.inputs(place),
+                ..Book::default()
+            };
+            let key = &estate.nodes[place].decl.provider_key;
+            let provider = providers
+                .entry(key)
+                .or_insert_with(|| self.remembered_provider(key));
+            let is_below = estate.graph.upstream(place).iter().any(|up| in_cone[*up]);
+            let suspicion = match self.suspicion(place, provider.as_ref()) {
+                Some(Suspicion::Unchecked) if !is_below => {
+                    (!self.is_skipped(place)).then_some(Suspicion::Source)
+                }
+                other => other,
+            };
+            in_cone[place] = is_below || suspicion.is_some();
+            suspects.extend(suspicion.map(|suspicion| (place, suspicion)));
+        }
+        suspects
+    }
+
+    /// Evaluates a node to find out whether its record stands for it.
+    pub(crate) fn is_skipped(&mut self, place: usize) -> bool {
+        matches!(self.judge(place), Verdict::Skipped)
+    }
+
+    /// What can be said of a node without evaluating it.
+    fn suspicion(&self, place: usize, provider: Option<&Configured>) -> Option<Suspicion> {
+        match self.record(place) {
+            Some(record) if !self.has_cause(place, record, provider) => {
+                let is_proved = provider.is_some() && self.is_proved_node(place, record);
+                (!is_proved).then_some(Suspicion::Unchecked)
+            }
+            _ => Some(Suspicion::Source),
+        }
+    }
+
+    /// Whether a node needs work even if its configuration is as recorded.
+    fn has_cause(&self, place: usize, record: &Record, provider: Option<&Configured>) -> bool {
+        let (input, address) = (&self.input, &record.addr);
+        let present = present(
+            &self.estate,
+            (place, Some(record)),
+            Some(&record.config_hash),
+            &[],
+        );
+        let read = match present.mode {
+            Mode::Data => self.data_read(place),
+            Mode::Managed => {
+                self.resource_read(place, record, &[], provider.map(|p| p.digest.as_deref()))
+            }
+        };
+        input.full
+            || read.is_some()
+            || input.requests.contains_key(address)
+            || input.answers.contains_key(address)
+            || self.estate.open.holds(place, |_| true)
+            || !reach::causes(Some(record), &present, input.drifted.contains(address)).is_empty()
+    }
+}

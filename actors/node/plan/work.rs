@@ -1,0 +1,153 @@
+//! What a node is given for its work with a provider in a plan, and what it reports.
+
+use crate::estate::Typed;
+use crate::evaluator::desk::{ProviderNow, Task};
+use crate::provider::Provider;
+use crate::run::RunError;
+use crate::transaction::Transaction;
+use crate::world::World;
+use actix::Addr;
+use pravo_plan::drift::Found;
+use pravo_plan::reach::ReadCause;
+use pravo_plan::{Action, Age, Frozen, Path, ReadKind, Reason};
+use pravo_state::{Address, Data, Mode, Record, Time, TransactionId};
+use pravo_store::Kept;
+use std::sync::Arc;
+
+/// What is to be found out about one node.
+pub(crate) struct PlanWork {
+    pub(crate) address: Address,
+    /// The place of a declared node.
+    pub(crate) place: Option<usize>,
+    pub(crate) mode: Mode,
+    pub(crate) kind: String,
+    pub(crate) source: String,
+    pub(crate) typed: Arc<Typed>,
+    pub(crate) age: Age,
+    pub(crate) record: Option<Kept<Record>>,
+    /// An earlier walk of this plan read the record, because of this, and found this.
+    pub(crate) earlier: Option<(ReadCause, Found)>,
+    pub(crate) aim: Aim,
+    pub(crate) provider: Addr<Provider>,
+    pub(crate) transaction: Addr<Transaction>,
+    pub(crate) txn: TransactionId,
+    pub(crate) now: Time,
+}
+
+/// What the planner knows of a declared node when it starts its actor.
+pub(crate) struct Ticket {
+    pub(crate) place: usize,
+    pub(crate) record: Option<Kept<Record>>,
+    pub(crate) earlier: Option<(ReadCause, Found)>,
+    pub(crate) transaction: Addr<Transaction>,
+    pub(crate) txn: TransactionId,
+    pub(crate) now: Time,
+}
+
+impl Ticket {
+    /// The work on the node, once it is known what for.
+    pub(crate) fn work(self, world: &World, aim: Aim) -> PlanWork {
+        let node = &world.estate.nodes[self.place];
+        PlanWork {
+            address: node.decl.address.clone(),
+            place: Some(self.place),
+            mode: node.decl.mode,
+            kind: node.decl.kind.clone(),
+            source: node.decl.source.clone(),
+            typed: Arc::clone(&node.typed),
+            age: node.age.clone(),
+            record: self.record,
+            earlier: self.earlier,
+            provider: world.provider(aim.provider(), &node.decl.source),
+            aim,
+            transaction: self.transaction,
+            txn: self.txn,
+            now: self.now,
+        }
+    }
+}
+
+/// What for.
+pub(crate) enum Aim {
+    /// A declared node: its record is read if the task says so, and it is planned if it has to be.
+    Declared(Box<Task>),
+    /// Only its record is read, because a reached node reads it.
+    Read(ProviderNow),
+    /// It is to be destroyed.
+    Delete {
+        read: Option<ReadCause>,
+        causes: Vec<Reason>,
+        provider: ProviderNow,
+    },
+}
+
+impl Aim {
+    /// Why the record is read, if it is.
+    pub(super) fn read_cause(&self) -> ReadCause {
+        let cause = match self {
+            Self::Declared(task) => &task.read,
+            Self::Delete { read, .. } => read,
+            Self::Read(_) => &None,
+        };
+        cause.clone().unwrap_or(ReadCause::Older)
+    }
+
+    pub(super) fn provider(&self) -> &ProviderNow {
+        match self {
+            Self::Declared(task) => &task.provider,
+            Self::Read(provider) | Self::Delete { provider, .. } => provider,
+        }
+    }
+}
+
+/// What was found out.
+pub(crate) struct Report {
+    pub(crate) address: Address,
+    /// The record was read, because of this, and that said this.
+    pub(crate) read: Option<(ReadCause, Found)>,
+    /// The node was planned and not merely read, so the plan looks at its inputs too.
+    pub(crate) planned: bool,
+    /// Its object existed before and was imported.
+    pub(crate) imported: bool,
+    /// The configuration that was written after it.
+    pub(crate) written: Option<Data>,
+    /// The record as a read left it, where it was written.
+    pub(crate) kept: Option<Kept<Record>>,
+    pub(crate) warnings: Vec<String>,
+    /// Why the state did not take what was read.
+    pub(crate) unrecorded: Option<String>,
+    pub(crate) result: Result<Planned, RunError>,
+}
+
+/// What follows for the node.
+pub(crate) enum Planned {
+    /// Its record stands for it. For a data source: so does its answer.
+    Same {
+        reasons: Vec<Reason>,
+        /// The object, where a read brought other values that nobody has to do anything about.
+        news: Option<Arc<Data>>,
+    },
+    /// A data source was asked and answered as its record says, or nothing but edges differ.
+    Entry(Box<Entry>),
+}
+
+/// An entry of the plan, as far as the node knows it.
+pub(crate) struct Entry {
+    pub(crate) action: Action,
+    pub(crate) before: Option<Arc<Data>>,
+    pub(crate) after: Option<Arc<Data>>,
+    pub(crate) reasons: Vec<Reason>,
+    pub(crate) requires_replace: Vec<Path>,
+    pub(crate) write_only_set: Vec<Path>,
+    pub(crate) read: Option<ReadKind>,
+    pub(crate) gone: bool,
+    pub(crate) drifted: bool,
+    pub(crate) frozen: Frozen,
+}
+
+impl Entry {
+    /// Whether an apply has to come first before the values of the node are known for sure.
+    pub(crate) fn is_pending(&self) -> bool {
+        self.action.is_change() || self.read == Some(ReadKind::Deferred)
+    }
+}

@@ -1,0 +1,116 @@
+//! A node's turn in the plan wave: it asks for its configuration, goes to its provider if that
+//! differs from its record, and works out what to tell the nodes below.
+
+use super::plan::{self, Aim, PlanWork, Planned, Ticket};
+use crate::estate::transients::Reader;
+use crate::evaluator::desk::{Settled, Verdict};
+use crate::evaluator::{Judge, Settle};
+use crate::run::RunError;
+use crate::world::World;
+use pravo_plan::wave::Outcome;
+use std::sync::Arc;
+
+/// What a node is started for in a plan.
+pub(crate) enum Duty {
+    /// Its turn has come; `reached` when something that it reads has changed.
+    Turn { ticket: Box<Ticket>, reached: bool },
+    /// Its record is read, or its end planned. No node waits for that.
+    Aside(Box<PlanWork>),
+}
+
+/// What a node found out about itself.
+pub(crate) enum Finding {
+    /// Its provider was not needed.
+    Judged(Verdict),
+    /// Its provider was asked.
+    Asked(Box<plan::Report>),
+    /// It did not get that far.
+    Failed(RunError),
+}
+
+/// What a node reports.
+pub(crate) struct Report {
+    pub(crate) finding: Finding,
+    /// The message for the nodes below.
+    pub(crate) outcome: Outcome,
+}
+
+impl Report {
+    pub(crate) fn failed(error: RunError) -> Self {
+        Self {
+            finding: Finding::Failed(error),
+            outcome: Outcome::Failed,
+        }
+    }
+}
+
+pub(crate) async fn run(world: &World, duty: Duty) -> Report {
+    let (ticket, reached) = match duty {
+        Duty::Turn { ticket, reached } => (*ticket, reached),
+        Duty::Aside(work) => {
+            let finding = Finding::Asked(Box::new(plan::run(world, *work).await));
+            return Report {
+                finding,
+                outcome: Outcome::Same,
+            };
+        }
+    };
+    let place = ticket.place;
+    let finding = match judge(world, place).await {
+        Ok(Verdict::Reach(task)) => {
+            let work = ticket.work(world, Aim::Declared(task));
+            Finding::Asked(Box::new(plan::run(world, work).await))
+        }
+        Ok(verdict) => Finding::Judged(verdict),
+        Err(error) => Finding::Failed(error),
+    };
+    let settled = finding.settled();
+    match world
+        .evaluate(Settle {
+            place,
+            settled,
+            reached,
+        })
+        .await
+    {
+        Ok(outcome) => Report { finding, outcome },
+        Err(error) => Report::failed(error),
+    }
+}
+
+/// Asks for the verdict, after opening the ephemeral resources and calling the functions that it
+/// needs.
+async fn judge(world: &World, place: usize) -> Result<Verdict, RunError> {
+    loop {
+        match world.evaluate(Judge(place)).await? {
+            Verdict::Needs => {
+                let _permit = world.permits.acquire().await;
+                world.run_errands(Reader::Node(place)).await?;
+            }
+            Verdict::Failed(errors) => return Err(errors.into()),
+            verdict => return Ok(verdict),
+        }
+    }
+}
+
+impl Finding {
+    /// The values that the node has for its readers.
+    fn settled(&self) -> Settled {
+        let (object, pending) = match self {
+            Self::Failed(_) => return Settled::Failed,
+            Self::Judged(Verdict::Held) => return Settled::Held,
+            Self::Judged(Verdict::Answered { answer, .. }) => (Some(answer), false),
+            Self::Judged(Verdict::Deferred { planned, .. }) => (Some(planned), true),
+            Self::Judged(_) => (None, false),
+            Self::Asked(report) => match &report.result {
+                Err(_) => return Settled::Failed,
+                Ok(Planned::Same { news, .. }) => (news.as_ref(), false),
+                Ok(Planned::Entry(entry)) => (entry.after.as_ref(), entry.is_pending()),
+            },
+        };
+        object.map_or(Settled::Same, |object| Settled::Planned {
+            object: Arc::clone(object),
+            pending,
+        })
+    }
+}

@@ -1,0 +1,61 @@
+//! Takes all locks of an apply, and gives them back.
+
+use super::{Carry, ended};
+use crate::lock::{HandOver, Lock};
+use crate::run::RunError;
+use pravo_state::Event;
+use pravo_store::{Ending, Inherit, Purpose, Refusal};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How many locks are taken from their actors before they are given back.
+const AT_ONCE: usize = 1024;
+
+impl Carry<'_> {
+    /// Takes all locks or none, and starts their actors.
+    pub(super) async fn acquire(&mut self, patience: Duration) -> Result<(), RunError> {
+        let world = self.world;
+        let addresses = self.jobs.iter().map(|job| job.address.clone()).collect();
+        let purpose = Purpose {
+            txn: Some(self.txn.clone()),
+            inherit: Inherit::Only(self.plan.stopped.clone()),
+            patience,
+            stopped: world.halt.flag(),
+        };
+        let held = world.locker.acquire_all(&addresses, &purpose).await;
+        let held = held.map_err(|refusal| match refusal {
+            Refusal::Left { .. } => RunError::stale(self.is_saved, &[refusal]),
+            _ => RunError::rejected("apply", &refusal),
+        })?;
+        world.tell(Event::LocksAcquired { count: held.len() });
+        let (locker, outside) = (world.locker.clone(), Arc::clone(&world.outside));
+        self.locks = Lock::start_all(held, locker, outside, Rc::clone(&world.halt));
+        Ok(())
+    }
+
+    /// Gives the locks back, but for those that are the only trace of an unknown result.
+    pub(super) async fn release(&self) -> Result<(), RunError> {
+        let mut result = Ok(());
+        for jobs in self.jobs.chunks(AT_ONCE) {
+            let (mut done, mut untouched) = (Vec::new(), Vec::new());
+            let asked: Vec<_> = jobs
+                .iter()
+                .map(|job| self.locks[&job.address].send(HandOver))
+                .collect();
+            for (job, answer) in jobs.iter().zip(asked) {
+                match (answer.await, &job.report) {
+                    (Err(_), _) => result = Err(ended(&format!("the lock of {}", job.address))),
+                    (Ok(_), Some(report)) if report.keep_lock => {}
+                    (Ok(held), Some(report)) if report.touched => done.push(held),
+                    (Ok(held), _) => untouched.push(held),
+                }
+            }
+            for (held, ending) in [(done, Ending::Done), (untouched, Ending::Nothing)] {
+                let released = self.world.locker.release_all(held, ending).await;
+                result = result.and(released.map_err(RunError::from));
+            }
+        }
+        result
+    }
+}

@@ -1,0 +1,47 @@
+//! Which changes a part of a saved plan has to take together.
+
+use crate::estate::Estate;
+use crate::known::Known;
+use pravo_plan::{Order, Plan};
+use pravo_state::Address;
+use std::collections::{BTreeMap, HashSet};
+
+/// For each node that is changed or read, the nodes whose changes must not come in a later part.
+pub(super) fn find(
+    estate: &Estate,
+    records: &Known,
+    plan: &Plan,
+) -> BTreeMap<Address, Vec<Address>> {
+    let mut needs = BTreeMap::<Address, Vec<Address>>::new();
+    let mut add =
+        |node: &Address, need: &Address| needs.entry(node.clone()).or_default().push(need.clone());
+    let staying = plan.changes.iter().filter(|change| !change.removed);
+    for address in staying
+        .map(|change| &change.address)
+        .chain(plan.reads.keys())
+    {
+        let node = estate.place(address).map(|place| &estate.nodes[place]);
+        for dependency in node.into_iter().flat_map(|node| &node.dependencies) {
+            add(address, dependency);
+        }
+    }
+    // These destroy an object that its users have to leave first.
+    let ending = plan
+        .changes
+        .iter()
+        .filter(|c| c.removed || c.order == Order::CreateFirst || !c.deposed.is_empty());
+    let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
+    for change in &plan.changes {
+        let used = records
+            .get(&change.address)
+            .into_iter()
+            .flat_map(|record| &record.dependencies);
+        for used in used.filter(|used| ending.contains(used)) {
+            add(used, &change.address);
+        }
+        if let Some(heir) = &change.heir {
+            add(heir, &change.address);
+        }
+    }
+    needs
+}

@@ -1,0 +1,124 @@
+//! Takes what a plan is asked for besides the configurations: `$from` and `-replace`.
+
+use super::Walk;
+use crate::known::Known;
+use crate::run::RunError;
+use crate::transaction::Move;
+use pravo_plan::Reason;
+use pravo_spec::{NodeDecl, SpecErrors};
+use pravo_state::{Address, Mode, Record};
+use pravo_store::Kept;
+use std::collections::HashMap;
+
+impl Walk<'_> {
+    /// Checks all requests, then moves the records. Each request becomes a cause of its node.
+    pub(super) async fn take_requests(&mut self) -> Result<(), RunError> {
+        let moves = self.moves()?;
+        for address in &self.options.replace {
+            self.check_replacement(address, &moves)?;
+            self.requests
+                .insert(address.clone(), vec![Reason::ReplacementRequested]);
+        }
+        if moves.is_empty() {
+            return Ok(());
+        }
+        for (from, to) in &moves {
+            self.requests
+                .entry(to.clone())
+                .or_default()
+                .push(Reason::Moved(from.addr.clone()));
+        }
+        let patience = self.options.lock_timeout;
+        let moved = self.transaction.send(Move { moves, patience }).await;
+        moved.map_err(|_| RunError::failed("the transaction ended"))??;
+        self.findings.records = Known::new(self.world.state.records().await?);
+        self.findings.locks = self.world.state.locks().await?;
+        Ok(())
+    }
+
+    /// The records that `$from` names, each with its new address.
+    fn moves(&self) -> Result<Vec<(Kept<Record>, Address)>, SpecErrors> {
+        let (estate, records) = (&self.world.estate, &self.findings.records);
+        let mut claimed = HashMap::new();
+        let (mut moves, mut errors) = (Vec::new(), SpecErrors::default());
+        for decl in estate.nodes.iter().map(|node| &node.decl) {
+            let Some(record) = decl.from.iter().find_map(|from| records.get(from)) else {
+                continue;
+            };
+            if records.get(&decl.address).is_some() {
+                continue;
+            }
+            let from = &record.addr;
+            let problem = if estate.place(from).is_some() {
+                format!("{from} is still declared; remove it, or this line")
+            } else if let Some(other) = claimed.insert(from, &decl.address) {
+                format!("{other} comes from {from} too; one record can move to one address")
+            } else if let Some(misfit) = misfit(record, decl) {
+                misfit
+            } else {
+                moves.push((record.clone(), decl.address.clone()));
+                continue;
+            };
+            let text = format!("{}.$from: {problem}", decl.address);
+            errors.append(SpecErrors::at(text, decl.position.as_ref()));
+        }
+        errors.into_result().map(|()| moves)
+    }
+
+    fn check_replacement(
+        &self,
+        address: &Address,
+        moves: &[(Kept<Record>, Address)],
+    ) -> Result<(), RunError> {
+        let estate = &self.world.estate;
+        let is_recorded = self.findings.records.get(address).is_some()
+            || moves.iter().any(|(_, to)| to == address);
+        let problem = match estate
+            .place(address)
+            .map(|place| estate.nodes[place].decl.mode)
+        {
+            Some(Mode::Managed) if is_recorded => return Ok(()),
+            Some(Mode::Managed) => "it does not exist yet, and is created without the flag",
+            Some(Mode::Data) => "it is a data source; only resources are replaced",
+            None if is_recorded => "it is not in the specification any more",
+            None => "there is no such resource; \"pravo state list\" names them",
+        };
+        Err(RunError::failed(format!("-replace {address}: {problem}")))
+    }
+
+    /// Fails if a resource that is to be replaced was left as it is.
+    pub(super) fn refuse_held_replacements(&self) -> Result<(), RunError> {
+        match self
+            .options
+            .replace
+            .iter()
+            .find(|address| self.findings.held.contains(*address))
+        {
+            None => Ok(()),
+            Some(address) => Err(RunError::failed(format!(
+                "-replace {address}: only an apply decides whether it is wanted; apply the other \
+                 changes first"
+            ))),
+        }
+    }
+}
+
+/// Why a record can't become that of a declared node.
+fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
+    let (was, is) = if record.kind != decl.kind {
+        (format!("a {}", record.kind), format!("a {}", decl.kind))
+    } else if record.provider != decl.source {
+        (
+            format!("of {}", record.provider),
+            format!("of {}", decl.source),
+        )
+    } else if record.mode != decl.mode {
+        (record.mode.to_string(), decl.mode.to_string())
+    } else {
+        return None;
+    };
+    Some(format!(
+        "{} is {was}, not {is}; a move keeps the type",
+        record.addr
+    ))
+}

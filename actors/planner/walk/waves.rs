@@ -1,0 +1,209 @@
+//! Runs the waves of a plan: one from all sources, then one from the inputs that a read found
+//! changed, until a wave finds none.
+
+use super::Walk;
+use super::crew::Role;
+use crate::estate::transients::Reader;
+use crate::evaluator::desk::Verdict;
+use crate::evaluator::{Check, Configure, Survey};
+use crate::node::plan::{Aim, Planned};
+use crate::node::turn::{Duty, Finding};
+use crate::run::RunError;
+use pravo_plan::Refresh;
+use pravo_plan::reach::{Look, read_cause};
+use pravo_plan::wave::{Outcome, Turn, Wave};
+use pravo_state::Mode;
+use std::collections::{HashSet, VecDeque};
+use std::sync::Arc;
+
+/// What waits for an actor in one wave.
+#[derive(Default)]
+struct Queue {
+    /// Nodes whose turn has come, and whether something that they read has changed.
+    turns: VecDeque<(usize, bool)>,
+    /// Inputs of planned nodes, whose records may be due.
+    inputs: VecDeque<usize>,
+    /// All that ever stood in `inputs`.
+    seen: HashSet<usize>,
+}
+
+impl Walk<'_> {
+    /// Plans the declared nodes.
+    pub(super) async fn declared(&mut self) -> Result<(), RunError> {
+        let estate = &self.world.estate;
+        let mut wave = Wave::new(&estate.graph);
+        let (mut places, mut changed) = (estate.sorted.clone(), Vec::new());
+        loop {
+            let mut suspects = self.world.evaluate(Survey(self.input(), places)).await?;
+            if self.options.refresh == Refresh::Expired {
+                suspects.sort_by_cached_key(|(place, _)| {
+                    let record = self.findings.records.get(estate.graph.address(*place));
+                    record.and_then(|record| record.refreshed_at)
+                });
+            }
+            wave.begin(&suspects, &changed);
+            changed = self.run(&mut wave).await?;
+            self.messages = wave.messages();
+            if changed.is_empty() || self.world.halt.is_set() {
+                return Ok(());
+            }
+            // No record is read twice, so this ends.
+            let again = estate.graph.reachable(changed.iter().copied());
+            self.errors.retain(|(place, _)| !again[*place]);
+            places = estate
+                .sorted
+                .iter()
+                .copied()
+                .filter(|place| again[*place])
+                .collect();
+            self.findings.forget(estate, &places);
+        }
+    }
+
+    /// Runs one wave to its end. Answers the inputs that were not as recorded.
+    async fn run(&mut self, wave: &mut Wave<'_>) -> Result<Vec<usize>, RunError> {
+        let estate = &self.world.estate;
+        let (mut queue, mut changed) = (Queue::default(), Vec::new());
+        loop {
+            self.deliver(wave, &mut queue).await?;
+            self.start_waiting(&mut queue).await;
+            if self.crew.is_idle() {
+                return Ok(changed);
+            }
+            match self.crew.hear().await? {
+                (Role::Turn(place), report) => {
+                    wave.tell(place, &report.outcome, |reader, changed| {
+                        estate.reads(reader, place, changed)
+                    });
+                    if self.take_turn(place, report.finding)? {
+                        let inputs = estate.graph.upstream(place).iter();
+                        queue
+                            .inputs
+                            .extend(inputs.filter(|input| queue.seen.insert(**input)));
+                    }
+                }
+                (Role::Input(place), report) => {
+                    self.take_answer(place, report.finding);
+                    let read = self.findings.reads.get(estate.graph.address(place));
+                    if read.is_some_and(|(_, found)| found.is_news()) {
+                        changed.push(place);
+                    }
+                }
+                (Role::Record, _) => unreachable!("records are worked on after the waves"),
+            }
+        }
+    }
+
+    /// Lets the messages travel as far as they get without an actor.
+    async fn deliver(&self, wave: &mut Wave<'_>, queue: &mut Queue) -> Result<(), RunError> {
+        loop {
+            let mut unchecked = Vec::new();
+            while let Some((place, turn)) = wave.next_turn() {
+                match turn {
+                    Turn::Check => unchecked.push(place),
+                    Turn::Reached | Turn::Source => {
+                        queue.turns.push_back((place, turn == Turn::Reached))
+                    }
+                }
+            }
+            if unchecked.is_empty() {
+                return Ok(());
+            }
+            let skipped = self.world.evaluate(Check(unchecked.clone())).await?;
+            for (place, is_skipped) in unchecked.into_iter().zip(skipped) {
+                match is_skipped {
+                    true => wave.tell(place, &Outcome::Same, |_, _| false),
+                    false => queue.turns.push_back((place, false)),
+                }
+            }
+        }
+    }
+
+    async fn start_waiting(&mut self, queue: &mut Queue) {
+        while self.crew.has_room() && !self.world.halt.is_set() {
+            if let Some(place) = queue.inputs.pop_front() {
+                if let Some(aim) = self.read_of_input(place).await {
+                    let work = self.ticket(place).work(self.world, aim);
+                    self.crew.start_aside(Role::Input(place), Box::new(work));
+                }
+            } else if let Some((place, reached)) = queue.turns.pop_front() {
+                let address = self.world.estate.graph.address(place).clone();
+                let ticket = Box::new(self.ticket(place));
+                self.crew
+                    .start(Role::Turn(place), address, Duty::Turn { ticket, reached });
+            } else {
+                return;
+            }
+        }
+    }
+
+    /// The read of a record that a planned node reads, if it is due and its provider can do it. A
+    /// record that is left unread counts as such in the summary.
+    async fn read_of_input(&self, place: usize) -> Option<Aim> {
+        let node = &self.world.estate.nodes[place];
+        let address = &node.decl.address;
+        if node.decl.mode == Mode::Data || self.findings.is_read(address) {
+            return None;
+        }
+        let look = Look {
+            refresh: self.options.refresh,
+            age: &node.age,
+            own_age: node.own_age,
+            looked_at: true,
+            lock: None,
+            provider_config: None,
+        };
+        read_cause(
+            self.findings.records.get(address)?,
+            &look,
+            self.findings.now,
+        )?;
+        let key = &node.decl.provider_key;
+        self.world.run_errands(Reader::Instance(key)).await.ok()?;
+        let provider = self
+            .world
+            .evaluate(Configure(key.clone()))
+            .await
+            .ok()?
+            .ok()?;
+        provider.is_known().then_some(Aim::Read(provider))
+    }
+
+    /// Notes what a node found in its turn. Answers whether the plan looks at its inputs.
+    fn take_turn(&mut self, place: usize, finding: Finding) -> Result<bool, RunError> {
+        let estate = &self.world.estate;
+        let decl = &estate.nodes[place].decl;
+        let looks = match &finding {
+            Finding::Asked(report) => report.planned,
+            other => matches!(other, Finding::Judged(Verdict::Deferred { .. })),
+        };
+        match finding {
+            Finding::Judged(Verdict::Held) => {
+                self.findings.held.insert(decl.address.clone());
+            }
+            Finding::Judged(Verdict::Rewrite(causes)) => {
+                self.findings.rewrite(estate, place, causes)?
+            }
+            Finding::Judged(Verdict::Answered { hash, answer }) => {
+                self.findings.answered(estate, place, (hash, answer))
+            }
+            Finding::Judged(Verdict::Deferred { planned, causes }) => {
+                self.findings.deferred(estate, place, (planned, causes))
+            }
+            other => match self.take_answer(place, other) {
+                Some((_, Planned::Same { reasons, .. })) => {
+                    self.findings.same.insert(place, reasons);
+                }
+                Some((address, Planned::Entry(entry))) => {
+                    if let (Mode::Data, Some(hash)) = (decl.mode, &entry.frozen.config_hash) {
+                        self.answers
+                            .insert(address, (hash.clone(), Arc::clone(&entry.frozen.planned)));
+                    }
+                    self.findings.entries.insert(place, *entry);
+                }
+                None => {}
+            },
+        }
+        Ok(looks)
+    }
+}

@@ -1,0 +1,293 @@
+//! Random estates of up to 60 nodes that are edited, drift, fail and are killed, with answers that
+//! come in any order. `PROPTEST_CASES` says how many.
+
+use super::{actions, crash, waves::tamper};
+use crate::testing::World;
+use crate::testing::cloud::Mishap;
+use crate::testing::estate::{Sketch, Sketched, address, of, text};
+use crate::{Applied, Class, RunError};
+use pravo_plan::saved::{Inputs, Saved, Selection, Unselectable};
+use pravo_plan::{Action, Plan, Refresh, Shown, document};
+use proptest::prelude::*;
+use proptest::sample::Index;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Edit {
+    Keep,
+    Change,
+    Add,
+    Remove,
+}
+
+#[derive(Clone, Debug)]
+struct Node {
+    /// Earlier nodes, each with the attribute that is read.
+    reads: Vec<(Index, &'static str)>,
+    /// `key` makes it a data source, and a change of `force` replaces it.
+    sets: &'static str,
+    edit: Edit,
+}
+
+fn nodes() -> impl Strategy<Value = Vec<Node>> {
+    let read = (
+        any::<Index>(),
+        prop::sample::select(&["id", "echo", "name"][..]),
+    );
+    let sets = prop::sample::select(&["input", "input", "input", "force", "key"][..]);
+    let edit = prop_oneof![
+        12 => Just(Edit::Keep),
+        2 => Just(Edit::Change),
+        1 => Just(Edit::Add),
+        1 => Just(Edit::Remove),
+    ];
+    let node = (prop::collection::vec(read, 0..3), sets, edit);
+    prop::collection::vec(
+        node.prop_map(|(reads, sets, edit)| Node { reads, sets, edit }),
+        1..=60,
+    )
+}
+
+fn name(at: usize) -> String {
+    format!("n{at}")
+}
+
+/// The estate before its edits, or after them.
+fn sketch(nodes: &[Node], edited: bool) -> Sketch {
+    let absent = if edited { Edit::Remove } else { Edit::Add };
+    let present = nodes
+        .iter()
+        .enumerate()
+        .filter(|(_, node)| node.edit != absent);
+    Sketch::new(present.map(|(at, node)| {
+        let mut value = text(format!("{at} {}", edited && node.edit == Edit::Change));
+        for (up, attribute) in node.reads.iter().filter(|_| at > 0) {
+            let up = up.index(at);
+            if nodes[up].edit != absent {
+                value.extend(of(
+                    name(up),
+                    if nodes[up].sets == "key" {
+                        "value"
+                    } else {
+                        attribute
+                    },
+                ));
+            }
+        }
+        match node.sets {
+            "key" => Sketched::lookup(name(at), value).aged("always"),
+            sets => Sketched::thing(name(at)).with(sets, value),
+        }
+    }))
+}
+
+/// A world in which the estate stands as before its edits, the same each time. From then on
+/// `order` decides who is answered first.
+fn standing(nodes: &[Node], order: u16) -> World {
+    let mut world = World::new();
+    world.cloud.lock().named_ids = true;
+    assert_eq!(world.apply(&sketch(nodes, false)).unwrap().error, None);
+    world.cloud.lock().named_ids = false;
+    world.cloud.lock().serial = order.into();
+    world.parallelism = 1 + usize::from(order % 12);
+    world.cloud.calls();
+    world
+}
+
+/// Changes or removes things by hand, and lets all records grow old.
+fn drift(world: &World, count: usize, drifts: &[(Index, bool)]) {
+    for (at, is_gone) in drifts {
+        let name = name(at.index(count));
+        tamper(world, &name, "echo");
+        if *is_gone {
+            world.cloud.lock().things.remove(&format!("id-{name}"));
+        }
+    }
+    world.clock.advance(7200);
+}
+
+fn drifts() -> impl Strategy<Value = Vec<(Index, bool)>> {
+    prop::collection::vec(any::<(Index, bool)>(), 0..6)
+}
+
+fn outcome(plan: &Plan) -> Vec<String> {
+    plan.changes
+        .iter()
+        .map(|c| format!("{} {:?} {:?}", c.address, c.action, c.after))
+        .collect()
+}
+
+fn through_a_file(saved: &Saved) -> Saved {
+    Saved::parse(&saved.to_bytes().unwrap()).unwrap()
+}
+
+fn apply_part(
+    world: &World,
+    sketch: &Sketch,
+    saved: &Saved,
+    selection: &Selection,
+) -> Result<Applied, RunError> {
+    let part = match saved.select(selection) {
+        Err(Unselectable::NotClosed { closed, .. }) => saved.select(&Selection::Only(closed)),
+        other => other,
+    };
+    world
+        .start(sketch, None)?
+        .session
+        .apply_saved(part.unwrap())
+}
+
+/// The calls since the last time that changed an object, sorted.
+fn deeds(world: &World) -> Vec<String> {
+    let mut calls = world.cloud.calls();
+    calls.retain(|call| {
+        ["create ", "update ", "delete "]
+            .iter()
+            .any(|deed| call.starts_with(deed))
+    });
+    calls.sort();
+    calls
+}
+
+/// The calls that a plan announces.
+fn announced(plan: &Plan) -> Vec<String> {
+    let calls = plan.changes.iter().flat_map(|change| {
+        let words = match change.action {
+            Action::Replace => vec!["create", "delete"],
+            action => vec![action.as_str()],
+        };
+        words
+            .into_iter()
+            .map(|word| format!("{word} {}", change.address))
+    });
+    calls.collect()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 24,
+        rng_seed: prop::test_runner::RngSeed::Fixed(1),
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn reach_finds_what_a_full_plan_finds(nodes in nodes(), order: u16, anew: Index) {
+        let mut world = standing(&nodes, order);
+        let sketch = sketch(&nodes, true).remembering();
+        for round in 0..3 {
+            world.full = false;
+            let reached = outcome(&world.plan(&sketch).unwrap());
+            world.full = true;
+            prop_assert_eq!(reached, outcome(&world.plan(&sketch).unwrap()));
+            // The later rounds change what the saved evaluation knows nothing of.
+            world.replace.clear();
+            world.apply(&sketch).unwrap();
+            world.full = false;
+            prop_assert!(world.plan(&sketch).unwrap().is_empty());
+            let at = anew.index(nodes.len());
+            if round == 0 {
+                world.cloud.lock().suffix.push('!');
+            } else if nodes[at].sets != "key" && nodes[at].edit != Edit::Remove {
+                world.replace.push(address(&name(at)));
+            }
+        }
+    }
+
+    #[test]
+    fn the_order_of_answers_shows_nowhere(nodes in nodes(), drifts in drifts(), orders: [u16; 2]) {
+        let [one, other] = orders.map(|order| {
+            let world = standing(&nodes, order);
+            drift(&world, nodes.len(), &drifts);
+            let plan = world.plan(&sketch(&nodes, true)).unwrap();
+            let changes = document(&plan, Shown::WithSkipped)["changes"].to_string();
+            (changes, plan.summary, plan.warnings)
+        });
+        prop_assert_eq!(one, other);
+    }
+
+    #[test]
+    fn after_drift_and_failures_an_apply_leaves_an_empty_plan(
+        nodes in nodes(), drifts in drifts(), failures in drifts(), order: u16,
+    ) {
+        let mut world = standing(&nodes, order);
+        let sketch = sketch(&nodes, true).remembering();
+        drift(&world, nodes.len(), &drifts);
+        for (at, is_half) in failures {
+            let mishap = if is_half { Mishap::HalfDone } else { Mishap::Refused };
+            world.cloud.mishap(&name(at.index(nodes.len())), mishap);
+        }
+        let error = world.apply(&sketch).unwrap().error;
+        prop_assert!(error.as_ref().is_none_or(|e| e.class == Class::Failed), "{:?}", error);
+        world.cloud.heal();
+        world.refresh = Refresh::All;
+        prop_assert_eq!(world.apply(&sketch).unwrap().error, None);
+        world.full = true;
+        prop_assert_eq!(actions(&world.plan(&sketch).unwrap()), Vec::<String>::new());
+        let things = sketch.nodes.iter().filter(|node| node.kind == "cloud_thing");
+        prop_assert_eq!(world.cloud.names().len(), things.count());
+    }
+
+    #[test]
+    fn a_saved_plan_does_what_it_says_in_any_parts(
+        nodes in nodes(), parts in drifts(), order: u16,
+    ) {
+        let (world, sketch) = (standing(&nodes, order), sketch(&nodes, true));
+        let mut saved = Saved::new(world.plan(&sketch).unwrap(), Inputs::default());
+        let mut allowed = announced(&saved.plan);
+        let names: Vec<_> = saved.plan.expects.keys().cloned().collect();
+        let parts = parts.iter().filter(|_| !names.is_empty()).map(|(at, only)| {
+            let named = vec![at.get(&names).clone()];
+            if *only { Selection::Only(named) } else { Selection::Except(named) }
+        });
+        for selection in parts.chain([Selection::All]) {
+            saved = through_a_file(&saved);
+            let applied = apply_part(&world, &sketch, &saved, &selection).unwrap();
+            prop_assert_eq!(applied.error, None);
+            if let Some(txn) = applied.txn {
+                saved.mark(&txn, &applied.done);
+            }
+        }
+        for deed in deeds(&world) {
+            let at = allowed.iter().position(|call| *call == deed);
+            prop_assert!(at.map(|at| allowed.remove(at)).is_some(), "not in the plan: {}", deed);
+        }
+        prop_assert_eq!(saved.pending().count(), 0);
+        prop_assert_eq!(actions(&world.plan(&sketch).unwrap()), Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_saved_plan_is_refused_exactly_when_one_of_its_records_was_written(
+        nodes in nodes(), other: Index, order: u16,
+    ) {
+        let (world, edited) = (standing(&nodes, order), sketch(&nodes, true));
+        let saved = through_a_file(&Saved::new(world.plan(&edited).unwrap(), Inputs::default()));
+        let mut theirs = sketch(&nodes, false);
+        theirs.nodes.push(Sketched::thing("extra"));
+        let value = other.get_mut(&mut theirs.nodes).attributes.values_mut().next().unwrap();
+        value.extend(text("theirs"));
+        let before = world.records();
+        world.apply(&theirs).unwrap();
+        let is_written = world.records().iter().any(|(address, now)| {
+            let plan = &saved.plan;
+            let is_named = plan.expects.contains_key(address) || plan.reads.contains_key(address);
+            is_named && before[address].at() != now.at()
+        });
+        world.cloud.calls();
+        match apply_part(&world, &edited, &saved, &Selection::All) {
+            Ok(applied) => prop_assert_eq!((applied.error, is_written), (None, false)),
+            Err(error) => {
+                prop_assert_eq!((error.class, is_written), (Class::Stale, true));
+                prop_assert_eq!(deeds(&world), Vec::<String>::new());
+            }
+        }
+        prop_assert!(world.locks().is_empty());
+    }
+
+    #[test]
+    fn the_next_apply_recovers_from_a_kill_at_any_step(nodes in nodes(), step: Index, order: u16) {
+        let sketch = sketch(&nodes, true);
+        let whole = standing(&nodes, order).start(&sketch, None).unwrap();
+        whole.session.apply(whole.session.plan().unwrap()).unwrap();
+        let step = step.index(usize::try_from(whole.life.steps()).unwrap());
+        crash::dies(&standing(&nodes, order), &sketch, step as u64);
+    }
+}

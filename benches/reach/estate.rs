@@ -1,0 +1,216 @@
+//! A specification without text: the `input` of each node reads the `id` of those above it.
+
+use crate::provider::{KIND, object, schema};
+use pravo_actors::Specified;
+use pravo_plan::order::Graph;
+use pravo_spec::saved::{Configured, Proof, Subject};
+use pravo_spec::{
+    Age, AttributeReads, Lifecycle, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
+    Recorded, Settings, SpecErrors,
+};
+use pravo_state::{Address, Attributes, Data, Mode, Record, Schema, Time, hash};
+use pravo_store::{Kept, Records, Version};
+use std::sync::{Arc, OnceLock};
+
+/// The source of the provider.
+pub const SOURCE: &str = "example.com/bench/instant";
+
+/// Gives the earlier nodes that a node depends on.
+pub type Shape = fn(usize) -> Vec<usize>;
+
+/// The shapes. Layers are 100 nodes wide, with 1.5 edges a node.
+pub const SHAPES: [(&str, Shape); 4] = [
+    ("chain", |at| Vec::from_iter(at.checked_sub(1))),
+    ("fan", |at| Vec::from_iter((at > 0).then_some(0))),
+    ("tree", |at| {
+        Vec::from_iter(at.checked_sub(1).map(|at| at / 4))
+    }),
+    ("layers", |at| {
+        (0..=at % 2)
+            .filter_map(|step| at.checked_sub(100 + step))
+            .collect()
+    }),
+];
+
+/// An estate. Its copies share the saved evaluation.
+#[derive(Clone)]
+pub struct Estate {
+    pub graph: Arc<Graph>,
+    pub reads: Arc<AttributeReads>,
+    unknown: Vec<bool>,
+    proofs: Arc<[OnceLock<Proof>]>,
+    configured: Arc<OnceLock<Configured>>,
+}
+
+impl Estate {
+    pub fn new(size: usize, shape: Shape) -> Self {
+        let names = (0..size).map(|at| Address::parse(&format!("n{at:07}")).unwrap());
+        let names: Vec<Address> = names.collect();
+        let edges = |at| shape(at).into_iter().map(|up| &names[up]);
+        let graph = Graph::new((0..size).map(|at| (names[at].clone(), edges(at))));
+        let mut reads = AttributeReads::default();
+        for at in 0..size {
+            graph
+                .upstream(at)
+                .iter()
+                .for_each(|up| reads.add(at, *up, "id"));
+        }
+        Self {
+            graph: Arc::new(graph),
+            reads: Arc::new(reads),
+            unknown: vec![false; size],
+            proofs: vec![OnceLock::new(); size].into(),
+            configured: Arc::default(),
+        }
+    }
+
+    /// The fewest nodes whose change reaches the last so many, and no others.
+    pub fn sources(&self, reach: usize) -> impl Iterator<Item = usize> {
+        let first = self.graph.len() - reach;
+        (first..self.graph.len())
+            .filter(move |at| self.graph.upstream(*at).iter().all(|up| *up < first))
+    }
+
+    /// The records after an apply.
+    pub fn records(&self) -> Records {
+        let block = &schema().resources[KIND].block;
+        let hash = hash::config_hash(&object(Data::Null, "made".into()), block, &[]).unwrap();
+        let record = |address: &Address| Kept {
+            version: Version::new(&hash),
+            value: Record {
+                provider: SOURCE.into(),
+                attributes: Attributes::parse(r#"{"id":"made","input":"made"}"#).unwrap(),
+                dependencies: self.dependencies(address),
+                config_hash: hash.clone(),
+                refreshed_at: Some(Time::EPOCH),
+                ..Record::new(address.clone(), Mode::Managed, KIND)
+            },
+        };
+        self.addresses()
+            .map(|address| (address.clone(), record(address)))
+            .collect()
+    }
+
+    fn addresses(&self) -> impl Iterator<Item = &Address> {
+        (0..self.graph.len()).map(|at| self.graph.address(at))
+    }
+
+    fn upstream(&self, address: &Address) -> &[usize] {
+        self.graph
+            .place(address)
+            .map_or(&[], |at| self.graph.upstream(at))
+    }
+}
+
+impl Specified for Estate {
+    fn settings(&self) -> Settings {
+        Settings {
+            refresh: Age::Never,
+            ..Settings::default()
+        }
+    }
+
+    fn providers(&self) -> Vec<ProviderDecl> {
+        vec![ProviderDecl {
+            key: String::new(),
+            address: Address::parse("$instant").unwrap(),
+            source: SOURCE.into(),
+            version: None,
+            position: None,
+        }]
+    }
+
+    fn nodes(&self) -> Vec<NodeDecl> {
+        let node = |address: &Address| NodeDecl {
+            address: address.clone(),
+            mode: Mode::Managed,
+            kind: KIND.into(),
+            source: SOURCE.into(),
+            provider_key: String::new(),
+            refresh: None,
+            lifecycle: Lifecycle::default(),
+            imports: false,
+            from: Vec::new(),
+            hangs_on: Vec::new(),
+            position: None,
+        };
+        self.addresses().map(node).collect()
+    }
+
+    fn dependencies(&self, address: &Address) -> Vec<Address> {
+        self.upstream(address)
+            .iter()
+            .map(|up| self.graph.address(*up).clone())
+            .collect()
+    }
+
+    fn attribute_reads(&self) -> AttributeReads {
+        AttributeReads::clone(&self.reads)
+    }
+
+    fn desired(&mut self, address: &Address, _: &Schema) -> Result<Data, SpecErrors> {
+        let waits = self.upstream(address).iter().any(|up| self.unknown[*up]);
+        Ok(object(
+            Data::Null,
+            if waits { Data::Unknown } else { "made".into() },
+        ))
+    }
+
+    fn fill(&mut self, address: &Address, _: &Schema, data: &Data) -> Result<(), SpecErrors> {
+        self.unknown[self.graph.place(address).unwrap()] = !data.is_wholly_known();
+        Ok(())
+    }
+
+    fn provider_config(&mut self, _: &str, _: &Schema) -> Result<Data, SpecErrors> {
+        Ok(Data::Map([].into()))
+    }
+
+    fn proof(&self, subject: Subject<'_>) -> Option<Proof> {
+        let Subject::Node(at) = subject else {
+            return None;
+        };
+        self.proofs[at].get().copied()
+    }
+
+    fn prove(&mut self, subject: Subject<'_>, proof: Proof) {
+        if let Subject::Node(at) = subject {
+            self.proofs[at].get_or_init(|| proof);
+        }
+    }
+
+    fn configured(&self, _: &str) -> Option<Configured> {
+        self.configured.get().cloned()
+    }
+
+    fn configure(&mut self, _: &str, configured: Configured) {
+        self.configured.get_or_init(|| configured);
+    }
+
+    fn settle(&mut self, _: &mut Recorded<'_>) -> Result<(), SpecErrors> {
+        Ok(())
+    }
+
+    fn open_containers(&self) -> Vec<OpenContainer> {
+        Vec::new()
+    }
+
+    fn fingerprint(&self) -> String {
+        String::new()
+    }
+
+    fn outputs(&self) -> Vec<OutputDecl> {
+        Vec::new()
+    }
+
+    fn output(&mut self, _: &str) -> Result<OutputValue, SpecErrors> {
+        unreachable!("no output is declared")
+    }
+
+    fn triggers(&mut self, _: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
+        unreachable!("no trigger is declared")
+    }
+
+    fn import(&mut self, _: &Address) -> Result<Data, SpecErrors> {
+        unreachable!("no import is declared")
+    }
+}

@@ -1,0 +1,108 @@
+//! A provider that plans at once, in this process: every change makes the `id` unknown.
+
+use pravo_actors::plugin::{Answer, Plugin, Plugins};
+use pravo_provider::{
+    Applied, ApplyRequest, Imported, PlanRequest, Planned, Read, ReadData, ReadRequest, Upgraded,
+};
+use pravo_state::{
+    Attribute, AttributeKind, Data, Diagnostic, Mode, ProviderSchema, Schema, Type, json,
+};
+use serde_json::Value;
+use std::pin::Pin;
+use std::sync::Arc;
+
+/// Its one type.
+pub const KIND: &str = "instant_thing";
+
+pub struct Instant;
+
+pub fn schema() -> ProviderSchema {
+    let attribute = |name: &str| Attribute {
+        name: name.to_owned(),
+        kind: AttributeKind::Value(Type::String),
+        required: name == "input",
+        optional: false,
+        computed: name == "id",
+        sensitive: false,
+        write_only: false,
+        deprecated: false,
+        description: String::new(),
+    };
+    let mut thing = Schema::default();
+    thing.block.attributes = ["id", "input"].map(attribute).into();
+    ProviderSchema {
+        resources: [(KIND.to_owned(), thing)].into(),
+        ..ProviderSchema::default()
+    }
+}
+
+pub fn object(id: Data, input: Data) -> Data {
+    Data::Map([("id".to_owned(), id), ("input".to_owned(), input)].into())
+}
+
+fn now<'a, T: Send + 'a>(answer: T) -> Answer<'a, T> {
+    Box::pin(std::future::ready(Ok(answer)))
+}
+
+impl Plugins for Instant {
+    fn launch<'a>(&'a self, _: &'a str) -> Answer<'a, Arc<dyn Plugin>> {
+        now(Arc::new(Self) as Arc<dyn Plugin>)
+    }
+}
+
+impl Plugin for Instant {
+    fn configure<'a>(&'a self, _: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+        now(Vec::new())
+    }
+
+    fn plans_destroy(&self) -> bool {
+        false
+    }
+
+    fn validate<'a>(&'a self, _: Mode, _: &'a str, _: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+        now(Vec::new())
+    }
+
+    fn upgrade<'a>(&'a self, _: &'a str, version: i64, raw: &'a Value) -> Answer<'a, Upgraded> {
+        now(Upgraded {
+            state: json::from_plain(raw).unwrap(),
+            version,
+            warnings: Vec::new(),
+        })
+    }
+
+    fn plan<'a>(&'a self, request: &'a PlanRequest) -> Answer<'a, Planned> {
+        now(Planned {
+            planned: object(Data::Unknown, request.config.get("input").unwrap().clone()),
+            private: Vec::new(),
+            identity: None,
+            requires_replace: Vec::new(),
+            legacy: false,
+            warnings: Vec::new(),
+        })
+    }
+
+    fn import<'a>(&'a self, _: &'a str, _: &'a str) -> Answer<'a, Imported> {
+        unreachable!("no import is declared")
+    }
+
+    fn read<'a>(&'a self, _: &'a ReadRequest) -> Answer<'a, Read> {
+        unreachable!("no record grows old")
+    }
+
+    fn read_data<'a>(&'a self, _: &'a str, _: &'a Data) -> Answer<'a, ReadData> {
+        unreachable!("no data source is declared")
+    }
+
+    fn apply<'a>(&'a self, _: &'a ApplyRequest) -> Answer<'a, Applied> {
+        unreachable!("nothing is applied")
+    }
+
+    fn stop(&self) -> Answer<'_, ()> {
+        now(())
+    }
+
+    fn close(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(async {})
+    }
+}

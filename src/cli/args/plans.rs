@@ -1,0 +1,186 @@
+//! Arguments of the commands that make, show and apply plans.
+
+use clap::Args;
+use pravo_actors::Options;
+use pravo_plan::Refresh;
+use pravo_plan::saved::Selection;
+use pravo_state::Address;
+use pravo_state::time::parse_span;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// How the state is approached, for each command that makes a plan.
+#[derive(Debug, Args)]
+pub(crate) struct Planning {
+    /// Read old records that the plan looks at (age), all old ones (expired), all, or none (false)
+    #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
+    #[arg(default_value = "age", hide_default_value = true)]
+    pub(crate) refresh: Refresh,
+    /// Keep trying for locks that others hold, such as 30s or 5m
+    #[arg(long, value_name = "DURATION", value_parser = parse_span)]
+    #[arg(default_value = "0s", hide_default_value = true)]
+    pub(crate) lock_timeout: Duration,
+}
+
+/// What is planned.
+#[derive(Debug, Args)]
+pub(crate) struct Scope {
+    /// Destroy everything that the state records
+    #[arg(long)]
+    pub(crate) destroy: bool,
+    /// Ask the providers about every resource, also about those that did not change
+    #[arg(long)]
+    full: bool,
+    /// Destroy these resources and create them again; may be repeated
+    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "destroy")]
+    replace: Vec<Addresses>,
+}
+
+/// Arguments of `plan`.
+#[derive(Debug, Args)]
+pub(crate) struct Plan {
+    /// How it is made.
+    #[command(flatten)]
+    pub(crate) planning: Planning,
+    /// What is planned.
+    #[command(flatten)]
+    pub(crate) scope: Scope,
+    /// Save the plan in this file, for "pravo apply FILE"
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: Option<PathBuf>,
+    /// Keep others from changing what the plan changes for so long, such as 15m
+    #[arg(long, value_name = "DURATION", value_parser = parse_span)]
+    pub(crate) reserve: Option<Duration>,
+    /// Exit with 2 when there are changes
+    #[arg(long)]
+    pub(crate) detailed_exitcode: bool,
+    /// With --json: list the resources that the plan left alone too
+    #[arg(long)]
+    pub(crate) include_skipped: bool,
+    /// With --json: hide sensitive values
+    #[arg(long)]
+    pub(crate) redact: bool,
+}
+
+/// Arguments of `why`.
+#[derive(Debug, Args)]
+pub(crate) struct Why {
+    /// Resources, data sources or the fields that hold them; all without any
+    #[arg(value_name = "ADDRESS", value_parser = Address::parse)]
+    pub(crate) addresses: Vec<Address>,
+    /// How the plan is made.
+    #[command(flatten)]
+    pub(crate) planning: Planning,
+    /// What is planned.
+    #[command(flatten)]
+    pub(crate) scope: Scope,
+}
+
+/// Arguments of `show`.
+#[derive(Debug, Args)]
+pub(crate) struct Show {
+    /// What "pravo plan -out FILE" wrote
+    pub(crate) file: PathBuf,
+    /// With --json: hide sensitive values
+    #[arg(long)]
+    pub(crate) redact: bool,
+}
+
+/// Arguments of `drift`.
+#[derive(Debug, Args)]
+pub(crate) struct Drift {
+    /// Read only records that are older than their refresh age, the oldest first
+    #[arg(long)]
+    pub(crate) due: bool,
+    /// With --due: read at most so many
+    #[arg(long, value_name = "N", requires = "due")]
+    pub(crate) limit: Option<std::num::NonZeroUsize>,
+}
+
+/// Arguments of `apply`.
+#[derive(Debug, Args)]
+pub(crate) struct Apply {
+    /// A saved plan, which is applied without asking
+    #[arg(conflicts_with_all = ["destroy", "full", "replace", "refresh", "reserve"])]
+    pub(crate) file: Option<PathBuf>,
+    /// Apply only these changes of the saved plan; may be repeated
+    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses)]
+    only: Vec<Addresses>,
+    /// Leave out these changes of the saved plan, and those that need them
+    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "only")]
+    except: Vec<Addresses>,
+    /// How it is done.
+    #[command(flatten)]
+    pub(crate) doing: Destroy,
+    /// What is planned.
+    #[command(flatten)]
+    pub(crate) scope: Scope,
+}
+
+/// Arguments of `destroy`, which `apply` has too.
+#[derive(Debug, Args)]
+pub(crate) struct Destroy {
+    /// Do not ask
+    #[arg(long)]
+    pub(crate) auto_approve: bool,
+    /// Keep others from changing what the plan changes for so long, or until it is applied
+    #[arg(long, value_name = "DURATION", value_parser = parse_span)]
+    pub(crate) reserve: Option<Duration>,
+    /// How the plan is made.
+    #[command(flatten)]
+    pub(crate) planning: Planning,
+}
+
+impl Planning {
+    /// The options of the engine.
+    pub(crate) fn options(&self, destroy: bool) -> Options {
+        Options {
+            destroy,
+            refresh: self.refresh,
+            lock_timeout: self.lock_timeout,
+            ..Options::default()
+        }
+    }
+}
+
+impl Scope {
+    /// The options of the engine.
+    pub(crate) fn options(&self, planning: &Planning) -> Options {
+        Options {
+            full: self.full,
+            replace: joined(&self.replace),
+            ..planning.options(self.destroy)
+        }
+    }
+}
+
+impl Apply {
+    /// Which changes of the saved plan are asked for.
+    pub(crate) fn selection(&self) -> Selection {
+        match (&self.only[..], &self.except[..]) {
+            ([], []) => Selection::All,
+            ([], except) => Selection::Except(joined(except)),
+            (only, _) => Selection::Only(joined(only)),
+        }
+    }
+}
+
+/// The value of a flag that takes addresses between commas.
+#[derive(Clone, Debug)]
+struct Addresses(Vec<Address>);
+
+fn joined(values: &[Addresses]) -> Vec<Address> {
+    values.iter().flat_map(|value| value.0.clone()).collect()
+}
+
+/// Reads addresses between commas. A comma inside a quoted label belongs to the label.
+fn addresses(text: &str) -> Result<Addresses, String> {
+    let (mut quoted, mut escaped) = (false, false);
+    let parts = text.split(|character| {
+        quoted ^= character == '"' && !escaped;
+        escaped = character == '\\' && !escaped;
+        character == ',' && !quoted
+    });
+    let all = parts.map(|part| Address::parse(part.trim()));
+    all.collect::<Result<_, _>>().map(Addresses)
+}

@@ -1,0 +1,116 @@
+//! The file of a saved plan: readable by its owner alone, and replaced whole or not at all.
+
+use crate::exit::Failure;
+use pravo_plan::saved::Saved;
+use pravo_state::diagnostic::shell_word;
+use std::fmt;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::Path;
+use tempfile::NamedTempFile;
+
+/// Where a saved plan lies, from the root.
+#[derive(Clone, Copy)]
+pub(super) struct PlanFile<'a>(pub(super) &'a Path);
+
+impl<'a> PlanFile<'a> {
+    /// A place that a plan can be saved at. Asked before the plan is made, which may take long.
+    ///
+    /// # Errors
+    /// Why nothing can be written there.
+    pub(super) fn to_write(path: &'a Path) -> Result<Self, Failure> {
+        let file = Self(path);
+        if path
+            .extension()
+            .is_some_and(|ending| ending.eq_ignore_ascii_case("cue"))
+        {
+            return Err(file.unwritten("files that end in .cue belong to the specification"));
+        }
+        if fs::symlink_metadata(path).is_ok_and(|found| !found.is_file()) {
+            return Err(file.unwritten("it is not a regular file"));
+        }
+        match NamedTempFile::new_in(file.folder()) {
+            Ok(_) => Ok(file),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                Err(file.unwritten("its folder does not exist"))
+            }
+            Err(error) => Err(file.unwritten(error.kind())),
+        }
+    }
+
+    /// Reads the plan.
+    ///
+    /// # Errors
+    /// What the file is instead.
+    pub(super) fn read(self) -> Result<Saved, Failure> {
+        let bytes = fs::read(self.0).map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound if self.0.is_relative() => {
+                "does not exist in the root".to_owned()
+            }
+            _ => format!("cannot be read: {error}"),
+        });
+        let saved = bytes.and_then(|bytes| Saved::parse(&bytes));
+        Ok(saved.map_err(|problem| {
+            format!("{self} {problem}; \"pravo plan -out FILE\" saves a plan")
+        })?)
+    }
+
+    /// Writes the plan.
+    ///
+    /// # Errors
+    /// What the system said; the file is as it was.
+    pub(super) fn write(self, saved: &Saved) -> Result<(), Failure> {
+        let write = || -> io::Result<()> {
+            let mut file = NamedTempFile::new_in(self.folder())?;
+            file.write_all(&saved.to_bytes()?)?;
+            file.as_file().sync_all()?;
+            file.persist(self.0)?;
+            Ok(())
+        };
+        write().map_err(|error| self.unwritten(error))
+    }
+
+    /// Changes the plan as the file holds it now: another apply may have marked its own part.
+    ///
+    /// # Errors
+    /// A file that can't be written, or that holds another plan than `known` by now.
+    pub(super) fn update(
+        self,
+        known: &Saved,
+        change: impl FnOnce(&mut Saved),
+    ) -> Result<Saved, Failure> {
+        let target = fs::canonicalize(self.0)
+            .ok()
+            .filter(|target| target.is_file());
+        let target = target.ok_or_else(|| self.unwritten("it is not a regular file"))?;
+        let target = PlanFile(&target);
+        // Where folders can't be locked a mark may be lost, which makes the plan stale.
+        let _turn = File::open(target.folder()).and_then(|folder| folder.lock().map(|()| folder));
+        let mut saved = self.read()?;
+        if saved.plan.header != known.plan.header {
+            return Err(Failure::new(format!("{self} holds another plan by now")));
+        }
+        change(&mut saved);
+        target.write(&saved).map(|()| saved)
+    }
+
+    /// The command that applies it, in its root.
+    pub(super) fn command(self) -> String {
+        format!("pravo apply {}", shell_word(&self.to_string()))
+    }
+
+    fn folder(self) -> &'a Path {
+        let folder = self.0.parent().filter(|folder| *folder != Path::new(""));
+        folder.unwrap_or(Path::new("."))
+    }
+
+    fn unwritten(self, why: impl fmt::Display) -> Failure {
+        Failure::new(format!("the plan cannot be saved to {self}: {why}"))
+    }
+}
+
+impl fmt::Display for PlanFile<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.display().fmt(f)
+    }
+}

@@ -1,0 +1,32 @@
+//! `pravo show`: prints a saved plan. It needs no specification, no state and no provider.
+
+use super::apply::warn;
+use super::plan::as_json;
+use super::plan_file::PlanFile;
+use crate::args;
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use crate::render;
+use pravo_plan::{Header, Shown};
+
+/// Runs the command.
+pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Failure> {
+    let plan = PlanFile(&arguments.file).read()?.plan;
+    warn(context, &plan);
+    context.screen.result(&if context.global.json {
+        as_json(plan, Shown::Planned, arguments.redact)
+    } else {
+        let Header {
+            created,
+            command,
+            actor,
+            ..
+        } = &plan.header;
+        let actor = actor
+            .as_ref()
+            .map_or_else(String::new, |actor| format!(", actor {actor}"));
+        let text = render::plan::plan(&plan, context.screen.paint);
+        format!("Saved plan created {created} by \"{command}\"{actor}\n\n{text}")
+    });
+    Ok(Code::Done)
+}

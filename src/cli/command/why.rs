@@ -1,0 +1,105 @@
+//! `pravo why`: makes a plan and prints the reasons of each change and each skip.
+
+use super::apply::warn;
+use super::run::Run;
+use crate::args;
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use pravo_actors::Options;
+use pravo_plan::{Action, Plan, Reason};
+use pravo_state::{Address, json};
+use std::collections::HashMap;
+
+/// What is said of one node.
+struct Answer<'a> {
+    address: &'a Address,
+    action: Action,
+    reasons: &'a [Reason],
+    /// The nodes directly below it that the plan changes too.
+    reaches: Vec<&'a str>,
+}
+
+/// Runs the command.
+pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Failure> {
+    let mut context = context.clone();
+    context.screen.quiet = true;
+    let options = Options {
+        explain: true,
+        ..arguments.scope.options(&arguments.planning)
+    };
+    let plan = Run::start(&context, options)?.plan()?;
+    warn(&context, &plan);
+    let all = answers(&plan);
+    let chosen = choose(&all, &arguments.addresses)?.into_iter();
+    context.screen.result(&match context.global.json {
+        true => json::pretty(&chosen.map(Answer::document).collect::<Vec<_>>()),
+        false => chosen.map(Answer::text).collect(),
+    });
+    Ok(Code::Done)
+}
+
+/// An answer for every node: declared ones in the order of the specification, then the others.
+fn answers(plan: &Plan) -> Vec<Answer<'_>> {
+    let changed = plan.changes.iter().map(|change| {
+        let reached = change
+            .dependents
+            .iter()
+            .filter(|node| plan.expects.contains_key(*node));
+        Answer {
+            address: &change.address,
+            action: change.action,
+            reasons: &change.reasons,
+            reaches: reached.map(Address::as_str).collect(),
+        }
+    });
+    let left = plan.left_alone.iter().map(|node| Answer {
+        address: &node.address,
+        action: Action::NoOp,
+        reasons: &node.reasons,
+        reaches: Vec::new(),
+    });
+    let mut all: Vec<Answer<'_>> = changed.chain(left).collect();
+    let places: HashMap<&Address, usize> = plan.order.iter().zip(0..).collect();
+    all.sort_by_cached_key(|answer| places.get(answer.address).copied().unwrap_or(usize::MAX));
+    all
+}
+
+fn choose<'a>(all: &'a [Answer<'a>], asked: &[Address]) -> Result<Vec<&'a Answer<'a>>, String> {
+    if asked.is_empty() {
+        return Ok(all.iter().collect());
+    }
+    let mut chosen = Vec::new();
+    for path in asked {
+        let before = chosen.len();
+        chosen.extend(
+            all.iter()
+                .filter(|answer| answer.address.is_in(path.as_str())),
+        );
+        if chosen.len() == before {
+            return Err(format!(
+                "the plan has no resource {path}; \"pravo why\" lists all"
+            ));
+        }
+    }
+    Ok(chosen)
+}
+
+impl Answer<'_> {
+    fn text(&self) -> String {
+        let mut text = format!("{}: {}\n", self.address, self.action.as_str());
+        text.extend(self.reasons.iter().map(|reason| format!("  - {reason}\n")));
+        if !self.reaches.is_empty() {
+            text.push_str(&format!("  reaches: {}\n", self.reaches.join(", ")));
+        }
+        text
+    }
+
+    fn document(&self) -> serde_json::Value {
+        serde_json::json!({
+            "addr": self.address,
+            "action": self.action.as_str(),
+            "reasons": self.reasons.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            "reaches": self.reaches,
+        })
+    }
+}

@@ -1,0 +1,125 @@
+//! The events of `apply --json`: one object a line, none with a sensitive value.
+
+use crate::exit::{self, Code};
+use pravo_actors::Applied;
+use pravo_plan::{Plan, Summary};
+use pravo_state::{Diagnostic, Event, Operation};
+use serde_json::{Map, Value, json};
+
+/// The first event.
+pub(crate) fn version() -> Value {
+    json!({"type": "version", "format": 1})
+}
+
+/// The last event.
+pub(crate) fn end(code: Code) -> Value {
+    json!({"type": "end", "exit_code": code as u8})
+}
+
+/// An error or a warning.
+pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
+    let mut event = exit::entry(diagnostic);
+    if let Value::Object(fields) = &mut event {
+        fields.shift_insert(0, "type".to_owned(), "diagnostic".into());
+    }
+    event
+}
+
+/// What is about to be applied: each change, then their counts.
+pub(crate) fn of_plan(plan: &Plan) -> impl Iterator<Item = Value> {
+    let mut summary = Summary::default();
+    plan.changes.iter().for_each(|change| summary.count(change));
+    let changes = plan.changes.iter().map(|change| {
+        json!({
+            "type": "planned_change",
+            "addr": change.address,
+            "resource_type": change.type_name,
+            "action": change.action.as_str(),
+            "reasons": change.reasons.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        })
+    });
+    changes.chain([json!({
+        "type": "change_summary",
+        "operation": "plan",
+        "add": summary.add,
+        "change": summary.change,
+        "destroy": summary.destroy,
+        "forget": summary.forget,
+    })])
+}
+
+/// What was applied, then the outputs.
+pub(crate) fn of_applied(applied: &Applied) -> [Value; 2] {
+    let outputs = applied.outputs.0.iter().map(|(name, output)| {
+        let shown = match output.sensitive {
+            true => json!({"sensitive": true}),
+            false => json!({"sensitive": false, "value": output.value}),
+        };
+        (name.clone(), shown)
+    });
+    let summary = json!({
+        "type": "change_summary",
+        "operation": "apply",
+        "add": applied.added,
+        "change": applied.changed,
+        "destroy": applied.destroyed,
+        "forget": applied.forgotten,
+        "failed": applied.failed,
+        "not_started": applied.not_started,
+        "txn": applied.txn,
+    });
+    [
+        summary,
+        json!({"type": "outputs", "outputs": outputs.collect::<Map<_, _>>()}),
+    ]
+}
+
+/// Something that happened in the engine; nothing for what is not reported.
+pub(crate) fn of_run(event: &Event) -> Option<Value> {
+    let (kind, addr, operation, elapsed, id) = match event {
+        Event::LocksAcquired { count } => return Some(json!({"type": "lock", "count": count})),
+        Event::Started {
+            addr,
+            operation,
+            id,
+        } => ("start", addr, operation, None, id),
+        Event::Progressed {
+            addr,
+            operation,
+            elapsed,
+        } => ("progress", addr, operation, Some(elapsed), &None),
+        Event::Completed {
+            addr,
+            operation,
+            elapsed,
+            id,
+        } => ("complete", addr, operation, Some(elapsed), id),
+        Event::Failed {
+            addr,
+            operation,
+            elapsed,
+        } => ("errored", addr, operation, Some(elapsed), &None),
+        _ => return None,
+    };
+    let mut event = json!({"type": kind, "addr": addr, "operation": word(*operation)});
+    if let Some(elapsed) = elapsed {
+        event["elapsed_ms"] = json!(elapsed.as_millis());
+    }
+    if let Some(id) = id {
+        event["id"] = json!(id);
+    }
+    Some(event)
+}
+
+fn word(operation: Operation) -> &'static str {
+    match operation {
+        Operation::Refresh => "refresh",
+        Operation::Read => "read",
+        Operation::Create | Operation::Replace => "create",
+        Operation::Update => "update",
+        Operation::Delete | Operation::DeleteForReplacement => "delete",
+        Operation::Import => "import",
+        Operation::Open => "open",
+        Operation::Close => "close",
+    }
+}

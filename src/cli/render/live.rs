@@ -1,0 +1,140 @@
+//! The live view of a run on a terminal: what runs, for how long, and how much is done.
+//!
+//! It is drawn below the cursor, which stays where it is. So a question of a plugin stays readable,
+//! and a window that changes its width can't make pravo erase lines that it printed for good.
+
+use super::progress;
+use pravo_state::{Address, Event, Operation};
+use std::time::{Duration, Instant};
+
+/// Erases everything behind the cursor.
+pub(crate) const ERASE: &str = "\x1b[J";
+
+/// How many calls are listed at most.
+const MOST: usize = 10;
+
+/// What a run is doing.
+#[derive(Debug, Default)]
+pub(crate) struct Live {
+    /// The calls, the oldest first.
+    calls: Vec<(Address, Operation, Instant)>,
+    /// In an apply: when it began, how many nodes are done, and of how many.
+    apply: Option<(Instant, usize, usize)>,
+}
+
+impl Live {
+    /// Follows an event. Answers whether the view says all there is to say of it.
+    pub(crate) fn take(&mut self, event: &Event, now: Instant) -> bool {
+        match event {
+            Event::Started {
+                addr, operation, ..
+            } => self.calls.push((addr.clone(), *operation, now)),
+            Event::Completed { addr, .. } | Event::Failed { addr, .. } => {
+                self.calls.retain(|(running, ..)| running != addr)
+            }
+            Event::LocksAcquired { count } => self.apply = Some((now, 0, *count)),
+            Event::Advanced { done, total } => {
+                self.apply = self.apply.map(|(began, ..)| (began, *done, *total))
+            }
+            Event::TransactionClosed { .. } => self.apply = None,
+            _ => {}
+        }
+        matches!(event, Event::Progressed { .. } | Event::Advanced { .. })
+    }
+
+    /// The lines for a window of so many columns and rows; they take half of it at most.
+    pub(crate) fn lines(&self, (columns, rows): (usize, usize), now: Instant) -> Vec<String> {
+        let running = self.calls.len();
+        let last = match self.apply {
+            _ if rows < 2 => return Vec::new(),
+            None if running == 0 => return Vec::new(),
+            None => format!("{running} running"),
+            Some((began, done, total)) => format!(
+                "{done} of {total} done, {running} running, {}",
+                span(now - began)
+            ),
+        };
+        let calls = self.calls.iter().take(MOST.min(rows / 2 - 1));
+        let line = |(address, operation, began): &(Address, Operation, Instant)| {
+            format!(
+                "{:>6} {address}: {}",
+                span(now - *began),
+                progress::running(*operation)
+            )
+        };
+        calls
+            .map(line)
+            .chain([last])
+            .map(|line| cut(line, columns))
+            .collect()
+    }
+}
+
+/// What draws lines below the cursor and puts it back.
+pub(crate) fn below_cursor(lines: &[String]) -> String {
+    // Going down first scrolls where there is no room. Wrapping is off, for wide characters.
+    let (down, count) = ("\x1bD".repeat(lines.len()), lines.len());
+    let text = lines.join("\x1b[K\r\n");
+    format!("{down}\x1b[{count}A\x1b7\x1b[?7l\r\n{text}{ERASE}\x1b[?7h\x1b8")
+}
+
+/// Shortens a line so that it leaves the last column free.
+fn cut(line: String, columns: usize) -> String {
+    match line.chars().count() < columns {
+        true => line,
+        false => line
+            .chars()
+            .take(columns.saturating_sub(2))
+            .chain(['…'])
+            .collect(),
+    }
+}
+
+fn span(time: Duration) -> String {
+    match time.as_secs() {
+        seconds @ ..60 => format!("{seconds}s"),
+        seconds @ 60..3600 => format!("{}m{:02}s", seconds / 60, seconds % 60),
+        seconds => format!("{}h{:02}m", seconds / 3600, seconds / 60 % 60),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_view_fits_any_window_however_long_the_run() {
+        let (mut live, began) = (Live::default(), Instant::now());
+        live.take(&Event::LocksAcquired { count: 500 }, began);
+        live.take(
+            &Event::Advanced {
+                done: 7,
+                total: 500,
+            },
+            began,
+        );
+        for number in 0..64 {
+            let addr = Address::parse(&format!("größe.server{number}")).unwrap();
+            live.take(
+                &Event::Started {
+                    addr,
+                    operation: Operation::Create,
+                    id: None,
+                },
+                began,
+            );
+        }
+        let later = began + Duration::from_secs(30 * 3600 + 300);
+        let want = [
+            "30h05m größe.server0: Creating...",
+            "7 of 500 done, 64 running, 30h05m",
+        ];
+        assert_eq!(live.lines((80, 4), later), want);
+        for (columns, rows) in (1..50).flat_map(|columns| (1..30).map(move |rows| (columns, rows)))
+        {
+            let lines = live.lines((columns, rows), later);
+            assert!(lines.len() <= rows / 2);
+            assert!(lines.iter().all(|line| line.chars().count() <= columns));
+        }
+    }
+}

@@ -1,0 +1,218 @@
+//! A plan as a file: everything that `show` and `apply` need, and what of it is applied already.
+
+pub(crate) mod forms;
+mod part;
+
+pub use part::{Part, Selection, Unselectable};
+
+use crate::{Change, Plan, Shown, document};
+use pravo_state::{Address, Block, Record, Revision, TransactionId};
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The version of the file's form. It rises when an earlier release would misread a file.
+const FORMAT: u64 = 1;
+
+/// What the specification took from the machine that planned. The apply takes the same.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Inputs {
+    /// The system variables of `-T`.
+    pub system: Option<Vec<(String, String)>>,
+    /// The variables that `#Env` read; nothing for one that was not set.
+    pub environment: BTreeMap<String, Option<String>>,
+}
+
+/// A saved plan.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Saved {
+    /// The plan. Of an applied change it expects the record that the apply left.
+    pub plan: Plan,
+    /// What it was made with besides files and tags.
+    pub inputs: Inputs,
+    /// Whether all of it is applied, the outputs too.
+    pub finished: bool,
+}
+
+/// What every format begins with.
+#[derive(Deserialize)]
+struct Head {
+    format: u64,
+    pravo: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct File<'a> {
+    format: u64,
+    pravo: String,
+    /// For other programs; pravo makes it anew from the rest.
+    #[serde(skip_deserializing)]
+    document: serde_json::Value,
+    saved: Cow<'a, Saved>,
+    /// The schema of each changed type, so that the plan can be shown without its providers.
+    schemas: BTreeMap<String, Cow<'a, Block>>,
+}
+
+fn schema_key(change: &Change) -> String {
+    format!("{} {} {}", change.provider, change.mode, change.type_name)
+}
+
+impl Saved {
+    /// A plan of which nothing is applied yet.
+    pub fn new(plan: Plan, inputs: Inputs) -> Self {
+        Self {
+            plan,
+            inputs,
+            finished: false,
+        }
+    }
+
+    /// The bytes of the file.
+    ///
+    /// # Errors
+    /// A value that JSON can't hold.
+    pub fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
+        let changes = self.plan.changes.iter();
+        let schemas = changes.map(|change| (schema_key(change), Cow::Borrowed(&*change.schema)));
+        let mut bytes = serde_json::to_vec(&File {
+            format: FORMAT,
+            pravo: env!("CARGO_PKG_VERSION").to_owned(),
+            document: document(&self.plan, Shown::Planned),
+            saved: Cow::Borrowed(self),
+            schemas: schemas.collect(),
+        })?;
+        bytes.push(b'\n');
+        Ok(bytes)
+    }
+
+    /// Reads the bytes of a file.
+    ///
+    /// # Errors
+    /// What the file is instead, as the rest of a sentence that begins with its name. It quotes
+    /// nothing of the file, which may hold secrets.
+    pub fn parse(bytes: &[u8]) -> Result<Self, String> {
+        let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+        check_format(bytes)?;
+        let file: File<'_> = serde_json::from_slice(bytes).map_err(|error| damaged(&error))?;
+        let schemas = file.schemas.into_iter();
+        let schemas: BTreeMap<_, _> = schemas
+            .map(|(key, block)| (key, Arc::new(block.into_owned())))
+            .collect();
+        let mut saved = file.saved.into_owned();
+        let plan = &mut saved.plan;
+        for change in &mut plan.changes {
+            let address = &change.address;
+            let (Some(schema), Some(frozen), true) = (
+                schemas.get(&schema_key(change)),
+                plan.frozen.get_mut(address),
+                plan.expects.contains_key(address),
+            ) else {
+                return Err(format!(
+                    "is damaged: a part of the change of {address} is missing"
+                ));
+            };
+            change.schema = Arc::clone(schema);
+            frozen.prior = change.before.clone().unwrap_or_default();
+            frozen.planned = change.after.clone().unwrap_or_default();
+        }
+        Ok(saved)
+    }
+
+    /// Marks changes as applied, each with the record that it left.
+    pub fn mark(&mut self, txn: &TransactionId, done: &BTreeMap<Address, Revision>) {
+        for change in &mut self.plan.changes {
+            if let Some(revision) = done.get(&change.address) {
+                change.applied = Some(txn.clone());
+                self.plan
+                    .expects
+                    .insert(change.address.clone(), revision.clone());
+            }
+        }
+    }
+
+    /// Why the plan no longer holds in a root, a line each; nothing if it does.
+    pub fn stale<'a>(
+        &self,
+        root: &Root<'_>,
+        record: impl Fn(&Address) -> Option<&'a Record>,
+    ) -> Vec<String> {
+        let header = &self.plan.header;
+        let mut reasons = Vec::new();
+        if header.fingerprint != root.fingerprint {
+            reasons.push("the configuration changed since the plan was made".to_owned());
+        }
+        for provider in &self.plan.providers {
+            let now = root.versions.get(provider.source.as_str()).copied();
+            if now != Some(&provider.version) {
+                let (now, then) = (
+                    now.map_or("not in use", version),
+                    version(&provider.version),
+                );
+                reasons.push(format!(
+                    "provider {} is {now}, the plan was made with {then}",
+                    provider.key
+                ));
+            }
+        }
+        match root.lineage {
+            None => reasons.push("the state that the plan was made from is not here".to_owned()),
+            Some(lineage) if lineage != header.lineage => {
+                reasons.push("the state has another lineage".to_owned())
+            }
+            Some(_) => {
+                let moved = crate::stale::stale(&self.rest().plan, record);
+                reasons.extend(moved.iter().map(ToString::to_string));
+            }
+        }
+        reasons
+    }
+}
+
+/// The root in which a saved plan is about to be applied.
+#[derive(Debug)]
+pub struct Root<'a> {
+    /// The fingerprint of its files.
+    pub fingerprint: &'a str,
+    /// The lineage of its state, if it has one.
+    pub lineage: Option<&'a str>,
+    /// The installed version of each provider, by source.
+    pub versions: BTreeMap<&'a str, &'a str>,
+}
+
+fn version(text: &str) -> &str {
+    if text.is_empty() {
+        "a build without a version"
+    } else {
+        text
+    }
+}
+
+fn check_format(bytes: &[u8]) -> Result<(), String> {
+    Err(match serde_json::from_slice::<Head>(bytes) {
+        Ok(Head { pravo: None, .. }) => "is a JSON document and no saved plan".to_owned(),
+        Ok(Head { format: FORMAT, .. }) => return Ok(()),
+        Ok(Head { format, .. }) => {
+            format!("was saved by another version of pravo (format {format}, want {FORMAT})")
+        }
+        Err(error) if bytes.starts_with(b"{\"format\"") => damaged(&error),
+        Err(_) => match bytes {
+            [] => "is empty",
+            [b'P', b'K', ..] => "is an archive, as the plans of OpenTofu and Terraform are",
+            [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => "is UTF-16 text; a saved plan is UTF-8",
+            _ => "is no saved plan",
+        }
+        .to_owned(),
+    })
+}
+
+fn damaged(error: &serde_json::Error) -> String {
+    match error.is_eof() {
+        true => "is cut off".to_owned(),
+        false => format!(
+            "is damaged at line {}, column {}",
+            error.line(),
+            error.column()
+        ),
+    }
+}

@@ -1,0 +1,166 @@
+//! Chooses the changes of a saved plan that one apply makes.
+
+use super::Saved;
+use crate::{Action, Change, Plan};
+use pravo_state::Address;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Which changes are asked for.
+#[derive(Clone, Debug)]
+pub enum Selection {
+    /// All that are not applied yet.
+    All,
+    /// These.
+    Only(Vec<Address>),
+    /// All but these and those that need them.
+    Except(Vec<Address>),
+}
+
+/// Why a selection can't be applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Unselectable {
+    /// The plan has no change of this node.
+    NoChange(Address),
+    /// It lacks changes that those in it need.
+    NotClosed {
+        /// What it lacks, sorted.
+        missing: Vec<Address>,
+        /// The smallest selection that lacks nothing, sorted.
+        closed: Vec<Address>,
+    },
+}
+
+/// What one apply does of a saved plan.
+#[derive(Clone, Debug)]
+pub struct Part {
+    /// The plan, with the chosen changes alone.
+    pub plan: Plan,
+    /// The nodes whose changes wait for a later apply.
+    pub later: Vec<Address>,
+}
+
+type Nodes<'a> = BTreeSet<&'a Address>;
+
+/// Whether people count it as a change. The others only write a record, and go with whatever needs
+/// them.
+fn counts(change: &Change) -> bool {
+    change.action != Action::NoOp || change.is_change()
+}
+
+/// These nodes, and all that the edges lead to.
+fn closure<'a>(mut found: Nodes<'a>, edges: &'a BTreeMap<Address, Vec<Address>>) -> Nodes<'a> {
+    let mut open: Vec<&Address> = found.iter().copied().collect();
+    while let Some(node) = open.pop() {
+        open.extend(
+            edges
+                .get(node)
+                .into_iter()
+                .flatten()
+                .filter(|next| found.insert(next)),
+        );
+    }
+    found
+}
+
+impl Part {
+    /// How many changes it has.
+    pub fn count(&self) -> usize {
+        self.plan
+            .changes
+            .iter()
+            .filter(|change| counts(change))
+            .count()
+    }
+}
+
+impl Saved {
+    /// The changes that are not applied yet.
+    pub fn pending(&self) -> impl Iterator<Item = &Change> {
+        self.plan
+            .changes
+            .iter()
+            .filter(|change| change.applied.is_none())
+    }
+
+    /// How many changes remain.
+    pub fn remaining(&self) -> usize {
+        self.pending().filter(|change| counts(change)).count()
+    }
+
+    /// The part that a selection asks for.
+    ///
+    /// # Errors
+    /// A name that is no change, or a change without those that it needs.
+    pub fn select(&self, selection: &Selection) -> Result<Part, Unselectable> {
+        match selection {
+            Selection::All => Ok(self.rest()),
+            Selection::Only(names) => self.only(self.named(names)?),
+            Selection::Except(names) => Ok(self.except(self.named(names)?)),
+        }
+    }
+
+    /// All that is not applied yet.
+    pub(super) fn rest(&self) -> Part {
+        self.part(|_| true)
+    }
+
+    /// The pending changes among these names.
+    fn named<'a>(&self, names: &'a [Address]) -> Result<Nodes<'a>, Unselectable> {
+        if let Some(name) = names
+            .iter()
+            .find(|name| !self.plan.expects.contains_key(*name))
+        {
+            return Err(Unselectable::NoChange(name.clone()));
+        }
+        let pending: Nodes<'_> = self.pending().map(|change| &change.address).collect();
+        Ok(names.iter().filter(|name| pending.contains(name)).collect())
+    }
+
+    fn only(&self, named: Nodes<'_>) -> Result<Part, Unselectable> {
+        let needed = closure(named.clone(), &self.plan.needs);
+        let counted = self.pending().filter(|change| counts(change));
+        let counted: Nodes<'_> = counted.map(|change| &change.address).collect();
+        let missing = &(&counted & &needed) - &named;
+        if !missing.is_empty() {
+            return Err(Unselectable::NotClosed {
+                closed: (&missing | &named).into_iter().cloned().collect(),
+                missing: missing.into_iter().cloned().collect(),
+            });
+        }
+        let is_last = counted.is_subset(&needed);
+        Ok(self.part(|address| is_last || needed.contains(address)))
+    }
+
+    fn except(&self, named: Nodes<'_>) -> Part {
+        let mut needed_by: BTreeMap<Address, Vec<Address>> = BTreeMap::new();
+        for (node, needs) in &self.plan.needs {
+            for need in needs {
+                needed_by
+                    .entry(need.clone())
+                    .or_default()
+                    .push(node.clone());
+            }
+        }
+        let left = closure(named, &needed_by);
+        self.part(|address| !left.contains(address))
+    }
+
+    fn part(&self, is_chosen: impl Fn(&Address) -> bool) -> Part {
+        let pending = self.pending().map(|change| &change.address);
+        let (chosen, later): (Nodes<'_>, Nodes<'_>) = pending.partition(|node| is_chosen(node));
+        let needed = closure(chosen.clone(), &self.plan.needs);
+        let mut plan = self.plan.clone();
+        plan.changes
+            .retain(|change| chosen.contains(&change.address));
+        // What an earlier part wrote is read by this one.
+        plan.reads.extend(
+            plan.expects
+                .extract_if(.., |address, _| !chosen.contains(address)),
+        );
+        plan.reads.retain(|address, _| needed.contains(address));
+        Part {
+            plan,
+            later: later.into_iter().cloned().collect(),
+        }
+    }
+}

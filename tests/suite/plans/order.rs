@@ -1,0 +1,90 @@
+//! Orders that servers insist on.
+
+use super::{edit, has, standing};
+use serde_json::json;
+
+#[test]
+fn what_is_in_use_goes_after_its_user_has_left_it_also_in_parts() {
+    let estate = standing("monitor: T; pool: T & {note: monitor.id}");
+    edit(&estate, "pool: T");
+    estate.ends(0, "plan -out p");
+    has(
+        &estate.ends(1, "apply p -only monitor"),
+        "it also needs pool",
+    );
+    estate.ends(0, "apply p");
+    assert_eq!(estate.deeds(), ["update pool", "delete monitor"]);
+}
+
+#[test]
+fn an_object_that_is_made_first_takes_its_users_into_its_part() {
+    let text = |name| {
+        format!(
+            "cert: T & {{name: \"{name}\", $lifecycle: create_before_destroy: true}}
+         web: T & {{note: cert.id}}"
+        )
+    };
+    let estate = standing(&text("old"));
+    edit(&estate, &text("new"));
+    estate.ends(0, "plan -out p");
+    has(&estate.ends(1, "apply p -only cert"), "it also needs web");
+    estate.ends(0, "apply p -only cert,web");
+    assert_eq!(estate.deeds(), ["create new", "update web", "delete old"]);
+}
+
+#[test]
+fn exchanging_what_a_replaced_resource_reads_is_no_cycle() {
+    for text in [
+        "new: T; page: T & {name: \"\\(new.id)\"}",
+        "page: T & {name: \"\\(new.id)\"}; new: T",
+    ] {
+        let estate = standing(&text.replace("new", "old"));
+        edit(&estate, text);
+        estate.apply();
+        let mut deeds = estate.deeds();
+        deeds[2..].sort();
+        assert_eq!(
+            deeds,
+            [
+                "create new",
+                "delete made-old",
+                "create made-new",
+                "delete old"
+            ]
+        );
+    }
+}
+
+#[test]
+fn a_cycle_names_its_members_alone_before_any_provider_starts() {
+    let estate = standing("z: T");
+    edit(
+        &estate,
+        "c: T & {note: a.id}; b: T & {note: p}; p: q; q: c.id; a: T & {note: b.id}; z: T & {note: a.id}",
+    );
+    let told = estate.ends(6, "plan");
+    has(&told, "dependency cycle between a, b, c\n");
+    assert_eq!(estate.ends(6, "plan"), told);
+    assert!(estate.log().is_empty());
+}
+
+#[test]
+fn resources_whose_configured_instance_was_removed_ask_for_it() {
+    let estate = standing(
+        "$west: test.#Provider & {endpoint: \"west\"}; a: $west.#Resource.test_thing & {name: \"a\"}",
+    );
+    edit(&estate, "");
+    let told = estate.ends(1, "plan");
+    has(&told, "records need it: a\n");
+    has(&told, "put $west back for one apply");
+}
+
+#[test]
+fn a_replacement_that_fails_half_way_leaves_its_reader_alone() {
+    let mut estate = standing("p: T; q: T & {note: p.id}");
+    edit(&estate, "p: T & {name: \"p2\"}; q: T & {note: p.id}");
+    estate.rules = json!([{"call": "apply", "name": "p2", "error": "no room", "state": "null"}]);
+    estate.fail();
+    assert_eq!(estate.deeds(), ["delete p", "create p2"]);
+    has(&estate.plan(), "p (test_thing) will be created");
+}

@@ -1,0 +1,138 @@
+//! Applies that are interrupted or killed, and a state that fails them.
+
+use super::{edit, fresh, has, standing, things, wait_until};
+use crate::world::{Dice, text};
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::json;
+use std::fs;
+use std::time::Duration;
+
+const APPLY: &str = "apply -auto-approve -quiet";
+
+#[test]
+fn after_a_kill_only_what_was_in_flight_is_in_doubt() {
+    let mut estate = standing("old: T");
+    edit(
+        &estate,
+        &format!("{} new: T; old: T & {{size: 2}}", things(25, 1)),
+    );
+    estate.rules =
+        json!(["new", "old"].map(|name| json!({"call": "apply", "name": name, "delay": 600_000})));
+    let mut apply = estate.start(APPLY);
+    wait_until(|| {
+        estate.asked("apply").len() == 27
+            && (0..25).all(|n| estate.record(&format!("t{n}")).is_some())
+    });
+    apply.kill().unwrap();
+    apply.wait().unwrap();
+    estate.rules = json!([]);
+    estate.forget();
+    let told = estate.ends(0, "why old");
+    has(&told, "stopped while this node was locked");
+    has(&told, "Warning: new: an apply");
+    assert_eq!(told.matches("Warning").count(), 1, "{told}");
+    estate.apply();
+    let mut deeds = estate.deeds();
+    deeds.sort();
+    assert_eq!(deeds, ["create new", "update old"]);
+    has(&estate.ends(0, "state locks"), "No locks");
+}
+
+/// `PRAVO_CASES` says how many rounds there are.
+#[test]
+fn signals_at_any_moment_leave_a_state_that_opens() {
+    let rounds = std::env::var("PRAVO_CASES").map_or(6, |text| text.parse().unwrap());
+    let (estate, mut dice) = (fresh(""), Dice(7));
+    let mut recorded = 0;
+    for round in 0..rounds {
+        edit(&estate, &things(30, round));
+        estate.forget();
+        let apply = estate.start(APPLY);
+        // The first round is stopped before there is a state.
+        let calls = dice.index(30) * round.min(1);
+        wait_until(|| estate.asked("apply").len() >= calls);
+        for signal in [Signal::TERM, Signal::INT].into_iter().take(1 + round % 2) {
+            std::thread::sleep(Duration::from_millis(dice.below(10)));
+            kill_process(Pid::from_child(&apply), signal).unwrap();
+        }
+        apply.wait_with_output().unwrap();
+        let now = estate.ok(&["state", "list"]).lines().count();
+        assert!(now >= recorded, "round {round}");
+        recorded = now;
+    }
+    estate.apply();
+    estate.ends(0, "plan -detailed-exitcode");
+}
+
+#[test]
+fn no_plugin_outlives_a_signal() {
+    for signal in [Signal::INT, Signal::TERM, Signal::HUP, Signal::KILL] {
+        for call in ["plan", "apply"] {
+            let mut estate = fresh(
+                "for n in [\"a\", \"b\", \"c\"] {(n): {p: test.#Provider, t: p.#Resource.test_thing & {name: n}}}",
+            );
+            estate.rules = json!([{"call": call, "until_stop": true}]);
+            let apply = estate.start(APPLY);
+            wait_until(|| estate.asked(call).len() == 3);
+            kill_process(Pid::from_child(&apply), signal).unwrap();
+            apply.wait_with_output().unwrap();
+            match signal {
+                Signal::KILL => estate.world.wait_for_silence(),
+                _ => assert_eq!(estate.world.processes(), Vec::<String>::new()),
+            }
+        }
+    }
+}
+
+#[test]
+fn the_first_interrupt_counts_what_runs_and_the_second_frees_the_locks() {
+    let mut estate = fresh(&things(15, 1));
+    estate.rules = json!([{"call": "apply", "delay": 600_000}]);
+    let apply = estate.start(APPLY);
+    wait_until(|| estate.asked("apply").len() == 10);
+    kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
+    estate.wait_for("stop");
+    kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
+    let told = text(&apply.wait_with_output().unwrap().stderr);
+    has(&told, "Stopping: 10 operations are running");
+    has(&told, "Left without waiting: the result of t0, ");
+    assert_eq!(estate.deeds().len(), 10);
+    assert_eq!(estate.ends(0, "state locks").matches("[stale]").count(), 15);
+}
+
+#[test]
+fn a_failing_state_is_told_last_and_its_record_is_put_back() {
+    let mut estate = fresh("a: T; z: T");
+    estate.rules = json!([
+        {"call": "apply", "name": "a", "until_stop": true},
+        {"call": "apply", "name": "z", "error": "no room", "state": "null"},
+    ]);
+    let apply = estate.start(APPLY);
+    wait_until(|| estate.asked("apply").len() == 2);
+    estate.world.write("pravo.state/resources", "in the way");
+    kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
+    let told = text(&apply.wait_with_output().unwrap().stderr);
+    let (first, last) = told.rsplit_once("Error: ").unwrap();
+    has(first, "Error: z: no room");
+    let (_, step) = last.split_once("run: pravo ").unwrap();
+    fs::remove_file(estate.world.dir.join("pravo.state/resources")).unwrap();
+    estate.ends(0, step.lines().next().unwrap());
+    assert!(estate.record("a").is_some());
+}
+
+#[test]
+fn a_broken_record_is_never_taken_for_none() {
+    let estate = standing("a: T; b: T");
+    estate.ends(0, "plan -replace a -out p");
+    for bytes in [
+        vec![0; 300],
+        Vec::new(),
+        estate.record("b").unwrap().to_string().into_bytes(),
+    ] {
+        estate.world.write("pravo.state/resources/a.json", bytes);
+        for line in [APPLY, "apply p"] {
+            has(&estate.ends(1, line), "resources/a.json");
+        }
+    }
+    assert!(estate.deeds().is_empty());
+}
