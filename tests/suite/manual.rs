@@ -83,7 +83,12 @@ fn differences(world: &World, block: &Block) -> Vec<String> {
 
 #[test]
 fn the_examples_of_the_manual_print_what_it_says() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/specification.md");
+    check("docs/specification.md");
+    check("docs/plans.md");
+}
+
+fn check(page: &str) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(page);
     let page = fs::read_to_string(path).unwrap();
     let world = World::new("manual");
     let (mut faults, mut ran) = (Vec::new(), 0);
