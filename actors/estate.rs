@@ -67,7 +67,7 @@ pub struct Installed {
 /// A declared node and what its provider says of its type.
 #[derive(Debug)]
 pub(crate) struct Declared {
-    pub(crate) decl: NodeDecl,
+    pub(crate) decl: Arc<NodeDecl>,
     pub(crate) dependencies: Vec<Address>,
     pub(crate) typed: Arc<Typed>,
     /// What may change on its own.
@@ -208,10 +208,12 @@ impl Estate {
             let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
             RunError::specification(format!("dependency cycle between {}", names.join(", ")))
         })?;
+        let promised = records.values().filter(|kept| kept.create_before_destroy);
+        let promised: BTreeMap<_, _> = promised.map(|kept| (&kept.addr, &kept.value)).collect();
         let renewed = graph.needed((0..nodes.len()).filter(|place| {
             let decl = &nodes[*place].decl;
             let mut names = std::iter::once(&decl.address).chain(&decl.from);
-            let record = names.find_map(|name| records.get(name).map(|kept| &kept.value));
+            let record = names.find_map(|name| promised.get(name).copied());
             decl.lifecycle.promises(record).create_before_destroy
         }));
         let mut instances = BTreeMap::new();

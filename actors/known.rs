@@ -2,14 +2,13 @@
 
 use pravo_state::{Address, Record};
 use pravo_store::{Kept, Records};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Records by address. Cloning is cheap; a clone does not see later changes.
 #[derive(Clone, Default)]
 pub(crate) struct Known {
     loaded: Arc<Records>,
-    newer: Arc<BTreeMap<Address, Kept<Record>>>,
+    newer: Arc<Records>,
 }
 
 impl Known {
@@ -21,6 +20,10 @@ impl Known {
     }
 
     pub(crate) fn get(&self, address: &Address) -> Option<&Kept<Record>> {
+        self.shared(address).map(Arc::as_ref)
+    }
+
+    pub(crate) fn shared(&self, address: &Address) -> Option<&Arc<Kept<Record>>> {
         self.newer.get(address).or_else(|| self.loaded.get(address))
     }
 
@@ -30,14 +33,14 @@ impl Known {
             true => &mut self.newer,
             false => &mut self.loaded,
         };
-        Arc::make_mut(records).insert(kept.addr.clone(), kept);
+        Arc::make_mut(records).insert(kept.addr.clone(), Arc::new(kept));
     }
 
     /// All records, by address.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Kept<Record>> {
         self.loaded
             .iter()
-            .map(|(address, kept)| self.newer.get(address).unwrap_or(kept))
+            .map(|(address, kept)| self.newer.get(address).unwrap_or(kept).as_ref())
     }
 
     pub(crate) fn len(&self) -> usize {

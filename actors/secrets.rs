@@ -26,6 +26,11 @@ pub struct Secrets {
 }
 
 impl Secrets {
+    /// Whether none is known.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.forms.is_empty()
+    }
+
     /// Whether objects of a schema hold any.
     pub(crate) fn are_in(block: &Block) -> bool {
         in_attributes(&block.attributes) || block.blocks.iter().any(|b| Self::are_in(&b.block))

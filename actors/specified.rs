@@ -7,6 +7,7 @@ use pravo_spec::{
 };
 use pravo_state::{Address, AttributePath, Data, Schema};
 use std::io;
+use std::sync::Arc;
 
 /// A loaded specification, on the thread of the evaluator.
 pub trait Specified: Send + 'static {
@@ -17,7 +18,7 @@ pub trait Specified: Send + 'static {
     fn providers(&self) -> Vec<ProviderDecl>;
 
     /// Resources and data sources, in the order of the specification.
-    fn nodes(&self) -> Vec<NodeDecl>;
+    fn nodes(&self) -> Vec<Arc<NodeDecl>>;
 
     /// The outputs, in the order of the specification.
     fn outputs(&self) -> Vec<OutputDecl>;
@@ -162,7 +163,7 @@ impl Specified for Remembered {
         Self::providers(self).to_vec()
     }
 
-    fn nodes(&self) -> Vec<NodeDecl> {
+    fn nodes(&self) -> Vec<Arc<NodeDecl>> {
         Self::nodes(self).to_vec()
     }
 

@@ -161,6 +161,9 @@ impl World {
         ) else {
             return;
         };
+        if known.is_empty() && !Secrets::are_in(&typed.block) {
+            return;
+        }
         let Ok(object) = typed.object(record) else {
             return;
         };

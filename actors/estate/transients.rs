@@ -5,7 +5,7 @@ use crate::run::RunError;
 use crate::specified::Specified;
 use pravo_spec::{Needs, Offered, Transient, TransientDecl, function_schema};
 use pravo_state::{Address, Function};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// All that are declared. One is meant by its place.
@@ -17,6 +17,8 @@ pub(crate) struct Transients {
     /// Which are read by the nodes, and by the outputs, in their order.
     nodes: Vec<Vec<usize>>,
     outputs: Vec<Vec<usize>>,
+    /// The places of the nodes, and of the outputs, that read a sensitive variable.
+    sensitive: [BTreeSet<usize>; 2],
     /// Which are read by the instances of providers, by key.
     instances: BTreeMap<String, Vec<usize>>,
 }
@@ -80,6 +82,13 @@ impl Transients {
             providers,
             outputs,
         } = needs;
+        let is_sensitive =
+            |place: &usize| matches!(list[*place].decl.what, Transient::Sensitive(_));
+        let sensitive = [&nodes, &outputs].map(|all| {
+            (0..all.len())
+                .filter(|at| all[*at].iter().any(is_sensitive))
+                .collect()
+        });
         let (nodes, outputs) = (lasting(nodes), lasting(outputs));
         let keys = spec.providers().into_iter().map(|provider| provider.key);
         let reads: Vec<(String, Vec<usize>)> = keys.zip(providers).collect();
@@ -88,6 +97,7 @@ impl Transients {
         let (keys, providers): (Vec<_>, Vec<_>) = reads.into_iter().unzip();
         Ok(Self {
             secretive,
+            sensitive,
             instances: keys.into_iter().zip(lasting(providers)).collect(),
             nodes,
             outputs,
@@ -110,18 +120,27 @@ impl Transients {
         self.secretive.iter().any(|reader| reader == key)
     }
 
-    /// Whether somebody reads the answer of a function.
-    pub(crate) fn calls(&self, reader: Reader<'_>) -> bool {
-        self.of(reader)
-            .iter()
-            .any(|place| self.list[*place].is_call())
+    /// Whether somebody reads what no saved evaluation can vouch for: the answer of a function,
+    /// which may change with its provider, or a sensitive variable, of which no digest is kept.
+    pub(crate) fn is_volatile(&self, reader: Reader<'_>) -> bool {
+        let [nodes, outputs] = &self.sensitive;
+        let reads_variable = match reader {
+            Reader::Node(place) => nodes.contains(&place),
+            Reader::Output(place) => outputs.contains(&place),
+            Reader::Instance(_) => false,
+        };
+        reads_variable
+            || self
+                .of(reader)
+                .iter()
+                .any(|place| self.list[*place].is_call())
     }
 }
 
 /// What a provider says of a transient.
 fn what(decl: &TransientDecl, installed: &BTreeMap<String, Installed>) -> Result<What, RunError> {
     let (offered, word) = match &decl.what {
-        Transient::Variable(_) => return Ok(What::Variable),
+        Transient::Variable(_) | Transient::Sensitive(_) => return Ok(What::Variable),
         Transient::Ephemeral(offered) => (offered, "ephemeral resource"),
         Transient::Call(offered) => (offered, "function"),
     };

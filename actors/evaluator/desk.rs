@@ -18,6 +18,7 @@ use pravo_spec::saved::Proof;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, Type, hash};
 
+use pravo_store::Kept;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 pub(crate) use transients::Errand;
@@ -175,6 +176,8 @@ pub(crate) struct Desk {
     spec: Box<dyn Specified>,
     estate: Arc<Estate>,
     input: WalkInput,
+    /// The records of `input`, by place.
+    records: Vec<Option<Arc<Kept<Record>>>>,
     books: Vec<Book>,
     ranks: Vec<usize>,
 
@@ -202,6 +205,7 @@ impl Desk {
             spec,
             estate,
             input: WalkInput::of(Known::default(), Time::EPOCH),
+            records: vec![None; ranks.len()],
             books: vec![Book::default(); ranks.len()],
             ranks,
             providers: HashMap::new(),
@@ -221,6 +225,9 @@ impl Desk {
     }
 
     fn take_input(&mut self, input: WalkInput) {
+        for (record, node) in self.records.iter_mut().zip(&self.estate.nodes) {
+            *record = input.records.shared(&node.decl.address).cloned();
+        }
         self.input = input;
         self.secrets = None;
         self.providers.clear();
@@ -264,8 +271,7 @@ impl Desk {
     }
 
     fn record(&self, place: usize) -> Option<&Record> {
-        let address = &self.estate.nodes[place].decl.address;
-        self.input.records.get(address).map(|kept| &kept.value)
+        self.records[place].as_ref().map(|kept| &kept.value)
     }
 
     /// The values of a node as its readers see them; nothing while there are none.

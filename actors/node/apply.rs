@@ -25,7 +25,7 @@ pub(crate) struct Subject {
     pub(crate) change: Arc<Change>,
     pub(crate) frozen: Arc<Frozen>,
     /// The record, as it was found under the lock.
-    pub(crate) record: Option<Kept<Record>>,
+    pub(crate) record: Option<Box<Kept<Record>>>,
 }
 
 impl Subject {

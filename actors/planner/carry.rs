@@ -236,7 +236,8 @@ impl Carry<'_> {
         if moved.is_empty() {
             for job in &mut self.jobs {
                 if let Some(subject) = &mut job.subject {
-                    subject.record = records.remove(&job.address);
+                    let record = records.remove(&job.address);
+                    subject.record = record.map(|kept| Box::new(Arc::unwrap_or_clone(kept)));
                 }
             }
             return Ok(());
@@ -382,7 +383,7 @@ impl Carry<'_> {
     async fn take(&mut self, at: usize, mut report: Report) {
         let job = &mut self.jobs[at];
         if let (Some(subject), Some(kept)) = (&mut job.subject, report.kept.take()) {
-            subject.record = Some(*kept);
+            subject.record = Some(kept);
         }
         for diagnostic in &report.warnings {
             self.world.tell(Event::Diagnosed {

@@ -8,7 +8,7 @@ use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Frozen, ReadKind, Reason};
 use pravo_spec::OpenContainer;
-use pravo_state::{Address, Data, Lock, Mode, Outputs, Record, Time};
+use pravo_state::{Address, Data, Lock, Mode, Outputs, Time};
 use pravo_store::{Kept, Records};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub(super) struct Findings {
     /// The nodes whose objects were imported in this plan.
     pub(super) imported: BTreeSet<Address>,
     /// Entries of declared nodes, by place.
-    pub(super) entries: HashMap<usize, Entry>,
+    pub(super) entries: HashMap<usize, Box<Entry>>,
     /// Entries of nodes that go, by address.
     pub(super) gone: BTreeMap<Address, Entry>,
     /// Nodes at which a provider looked and that stay as they are, with the reasons.
@@ -72,19 +72,19 @@ impl Findings {
     pub(super) fn open<'a>(&self, estate: &'a Estate) -> Vec<&'a OpenContainer> {
         estate.open.now(|address| {
             let entry = estate.place(address).and_then(|at| self.entries.get(&at));
-            entry.is_some_and(Entry::is_pending) || self.held.contains(address)
+            entry.is_some_and(|entry| entry.is_pending()) || self.held.contains(address)
         })
     }
 
     /// The records that no declaration stands for and that are to go. Those of which only an apply
     /// decides it are held.
-    pub(super) fn undeclared(&mut self, estate: &Estate) -> Vec<Kept<Record>> {
+    pub(super) fn undeclared(&mut self, estate: &Estate) -> Vec<Address> {
         let open = self.open(estate);
         let records = self.records.iter();
         let undeclared = records.filter(|kept| estate.place(&kept.addr).is_none());
         let (held, gone): (Vec<_>, Vec<_>) =
             undeclared.partition(|kept| open::is_in(&open, kept.addr.as_str()));
-        let gone = gone.into_iter().cloned().collect();
+        let gone = gone.into_iter().map(|kept| kept.addr.clone()).collect();
         self.held
             .extend(held.into_iter().map(|kept| kept.addr.clone()));
         gone
@@ -161,7 +161,7 @@ impl Findings {
             drifted: record.is_marked(),
             ..bare(Action::NoOp, reasons, frozen)
         };
-        self.entries.insert(place, entry);
+        self.entries.insert(place, Box::new(entry));
         Ok(())
     }
 
@@ -207,7 +207,7 @@ impl Findings {
             read,
             ..bare(action, vec![reason], frozen)
         };
-        self.entries.insert(place, entry);
+        self.entries.insert(place, Box::new(entry));
     }
 
     /// A data source that can't be asked before the apply.
@@ -233,7 +233,7 @@ impl Findings {
             read: Some(ReadKind::Deferred),
             ..bare(Action::Read, reasons, frozen)
         };
-        self.entries.insert(place, entry);
+        self.entries.insert(place, Box::new(entry));
     }
 }
 

@@ -112,12 +112,17 @@ type Changes = (Vec<Change>, BTreeMap<Address, Frozen>, Graph);
 /// The entries of the plan, with the edges that the state records.
 fn changes(estate: &Estate, findings: &mut Findings) -> Changes {
     let mut frozen = BTreeMap::new();
-    let mut changes = Vec::new();
-    for place in 0..estate.nodes.len() {
-        if let Some(entry) = findings.entries.remove(&place) {
-            let change = declared_change(estate, findings, place, entry, &mut frozen);
-            changes.push(change);
-        }
+    let mut changes = Vec::with_capacity(findings.entries.len() + findings.gone.len());
+    let mut entries = Vec::from_iter(std::mem::take(&mut findings.entries));
+    entries.sort_unstable_by_key(|(place, _)| *place);
+    for (place, entry) in entries {
+        changes.push(declared_change(
+            estate,
+            findings,
+            place,
+            *entry,
+            &mut frozen,
+        ));
     }
     let graph = match changes.is_empty() && findings.gone.is_empty() {
         true => Graph::default(),

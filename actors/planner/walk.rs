@@ -246,15 +246,15 @@ impl<'a> Walk<'a> {
 
     /// Plans the end of what is recorded and not declared, or of everything.
     async fn removed(&mut self) -> Result<(), RunError> {
-        let all = self.options.destroy;
+        let (all, records) = (self.options.destroy, self.findings.records.clone());
         let gone = match all {
-            true => self.findings.records.iter().cloned().collect(),
+            true => records.iter().map(|kept| kept.addr.clone()).collect(),
             false => self.findings.undeclared(&self.world.estate),
         };
         let left = self.left_locks();
         let mut missing = BTreeMap::<_, Vec<Address>>::new();
-        for kept in gone {
-            let about = (&kept, left.get(&kept.addr), all);
+        for kept in gone.iter().filter_map(|address| records.get(address)) {
+            let about = (kept, left.get(&kept.addr), all);
             let by = (self.transaction.clone(), self.txn.clone());
             let when = (self.options.refresh, self.findings.now);
             match removed::plan(self.world, about, by, when).await {

@@ -305,7 +305,7 @@ impl Specified for Sketch {
         keys.map(decl).collect()
     }
 
-    fn nodes(&self) -> Vec<NodeDecl> {
+    fn nodes(&self) -> Vec<Arc<NodeDecl>> {
         let nodes = self.nodes.iter();
         nodes
             .map(|node| NodeDecl {
@@ -321,6 +321,7 @@ impl Specified for Sketch {
                 hangs_on: node.hangs_on.clone(),
                 position: None,
             })
+            .map(Arc::new)
             .collect()
     }
 

@@ -87,7 +87,7 @@ impl Estate {
             },
         };
         self.addresses()
-            .map(|address| (address.clone(), record(address)))
+            .map(|address| (address.clone(), Arc::new(record(address))))
             .collect()
     }
 
@@ -120,7 +120,7 @@ impl Specified for Estate {
         }]
     }
 
-    fn nodes(&self) -> Vec<NodeDecl> {
+    fn nodes(&self) -> Vec<Arc<NodeDecl>> {
         let node = |address: &Address| NodeDecl {
             address: address.clone(),
             mode: Mode::Managed,
@@ -134,7 +134,7 @@ impl Specified for Estate {
             hangs_on: Vec::new(),
             position: None,
         };
-        self.addresses().map(node).collect()
+        self.addresses().map(node).map(Arc::new).collect()
     }
 
     fn dependencies(&self, address: &Address) -> Vec<Address> {

@@ -65,8 +65,8 @@ fn run(name: &str, environment: &Environment) -> Result<u8, String> {
         let names = crate::names().join(", ");
         format!("There is no bundled plugin {name:?}; there are {names}.")
     })?;
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
+    // Calls that take time have threads of their own; a second one for the wire only adds wake-ups.
+    let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(|error| format!("The plugin {name} cannot start its threads: {error}."))?;

@@ -7,14 +7,15 @@ pub use heirs::{Heir, Making, Turn, heirs};
 pub use steps::{Fate, Order, Step, Task, apply_order};
 
 use pravo_state::Address;
+use rustc_hash::FxHashMap;
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, HashMap};
+use std::collections::BinaryHeap;
 
 /// Nodes and the edges between them. A node is meant by its place in the list it was made of.
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     addresses: Vec<Address>,
-    places: HashMap<Address, usize>,
+    places: FxHashMap<Address, usize>,
     upstream: Vec<Vec<usize>>,
     downstream: Vec<Vec<usize>>,
 }
@@ -32,7 +33,7 @@ impl Graph {
             addresses.push(address);
             wanted.push(dependencies);
         }
-        let places: HashMap<Address, usize> = addresses
+        let places: FxHashMap<Address, usize> = addresses
             .iter()
             .enumerate()
             .map(|(at, a)| (a.clone(), at))

@@ -22,6 +22,7 @@ pub(crate) enum Kind {
     Output,
     Env,
     SecretEnv,
+    SensitiveEnv,
     RemoteOutputs,
     Policy,
 }
@@ -54,6 +55,7 @@ impl Kind {
             Self::Output => "an output",
             Self::Env => "an environment variable",
             Self::SecretEnv => "a secret environment variable",
+            Self::SensitiveEnv => "a sensitive environment variable",
             Self::RemoteOutputs => "remote outputs",
             Self::Policy => "a policy",
         }
@@ -66,7 +68,10 @@ impl Kind {
 
     /// Whether it is a transient: what has a value only while a command runs, and no record.
     pub(crate) fn is_transient(self) -> bool {
-        matches!(self, Self::SecretEnv | Self::Ephemeral | Self::Call)
+        matches!(
+            self,
+            Self::SensitiveEnv | Self::SecretEnv | Self::Ephemeral | Self::Call
+        )
     }
 
     /// Whether pravo does something with it.
@@ -183,6 +188,13 @@ fn kind_of(view: &mut View, path: &[Label], v: VId) -> Result<Option<Kind>, Spec
         return Ok(None);
     };
     if let Some(kind) = Kind::parse(&text) {
+        // A sensitive variable is followed like a secret one. Any doubt makes it sensitive.
+        if kind == Kind::Env
+            && let Some(flag) = view.named(inner, "sensitive")
+            && view.shape(flag) != Shape::Bool(false)
+        {
+            return Ok(Some(Kind::SensitiveEnv));
+        }
         return Ok(Some(kind));
     }
     let name = view.text(path);

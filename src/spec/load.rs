@@ -234,21 +234,28 @@ fn built(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
 }
 
 /// The fingerprint of a root: all its files, those that these tags leave out as well, whatever else
-/// the load read below it, and the module file; not what is generated.
+/// the load read in its module, and the module file; not what is generated.
 fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> String {
+    let module = module_folder(root);
+    let inside = root.strip_prefix(&module).unwrap_or(Path::new(""));
     let mut files: BTreeMap<String, Vec<u8>> = heads
         .iter()
-        .map(|head| (head.name.clone(), head.bytes.clone()))
+        .map(|head| {
+            (
+                inside.join(&head.name).display().to_string(),
+                head.bytes.clone(),
+            )
+        })
         .collect();
     let read = set.files().iter().map(Path::new);
-    let read = read.filter_map(|file| file.strip_prefix(root).ok());
+    let read = read.filter_map(|file| file.strip_prefix(&module).ok());
     let mut others: Vec<String> = read.map(|p| p.to_string_lossy().into_owned()).collect();
     others.push("cue.mod/module.cue".into());
     for path in others {
         if path.starts_with("cue.mod/gen/") || files.contains_key(&path) {
             continue;
         }
-        if let Ok(bytes) = disk.bytes(root.join(&path)) {
+        if let Ok(bytes) = disk.bytes(module.join(&path)) {
             files.insert(path, bytes);
         }
     }

@@ -98,6 +98,8 @@ pub struct TransientDecl {
 pub enum Transient {
     /// A secret environment variable, by its name.
     Variable(String),
+    /// An environment variable that is never shown but may be recorded, by its name.
+    Sensitive(String),
     /// An ephemeral resource.
     Ephemeral(Offered),
     /// A call of a function.
@@ -131,6 +133,11 @@ impl Transient {
     /// Whether its value must never be recorded. That of a call may be, unless it is made of one
     /// that must not.
     pub(crate) fn is_secret(&self) -> bool {
+        matches!(self, Self::Variable(_) | Self::Ephemeral(_))
+    }
+
+    /// Whether its value must never be shown.
+    pub(crate) fn is_hidden(&self) -> bool {
         !matches!(self, Self::Call(_))
     }
 
@@ -138,6 +145,7 @@ impl Transient {
     pub(crate) fn words(&self) -> &'static str {
         match self {
             Self::Variable(_) => "a secret environment variable",
+            Self::Sensitive(_) => "a sensitive environment variable",
             Self::Ephemeral(_) => "an ephemeral resource",
             Self::Call(_) => "a function call",
         }

@@ -13,13 +13,14 @@ pub use cache::Cache;
 use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
 use crate::{
     AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings,
-    SpecErrors, TransientDecl,
+    SpecErrors, Transient, TransientDecl,
 };
 use pravo_load::{Disk, Seen};
 use pravo_state::Address;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 /// A digest, made of an evaluation's inputs and its outcome: the same inputs have the same outcome.
 pub type Proof = [u8; 32];
@@ -48,7 +49,8 @@ pub(crate) struct Outline {
     pub(crate) settings: Settings,
     pub(crate) providers: Vec<ProviderDecl>,
     pub(crate) provider_dependencies: Vec<Vec<Address>>,
-    pub(crate) nodes: Vec<NodeDecl>,
+    #[serde(serialize_with = "write_nodes", deserialize_with = "read_nodes")]
+    pub(crate) nodes: Vec<Arc<NodeDecl>>,
     /// Per node, the places of the nodes it depends on.
     pub(crate) dependencies: Vec<Vec<u32>>,
     pub(crate) transients: Vec<TransientDecl>,
@@ -60,6 +62,15 @@ pub(crate) struct Outline {
     pub(crate) outputs: Vec<OutputDecl>,
     pub(crate) counts: Counts,
     pub(crate) fingerprint: String,
+}
+
+fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
+    to.collect_seq(nodes.iter().map(Arc::as_ref))
+}
+
+fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, D::Error> {
+    let nodes = Vec::<Box<NodeDecl>>::deserialize(from)?;
+    Ok(nodes.into_iter().map(Arc::from).collect())
 }
 
 /// What was proved of it.
@@ -188,7 +199,7 @@ impl Remembered {
     }
 
     /// As [`Specification::nodes`].
-    pub fn nodes(&self) -> &[NodeDecl] {
+    pub fn nodes(&self) -> &[Arc<NodeDecl>] {
         self.either(|o| &o.nodes, Specification::nodes)
     }
 
@@ -205,7 +216,14 @@ impl Remembered {
     /// The names of the environment variables that `#Env` read.
     pub fn variables(&self) -> Vec<String> {
         let answers = self.either(|o| &o.answers, Specification::answers);
-        answers.keys().cloned().collect()
+        let sensitive = self
+            .transients()
+            .iter()
+            .filter_map(|decl| match &decl.what {
+                Transient::Sensitive(name) => Some(name),
+                _ => None,
+            });
+        answers.keys().chain(sensitive).cloned().collect()
     }
 
     /// As [`Specification::needs`].

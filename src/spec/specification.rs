@@ -40,6 +40,7 @@ use pravo_cue::eval::label::Label;
 use pravo_state::{Address, Data, Schema};
 use std::collections::HashMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 /// What to load, and with which values from outside.
 #[derive(Clone, Debug, Default)]
@@ -75,7 +76,7 @@ pub struct Specification {
     provider_dependencies: Vec<Vec<Address>>,
     needs: Needs,
     reads: AttributeReads,
-    nodes: Vec<NodeDecl>,
+    nodes: Vec<Arc<NodeDecl>>,
     /// What has a value only while a command runs. Their numbers follow those of the nodes.
     transients: Vec<TransientDecl>,
     environment: Environment,
@@ -119,7 +120,7 @@ impl Specification {
     }
 
     /// Resources and data sources, in the order of the specification.
-    pub fn nodes(&self) -> &[NodeDecl] {
+    pub fn nodes(&self) -> &[Arc<NodeDecl>] {
         &self.nodes
     }
 
@@ -189,7 +190,9 @@ impl Specification {
 
     /// The declaration of a node.
     pub fn node(&self, address: &Address) -> Option<&NodeDecl> {
-        self.numbers.get(address).map(|number| &self.nodes[*number])
+        self.numbers
+            .get(address)
+            .map(|number| &*self.nodes[*number])
     }
 
     /// The declaration of a provider instance.

@@ -40,6 +40,10 @@ impl Address {
     /// # Errors
     /// The text, when it is not a path in CUE's form.
     pub fn parse(text: &str) -> Result<Self, String> {
+        // Most addresses have no quotes and no index, and so only one way to be written.
+        if text.split('.').all(is_identifier) {
+            return Ok(Self(text.into()));
+        }
         let steps = parse_steps(text).ok_or_else(|| format!("{text:?} is not an address"))?;
         Ok(Self::from_steps(&steps))
     }
@@ -56,6 +60,9 @@ impl Address {
 
     /// The last step as a record's `name` has it: a label, or an index as digits.
     pub fn name(&self) -> String {
+        if let Some(last) = self.0.rsplit('.').next().filter(|last| is_identifier(last)) {
+            return last.to_owned();
+        }
         match self.steps().pop() {
             Some(Step::Field(label)) => label,
             Some(Step::Index(index)) => index.to_string(),

@@ -18,6 +18,15 @@ use std::fmt;
 /// some levels down.
 pub const MAX_DEPTH: usize = 100;
 
+/// Whether a JSON text is nested deeper than a limit. Most texts have fewer brackets than that,
+/// which is quicker to find out.
+pub(crate) fn is_deeper(text: &str, limit: usize) -> bool {
+    memchr::memchr2_iter(b'{', b'[', text.as_bytes())
+        .nth(limit)
+        .is_some()
+        && depth(text) > limit
+}
+
 /// A value that has no place in JSON or does not fit its type: where, and why. It never shows
 /// the value.
 #[derive(Clone, Debug, PartialEq, Eq)]

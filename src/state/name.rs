@@ -12,7 +12,7 @@ const KEPT: usize = 150;
 /// stay, any other character is `%` and four hexadecimal digits for each of its UTF-16 units. A
 /// name above 200 bytes is cut and ends in a digest of the address.
 pub fn encode(address: &Address) -> String {
-    let mut name = String::new();
+    let mut name = String::with_capacity(address.as_str().len());
     for character in address.as_str().chars() {
         if character.is_ascii_alphanumeric() || matches!(character, '.' | '_' | '-') {
             name.push(character);

@@ -102,7 +102,7 @@ impl Moving {
             !moved(&record.addr) && record.dependencies.iter().any(moved)
         });
         Ok(Self {
-            readers: readers.collect(),
+            readers: readers.map(std::sync::Arc::unwrap_or_clone).collect(),
             places,
         })
     }

@@ -132,7 +132,7 @@ fn a_function_is_called_when_its_arguments_are_known() {
     estate.rules = json!([{"call": "function", "name": "x-made-a", "error": "no such zone"}]);
     let told = text(&estate.run(&["plan"]).stderr);
     assert!(
-        told.contains("Error: j.more[0]: no such zone\n    ./main.cue:8:"),
+        told.contains("Error: j.more[0]: no such zone\n    ./main.cue:10:"),
         "{told}"
     );
 }

@@ -62,8 +62,7 @@ impl Desk {
     /// be applied first.
     pub(super) fn inputs(&self, place: usize) -> Option<Proof> {
         let node = &self.estate.nodes[place];
-        // What a function answers may be another thing with another version of its provider.
-        if self.estate.transients.calls(Reader::Node(place)) {
+        if self.estate.transients.is_volatile(Reader::Node(place)) {
             return None;
         }
         let mut tally = Tally::default();
@@ -126,7 +125,7 @@ impl Desk {
 
     fn instance_inputs(&self, key: &str) -> Option<Proof> {
         let instance = self.estate.instances.get(key)?;
-        if self.estate.transients.calls(Reader::Instance(key)) {
+        if self.estate.transients.is_volatile(Reader::Instance(key)) {
             return None;
         }
         self.inputs_of(Some(&instance.config), &instance.dependencies)
@@ -156,7 +155,7 @@ impl Desk {
         if !self.estate.transients.list.is_empty() {
             let mut outputs = self.estate.outputs.iter();
             let place = outputs.position(|output| output.address == decl.address)?;
-            if self.estate.transients.calls(Reader::Output(place)) {
+            if self.estate.transients.is_volatile(Reader::Output(place)) {
                 return None;
             }
         }

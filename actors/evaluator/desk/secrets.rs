@@ -47,7 +47,7 @@ impl Desk {
         nodes: &[Address],
     ) -> Result<Vec<Vec<AttributePath>>, SpecErrors> {
         let mut blocks = self.estate.nodes.iter().map(|n| &n.typed.schema.block);
-        if !blocks.any(Secrets::are_in) {
+        if self.estate.secrets.is_empty() && !blocks.any(Secrets::are_in) {
             return Ok(vec![Vec::new(); nodes.len()]);
         }
         for node in &self.estate.nodes {

@@ -36,9 +36,11 @@ impl Run<'_> {
             let version = self.append(write, touched).await?;
             // Writing gave the permit back, and there may be more to ask the provider.
             self.permit = self.world.permits.acquire().await.ok();
-            self.work.subject.record = version.map(|version| Kept {
-                value: record,
-                version,
+            self.work.subject.record = version.map(|version| {
+                Box::new(Kept {
+                    value: record,
+                    version,
+                })
             });
             self.report.cleared += usize::from(destroyed);
         }

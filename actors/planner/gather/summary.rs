@@ -23,21 +23,11 @@ pub(super) fn count(
         summary.count(change);
         summary.moved += usize::from(change.moved_from().is_some());
     }
-    let undeclared = findings
-        .records
-        .iter()
-        .filter(|r| estate.place(&r.addr).is_none())
-        .count();
-    summary.total = match input.destroy {
-        true => findings.records.len(),
-        false => estate.nodes.len() + undeclared,
-    };
-    summary.planned = match input.full {
-        true => summary.total - findings.held.len(),
-        false => changes.len(),
-    };
-    summary.skipped = summary.total.saturating_sub(summary.planned);
+    let mut undeclared = 0;
+
     for record in findings.records.iter() {
+        let place = estate.place(&record.addr);
+        undeclared += usize::from(place.is_none());
         let managed = record.mode == Mode::Managed;
         summary.resources += usize::from(managed);
         if findings.imported.contains(&record.addr) {
@@ -52,15 +42,22 @@ pub(super) fn count(
             summary.drifted += usize::from(marked);
             continue;
         }
-        if estate
-            .age_of(&record.addr)
-            .is_older(record.refreshed_at, findings.now)
-        {
+        let age = place.map_or(&estate.default_age, |place| &estate.nodes[place].age);
+        if age.is_older(record.refreshed_at, findings.now) {
             summary.not_read += 1;
         } else {
             summary.within_refresh_age += 1;
         }
     }
+    summary.total = match input.destroy {
+        true => findings.records.len(),
+        false => estate.nodes.len() + undeclared,
+    };
+    summary.planned = match input.full {
+        true => summary.total - findings.held.len(),
+        false => changes.len(),
+    };
+    summary.skipped = summary.total.saturating_sub(summary.planned);
     summary.blast_radius = blast_radius(graph, changes);
     summary
 }

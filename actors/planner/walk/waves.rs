@@ -199,7 +199,7 @@ impl Walk<'_> {
                         self.answers
                             .insert(address, (hash.clone(), Arc::clone(&entry.frozen.planned)));
                     }
-                    self.findings.entries.insert(place, *entry);
+                    self.findings.entries.insert(place, entry);
                 }
                 None => {}
             },

@@ -9,6 +9,7 @@ use pravo_spec::{NodeDecl, Showing, Specification};
 use pravo_state::{Address, Data, Record, Schema, json};
 use pravo_store::State;
 use std::collections::HashMap;
+use std::sync::Arc;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Eval) -> Result<Code, Failure> {
@@ -55,14 +56,14 @@ fn fill(
     let records = context.wait(state.records())?;
     let mut schemas = Schemas::default();
     let declared = specification.nodes().iter();
-    let declared: HashMap<Address, NodeDecl> = declared
+    let declared: HashMap<Address, Arc<NodeDecl>> = declared
         .map(|node| (node.address.clone(), node.clone()))
         .collect();
     let mut secrets = Secrets::default();
     let filled = specification.fill_all(&mut |address| {
         let record = &records.get(address)?.value;
         let schema = schemas.of(&record.provider, record.mode, &record.kind)?;
-        let data = recorded(record, declared.get(address), schema)?;
+        let data = recorded(record, declared.get(address).map(Arc::as_ref), schema)?;
         secrets.take(&schema.block, &data);
         secrets.take_recorded(record, &data);
         Some((schema.clone(), data))

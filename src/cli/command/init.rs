@@ -232,7 +232,9 @@ impl Work<'_> {
         for source in self.done.keys() {
             constraints.entry(source.clone()).or_default();
         }
-        let recorded = records.into_values().map(|record| record.value.provider);
+        let recorded = records
+            .into_values()
+            .map(|record| record.value.provider.clone());
         for source in recorded.collect::<BTreeSet<String>>() {
             if constraints.contains_key(&source) {
                 continue;

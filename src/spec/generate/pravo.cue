@@ -46,6 +46,9 @@ package pravo
 	name!:    string & !=""
 	default?: string
 	value:    string
+
+	// Hides the value wherever it goes; unlike that of a #SecretEnv, it may be recorded.
+	sensitive?: bool
 }
 
 // An environment variable that is never recorded.

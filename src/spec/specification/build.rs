@@ -94,7 +94,7 @@ impl Specification {
             provider_paths: paths(&|kind| kind == Kind::Provider),
             output_paths: paths(&|kind| kind == Kind::Output),
             numbers: numbers(&nodes),
-            nodes: nodes.into_iter().map(|(node, _)| node).collect(),
+            nodes: nodes.into_iter().map(|(node, _)| node.into()).collect(),
             transients,
             environment,
             answers,
@@ -243,7 +243,7 @@ fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
             Kind::Output => counts.outputs += 1,
             Kind::Provider => counts.providers += 1,
             Kind::Policy => counts.policies += 1,
-            Kind::Env | Kind::SecretEnv | Kind::RemoteOutputs => {}
+            Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv | Kind::RemoteOutputs => {}
         }
     }
     counts

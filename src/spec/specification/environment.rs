@@ -105,7 +105,7 @@ pub(super) fn unset(
 /// An error for each variable whose name is not known.
 pub(super) fn nameless(view: &mut View, found: &[Found]) -> Result<(), SpecErrors> {
     let mut errors = SpecErrors::default();
-    let variables = |f: &&Found| matches!(f.kind, Kind::Env | Kind::SecretEnv);
+    let variables = |f: &&Found| matches!(f.kind, Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv);
     for thing in found.iter().filter(variables) {
         let v = view.vertex(&thing.path);
         if v.and_then(|v| text_of(view, v, &["name"])).is_none() {

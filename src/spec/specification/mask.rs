@@ -64,11 +64,7 @@ impl Specification {
                 made.extend(self.secret_parts(Some(number), &path));
             }
         }
-        // What is not concrete shows how it is made, and no value.
-        made.retain(|path| {
-            let v = self.view.vertex(path);
-            v.is_some_and(|v| self.view.shape(v) != Shape::Open)
-        });
+        // What is not concrete is hidden too: it prints its parts, and one may be a recorded value.
         hidden.extend(made);
         hidden.sort();
         // One mask covers what lies below it.

@@ -167,7 +167,7 @@ impl Specification {
     /// Whether what is read is sensitive.
     fn is_secret(&self, hit: &Hit<Label>) -> bool {
         if hit.node >= self.nodes.len() {
-            return self.is_unrecorded(hit);
+            return self.is_hidden(hit);
         }
         let Some(block) = self.block_of(hit.node) else {
             return false;

@@ -107,7 +107,10 @@ impl Specification {
             .filter(|n| !before.contains(&n.address))
         {
             for container in once.around(&node.address) {
-                merge(&mut node.hangs_on, container.waits_for.clone());
+                merge(
+                    &mut std::sync::Arc::make_mut(node).hangs_on,
+                    container.waits_for.clone(),
+                );
             }
         }
         let decided = once

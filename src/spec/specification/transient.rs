@@ -110,6 +110,11 @@ impl Specification {
         self.transient(hit).is_some_and(|t| t.what.is_secret())
     }
 
+    /// Whether what is read is a transient that must never be shown.
+    pub(super) fn is_hidden(&self, hit: &Hit<Label>) -> bool {
+        self.transient(hit).is_some_and(|t| t.what.is_hidden())
+    }
+
     fn transient(&self, hit: &Hit<Label>) -> Option<&TransientDecl> {
         let number = hit.node.checked_sub(self.nodes.len())?;
         self.transients.get(number)
@@ -204,7 +209,7 @@ impl Specification {
             return Vec::new();
         }
         let top = self.provider_paths[number].clone();
-        let parts = self.parts_from(None, &top, &Self::is_unrecorded);
+        let parts = self.parts_from(None, &top, &Self::is_hidden);
         self.below(&top, parts.into_iter().map(|(path, _)| path))
     }
 }
@@ -220,7 +225,7 @@ pub(crate) fn secrets(
     let mut errors = SpecErrors::default();
     let mut secrets = Vec::new();
     for (number, transient) in transients.iter().enumerate() {
-        let Transient::Variable(name) = &transient.what else {
+        let (Transient::Variable(name) | Transient::Sensitive(name)) = &transient.what else {
             continue;
         };
         let who = (&transient.address, transient.position.as_ref());
@@ -245,6 +250,16 @@ pub(super) fn declared(
     for thing in found.iter().filter(|f| f.kind.is_transient()) {
         let v = vertex(view, thing)?;
         let what = match thing.kind {
+            Kind::SensitiveEnv if text_of(view, v, &["default"]).is_some() => {
+                let text = format!(
+                    "{}: a sensitive variable has no default; remove it",
+                    thing.address
+                );
+                return Err(SpecErrors::at(text, thing.position.as_ref()));
+            }
+            Kind::SensitiveEnv => {
+                Transient::Sensitive(text_of(view, v, &["name"]).unwrap_or_default())
+            }
             Kind::SecretEnv => Transient::Variable(text_of(view, v, &["name"]).unwrap_or_default()),
             kind => {
                 let (offered, _) = built(view, thing, graph, providers)?;

@@ -30,7 +30,7 @@ impl Specification {
         let number = self.number(address)?;
         self.learn(number, schema);
         if let Some(node) = self.nodes.get(number) {
-            let node = (&self.links[number].path[..], node);
+            let node = (&self.links[number].path[..], &**node);
             lifecycle::check(&mut self.view, node, &schema.block)?;
         }
         let body = self.body_of(number)?;

@@ -1,6 +1,6 @@
 //! Objects that are kept: known fields one by one, unknown ones held for the next write.
 
-use super::{MAX_DEPTH, canonical, depth, pretty};
+use super::{MAX_DEPTH, canonical, is_deeper, pretty};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -24,7 +24,7 @@ impl<'a> Fields<'a> {
         }
         let fields: Self =
             serde_json::from_str(text).map_err(|error| format!("is not a JSON object: {error}"))?;
-        if depth(text) > MAX_DEPTH + 10 {
+        if is_deeper(text, MAX_DEPTH + 10) {
             return Err(format!("is nested more than {MAX_DEPTH} levels deep"));
         }
         Ok(fields)
@@ -80,7 +80,9 @@ impl<'de: 'a, 'a> Deserialize<'de> for Fields<'a> {
             fn visit_map<M: MapAccess<'de>>(self, mut map: M) -> Result<Self::Value, M::Error> {
                 let mut fields = Vec::with_capacity(24);
                 while let Some((Key(key), value)) = map.next_entry::<Key<'de>, &'de RawValue>()? {
-                    fields.retain(|(known, _)| *known != key);
+                    if let Some(at) = fields.iter().position(|(known, _)| *known == key) {
+                        fields.remove(at);
+                    }
                     fields.push((key, value));
                 }
                 Ok(fields)

@@ -42,7 +42,7 @@ impl Attributes {
         if !text.starts_with('{') {
             return Err("is not an object".to_owned());
         }
-        if json::depth(text) > MAX_DEPTH {
+        if json::is_deeper(text, MAX_DEPTH) {
             return Err(format!("is nested more than {MAX_DEPTH} levels deep"));
         }
         Ok(Self(text.into()))

@@ -6,7 +6,7 @@ use super::{lock, owner};
 use crate::{Error, Lasting, Object, Version, Written};
 use pravo_state::hash::sha256_hex;
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -92,7 +92,7 @@ impl Root {
     }
 
     pub(super) fn get(&self, key: &str) -> Result<Option<Object>, Error> {
-        match fs::read(self.path_of(key)) {
+        match read(&self.path_of(key)) {
             Ok(bytes) => Ok(Some(Object {
                 version: version_of(&bytes),
                 bytes,
@@ -203,7 +203,7 @@ impl Root {
     ) -> Result<bool, Error> {
         let target = self.path_of(key);
         let done = swap::under(self, &target, |swap| {
-            match fs::read(&target) {
+            match read(&target) {
                 Ok(bytes) if version_of(&bytes) == *version => work(swap)?,
                 Ok(_) => return Ok(false),
                 Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
@@ -254,7 +254,7 @@ impl Root {
                 }
             }
         }
-        keys.sort();
+        keys.sort_unstable();
         Ok(keys)
     }
 
@@ -341,6 +341,13 @@ impl Root {
             source,
         }
     }
+}
+
+/// Reads a file without asking for its size first: most objects are small, and a plan reads all.
+fn read(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::with_capacity(1000);
+    File::open(path)?.take(u64::MAX).read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 fn version_of(bytes: &[u8]) -> Version {

@@ -44,7 +44,7 @@ impl Desk {
             let names: Vec<&str> = r.dependencies.iter().map(Address::as_str).collect();
             format!("{} r{} [{}]", r.addr, r.revision, names.join(" "))
         };
-        records.values().map(line).collect()
+        records.values().map(AsRef::as_ref).map(line).collect()
     }
 
     /// The newest edit: its status and summary, and each change.

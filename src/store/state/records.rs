@@ -7,8 +7,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::task::JoinSet;
 
-/// All records of a state, by address.
-pub type Records = BTreeMap<Address, Kept<Record>>;
+/// All records of a state, by address. A record is large, so it is shared and not moved around.
+pub type Records = BTreeMap<Address, Arc<Kept<Record>>>;
+
+/// Records that were read together.
+type Piece = Vec<(Address, Arc<Kept<Record>>)>;
 
 /// How many records one piece of reading takes.
 const PIECE: usize = 512;
@@ -54,7 +57,7 @@ impl State {
     async fn records_of(&self, keys: &[String]) -> Result<Records, Error> {
         let mut pieces = keys.chunks(PIECE).map(<[String]>::to_vec).enumerate();
         let mut running = JoinSet::new();
-        let mut read: BTreeMap<usize, Result<Vec<Kept<Record>>, Error>> = BTreeMap::new();
+        let mut read: BTreeMap<usize, Result<Piece, Error>> = BTreeMap::new();
         loop {
             while running.len() < PIECES {
                 let Some((at, keys)) = pieces.next() else {
@@ -69,14 +72,11 @@ impl State {
                 None => break,
             };
         }
-        let mut records = Records::new();
-        for piece in read.into_values() {
-            records.extend(piece?.into_iter().map(|kept| (kept.addr.clone(), kept)));
-        }
-        Ok(records)
+        let pieces: Vec<Piece> = read.into_values().collect::<Result<_, _>>()?;
+        Ok(pieces.into_iter().flatten().collect())
     }
 
-    async fn read_piece(&self, keys: Vec<String>) -> Result<Vec<Kept<Record>>, Error> {
+    async fn read_piece(&self, keys: Vec<String>) -> Result<Piece, Error> {
         let objects = self.objects.get_many(&keys).await?;
         let state = self.clone();
         let parsed = tokio::task::spawn_blocking(move || {
@@ -84,7 +84,10 @@ impl State {
             // What was removed since it was listed is gone.
             let found = found.filter_map(|(key, object)| Some((key, object?)));
             found
-                .map(|(key, object)| state.parse_listed(key, &object))
+                .map(|(key, object)| {
+                    let kept = state.parse_listed(key, &object)?;
+                    Ok((kept.addr.clone(), Arc::new(kept)))
+                })
                 .collect()
         });
         parsed
@@ -197,5 +200,5 @@ impl State {
 }
 
 fn record_key(addr: &Address) -> String {
-    format!("resources/{}.json", name::encode(addr))
+    ["resources/", &name::encode(addr), ".json"].concat()
 }

@@ -57,6 +57,17 @@ fn errors_can_be_counted_and_a_closed_pipe_hides_none() {
 }
 
 #[test]
+fn an_error_of_a_provider_points_to_its_attribute() {
+    let mut estate = fresh("a: T; a: note: \"n\"");
+    let text = std::fs::read_to_string(estate.world.dir.join("main.cue")).unwrap();
+    let line = 1 + text.lines().position(|line| line.contains("note")).unwrap();
+    for call in ["validate", "plan", "apply"] {
+        estate.rules = json!([{"call": call, "error": "too short", "at": ["note"]}]);
+        has(&estate.fail(), &format!("./main.cue:{line}:"));
+    }
+}
+
+#[test]
 fn progress_is_plain_and_can_be_left_out() {
     let estate = standing(&things(20, 1));
     let loud = estate.ends(0, "plan -refresh=all");

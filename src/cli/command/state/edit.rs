@@ -97,7 +97,7 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
     for kept in records.values() {
         if let Some(below) = kept.addr.steps().strip_prefix(&old[..]) {
             let steps = [&new[..], below].concat();
-            moves.push((kept.clone(), Address::from_steps(&steps)));
+            moves.push((kept.as_ref().clone(), Address::from_steps(&steps)));
         }
     }
     if moves.is_empty() {
