@@ -33,6 +33,10 @@ pub(crate) trait References<S> {
     /// too.
     fn references(&mut self, path: &[S]) -> Vec<Reference<S>>;
 
+    /// Evaluates a path again if a fill has reset it. Until then the struct around it answers for
+    /// it, with the references of all its fields.
+    fn refresh(&mut self, _path: &[S]) {}
+
     /// Every reference in what decides which fields or elements there are at a path.
     fn shape_references(&mut self, path: &[S]) -> Vec<Reference<S>>;
 
@@ -96,6 +100,7 @@ struct Flowing<'a, S>(&'a mut dyn References<S>);
 
 impl<S> References<S> for Flowing<'_, S> {
     fn references(&mut self, path: &[S]) -> Vec<Reference<S>> {
+        self.0.refresh(path);
         let mut found = self.0.references(path);
         found.retain(|reference| !reference.shape);
         found
@@ -190,6 +195,7 @@ impl<S: Step> Graph<S> {
 
     /// What values flow to a path from, sorted.
     pub(crate) fn sources(&mut self, path: &[S], source: &mut dyn References<S>) -> Vec<Hit<S>> {
+        source.refresh(path);
         let references = source.references(path);
         self.sources_of(references, source)
     }

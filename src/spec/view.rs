@@ -596,6 +596,10 @@ impl View {
 }
 
 impl References<Label> for View {
+    fn refresh(&mut self, path: &[Label]) {
+        self.evaluated(path);
+    }
+
     fn references(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
         let root = self.root();
         let found = self.ev.references(&self.guards, root, path);
