@@ -1,4 +1,5 @@
-//! What a test wants: rules in the variable `TEST_RULES`, of which the first that fits a call holds.
+//! What a test wants: rules in the variable `TEST_RULES`, of which the first that fits a call
+//! holds.
 //!
 //! ```json
 //! [{"call": "apply", "name": "b", "times": 1, "delay": 500, "error": "no room"}]
@@ -23,7 +24,7 @@ pub(crate) struct Rule {
     pub(crate) times: Option<u32>,
     /// Milliseconds until the answer.
     pub(crate) delay: u64,
-    /// Waits until the host asks for a stop.
+    /// Waits until the host has asked for a stop.
     pub(crate) until_stop: bool,
     /// Writes more than any pipe holds to all places that a plugin can write to.
     pub(crate) chatter: bool,

@@ -10,7 +10,7 @@ use pravo_proto::{json, plugin, schema, types, value};
 use pravo_state::{Data, Schema, Type};
 use serde_json::json;
 use std::io::Write;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 use tonic::{Request, Response, Status};
 
@@ -20,14 +20,14 @@ type Answer<T> = Result<Response<T>, Status>;
 pub(crate) struct Service {
     /// Whether it speaks version 6, which has nested attributes.
     newer: bool,
-    stops: AtomicU32,
+    stopped: AtomicBool,
 }
 
 impl Service {
     pub(crate) fn new(newer: bool) -> Self {
         Self {
             newer,
-            stops: AtomicU32::new(0),
+            stopped: AtomicBool::new(false),
         }
     }
 
@@ -40,8 +40,7 @@ impl Service {
     /// Does what a rule says before the answer.
     async fn obey(&self, rule: &Rule) -> Result<(), Status> {
         tokio::time::sleep(Duration::from_millis(rule.delay)).await;
-        let asked = self.stops.load(Ordering::SeqCst);
-        while rule.until_stop && self.stops.load(Ordering::SeqCst) == asked {
+        while rule.until_stop && !self.stopped.load(Ordering::SeqCst) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         if rule.chatter {
@@ -241,7 +240,7 @@ impl Provider for Service {
         _: Request<wire::stop_provider::Request>,
     ) -> Answer<wire::stop_provider::Response> {
         note("stop", json!({}));
-        self.stops.fetch_add(1, Ordering::SeqCst);
+        self.stopped.store(true, Ordering::SeqCst);
         Ok(Response::new(wire::stop_provider::Response {
             error: "not at once".into(),
         }))
