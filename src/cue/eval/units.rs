@@ -44,6 +44,13 @@ impl Evaluator {
         x.status == Status::Unprocessed && !x.state.is_some()
     }
 
+    /// Finishes the evaluation of a vertex if it has begun, as a reset does first.
+    pub fn finish_unit(&mut self, v: VId) {
+        if self.vx(v).state.is_some() {
+            self.finalize(v);
+        }
+    }
+
     /// Resets the vertex at a path. What was filled into it or below it before is replaced by the
     /// fills given. False, and nothing happens, if the path does not lead to a unit.
     pub fn reset_unit(
@@ -56,9 +63,7 @@ impl Evaluator {
         let Some(v) = self.unit(root, path) else {
             return false;
         };
-        if self.vx(v).state.is_some() {
-            self.finalize(v);
-        }
+        self.finish_unit(v);
         self.discard_below(v);
         self.free_state(v);
         let old = self.vx(v);

@@ -73,10 +73,11 @@ impl Readers {
     /// The paths of all units that have to be reset when the values at some paths change: these,
     /// and who reads them, directly or through others, as far as it was evaluated. Nothing when
     /// that is the whole package.
-    pub(super) fn stale(&self, view: &View, changed: &[Path]) -> Option<BTreeSet<Path>> {
+    pub(super) fn stale(&self, view: &mut View, changed: &[Path]) -> Option<BTreeSet<Path>> {
         let mut stale: BTreeSet<Path> = changed.iter().cloned().collect();
         let mut seen = vec![false; self.units.len()];
         let mut queue: Vec<Path> = stale.iter().cloned().collect();
+        let mut reached: Vec<&Path> = changed.iter().collect();
         while let Some(path) = queue.pop() {
             for reader in self.readers(&path) {
                 if std::mem::replace(&mut seen[reader], true) {
@@ -86,18 +87,27 @@ impl Readers {
                 if unit.path.is_empty() {
                     return None;
                 }
-                let untouched = match view.vertex(&unit.path) {
-                    Some(v) => view.ev.is_untouched(v),
-                    None => true,
-                };
-                if !untouched {
-                    stale.insert(unit.path.clone());
-                }
+                reached.push(&unit.path);
                 // A value may have been read through one that was never settled itself.
                 queue.push(unit.path.clone());
             }
         }
-        Some(stale)
+        // A reset finishes what is half evaluated, and that may evaluate other readers with the old
+        // values. So it is done here, until no further reader is touched.
+        loop {
+            let before = reached.len();
+            reached.retain(|path| {
+                let touched = view.vertex(path).filter(|v| !view.ev.is_untouched(*v));
+                if let Some(v) = touched {
+                    view.ev.finish_unit(v);
+                    stale.insert((*path).clone());
+                }
+                touched.is_none()
+            });
+            if reached.len() == before {
+                return Some(stale);
+            }
+        }
     }
 
     /// The units that refer to a path, to something above it or to something below it.

@@ -192,6 +192,27 @@ fn a_value_that_was_read_through_another_is_looked_at_again() {
     assert_eq!(what_is_known_stays(&root, &estate, 2), Ok(true));
 }
 
+#[test]
+fn a_filled_value_is_seen_by_what_a_label_of_the_package_reads() {
+    let mut declarations = [
+        "p1: $random.#Resource.random_pet & {length: 3}\n",
+        "if p1.prefix == _|_ {}\n",
+        "p6: $random.#Resource.random_pet & {length: 3}\n",
+        "c7: one: $random.#Resource.random_pet & {if p6.prefix != _|_ {prefix: p6.id}}\n",
+        "c11: one: $random.#Resource.random_pet & {prefix: c7.one.id}\n",
+        "\"k-\\(c11.one.id)\": $random.#Resource.random_pet & {prefix: c11.one.id}\n",
+    ];
+    let root = unpack("label", &[]);
+    for _ in 0..declarations.len() {
+        declarations.rotate_right(1);
+        let estate = Estate {
+            declarations: declarations.map(str::to_owned).to_vec(),
+            clause: String::new(),
+        };
+        assert_eq!(what_is_known_stays(&root, &estate, 2), Ok(true));
+    }
+}
+
 fn check(root: &Root, seed: u64) -> Result<bool, String> {
     let estate = estate(seed);
     nothing_is_lost(root, &estate)?;
