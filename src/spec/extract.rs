@@ -12,6 +12,7 @@ use pravo_cue::eval::label::Label;
 use pravo_cue::eval::reference::Undecided;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::Number;
+use std::collections::HashSet;
 
 /// How deep a value may be nested. What providers take is far flatter; a limit keeps the recursion
 /// over it bounded.
@@ -192,7 +193,7 @@ impl Extract<'_> {
         if let Some(errors) = self.undefined(&references, v) {
             return Open::Fails(errors);
         }
-        let (hits, _) = self.graph.lead(references.clone(), self.view);
+        let hits = self.through_own(references.clone());
         let this = self.this;
         let mut reasons = self.reasons();
         if let Some(open) = reasons.plain(references) {
@@ -222,6 +223,25 @@ impl Extract<'_> {
             Some(errors) => Open::Fails(errors),
             None => Open::Nothing,
         }
+    }
+
+    /// What references lead to, also through other attributes of this node.
+    fn through_own(&mut self, references: Vec<Reference<Label>>) -> Vec<Hit<Label>> {
+        let (mut hits, _) = self.graph.lead(references, self.view);
+        let mut seen: HashSet<Hit<Label>> = hits.iter().cloned().collect();
+        let mut next = 0;
+        while let Some(hit) = hits.get(next) {
+            next += 1;
+            if Some(hit.node) == self.this && !hit.rest.is_empty() {
+                let path = [self.graph.node(hit.node), &hit.rest].concat();
+                let (more, _) = self.graph.reads(&path, self.view);
+                hits.extend(
+                    more.into_iter()
+                        .filter(|hit| !hit.by_provider && seen.insert(hit.clone())),
+                );
+            }
+        }
+        hits
     }
 
     /// The error of a value that reads a field which will never be there. Other references of the

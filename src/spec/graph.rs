@@ -41,8 +41,12 @@ pub(crate) trait References<S> {
     fn shape_references(&mut self, path: &[S]) -> Vec<Reference<S>>;
 
     /// Where else a value comes from that stands at a path because something above it was taken
-    /// from elsewhere as a whole: for `on.id` with `on: net` that is `net.id`.
-    fn inherited(&mut self, path: &[S]) -> Vec<Reference<S>>;
+    /// from elsewhere as a whole: for `on.id` with `on: net` that is `net.id`. What the first
+    /// `skipped` steps lead to does not count.
+    fn inherited(&mut self, path: &[S], skipped: usize) -> Vec<Reference<S>>;
+
+    /// Whether a step names a hidden field or a definition.
+    fn hides(&self, step: &S) -> bool;
 
     /// Whether there is nothing at a path, but regular fields may come to be there.
     fn may_come(&self, path: &[S]) -> bool;
@@ -110,8 +114,12 @@ impl<S> References<S> for Flowing<'_, S> {
         Vec::new()
     }
 
-    fn inherited(&mut self, path: &[S]) -> Vec<Reference<S>> {
-        self.0.inherited(path)
+    fn inherited(&mut self, path: &[S], skipped: usize) -> Vec<Reference<S>> {
+        self.0.inherited(path, skipped)
+    }
+
+    fn hides(&self, step: &S) -> bool {
+        self.0.hides(step)
     }
 
     fn may_come(&self, path: &[S]) -> bool {
@@ -291,10 +299,11 @@ impl<S: Step> Graph<S> {
         while let Some(references) = queue.pop_front() {
             for reference in references {
                 let plain = matches!(self.place(&reference.path, source), Place::Plain);
-                if plain && seen.insert(reference.path.clone()) {
+                let helper = self.helper(&reference.path, source);
+                if (plain || helper.is_some()) && seen.insert(reference.path.clone()) {
                     order.push(reference.path.clone());
                     queue.push_back(source.references(&reference.path));
-                    queue.push_back(source.inherited(&reference.path));
+                    queue.push_back(source.inherited(&reference.path, helper.unwrap_or(0)));
                 }
             }
         }
@@ -328,6 +337,14 @@ impl<S: Step> Graph<S> {
         }
     }
 
+    /// How many steps come before the hidden field or definition of a node that a path leads into.
+    /// Such a helper is no attribute: the node does not wait for what it reads, so its readers
+    /// must.
+    fn helper(&self, path: &[S], source: &dyn References<S>) -> Option<usize> {
+        let at = path.iter().position(|step| source.hides(step))?;
+        matches!(self.place(path, source), Place::Node(..)).then_some(at)
+    }
+
     fn number(&self, held: Held) -> usize {
         match held {
             Held::Node(number) => number,
@@ -352,7 +369,9 @@ impl<S: Step> Graph<S> {
     /// Where one path leads, or only its shape. Plain paths are followed without recursion: what
     /// each refers to is asked once, and an answer for a path is kept for all who refer to it.
     fn follow(&mut self, read: &(Vec<S>, bool), source: &mut dyn References<S>) -> Arc<[Hit<S>]> {
-        if let Some(hit) = self.hit(self.place(&read.0, source), &read.0, false) {
+        if let Some(hit) = self.hit(self.place(&read.0, source), &read.0, false)
+            && self.helper(&read.0, source).is_none()
+        {
             return Arc::new([hit]);
         }
         if let Some(hits) = self.plain.get(read) {
@@ -373,8 +392,11 @@ impl<S: Step> Graph<S> {
             let place = self.place(&path, source);
             if let Some(hit) = self.hit(place.clone(), &path, by_provider) {
                 hits.insert(hit);
-                continue;
+                if self.helper(&path, source).is_none() {
+                    continue;
+                }
             }
+            let mut references = Vec::new();
             let (next, by_provider) = match place {
                 Place::Container(held) => {
                     let counts = |held: &Held| !shape || matches!(held, Held::Gap(_));
@@ -385,13 +407,21 @@ impl<S: Step> Graph<S> {
                     }));
                     continue;
                 }
-                Place::Provider(number) => (self.providers[number].clone(), true),
+                Place::Provider(number) => {
+                    // A hidden field of a provider is no part of its configuration.
+                    let hidden = path.iter().any(|step| source.hides(step));
+                    if hidden && built_through(&path, source).is_none() {
+                        references = self.behind(&path, shape, source);
+                    }
+                    (self.providers[number].clone(), true)
+                }
                 _ => match built_through(&path, source) {
                     Some(instance) => (instance.to_vec(), true),
                     None => (path, by_provider),
                 },
             };
-            for reference in self.behind(&next, shape, source) {
+            references.extend(self.behind(&next, shape, source));
+            for reference in references {
                 let read = (reference.path, reference.shape);
                 if seen.insert(read.clone()) {
                     stack.push((read, by_provider));
@@ -415,7 +445,8 @@ impl<S: Step> Graph<S> {
             built_from.shape |= shape;
         }
         // What something was taken from lies in no gap because a part of it is not there.
-        let inherited = source.inherited(path).into_iter();
+        let skipped = self.helper(path, source).unwrap_or(0);
+        let inherited = source.inherited(path, skipped).into_iter();
         let inherited =
             inherited.filter(|r| !matches!(self.place(&r.path, source), Place::Gap(..)));
         references.extend(inherited.map(|reference| Reference { shape, ..reference }));

@@ -186,7 +186,8 @@ impl Reasons<'_> {
         }
         found
     }
-    /// Whether a plain value is made of no node.
+
+    /// Whether a plain value is made of no attribute of a node.
     fn reads_nothing(&mut self, plain: &[Label]) -> bool {
         let itself = Reference {
             path: plain.to_vec(),
@@ -194,17 +195,24 @@ impl Reasons<'_> {
             own: true,
             shape: false,
         };
-        self.graph.lead(vec![itself], self.view).0.is_empty()
+        let (hits, _) = self.graph.lead(vec![itself], self.view);
+        hits.iter()
+            .all(|hit| hit.rest.iter().any(|step| self.view.hides(step)))
     }
 
     /// What a value refers to, and where it comes from if something around it was taken as a whole.
     fn made_of(&mut self, path: &[Label], top: bool) -> Vec<Reference<Label>> {
         let mut references = self.view.references(path);
         if !top {
-            references.extend(self.view.inherited(path).into_iter().map(|mut reference| {
-                reference.own = true;
-                reference
-            }));
+            references.extend(
+                self.view
+                    .inherited(path, 0)
+                    .into_iter()
+                    .map(|mut reference| {
+                        reference.own = true;
+                        reference
+                    }),
+            );
         }
         references
     }

@@ -612,10 +612,14 @@ impl References<Label> for View {
         found.into_iter().map(converted).collect()
     }
 
-    fn inherited(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+    fn hides(&self, step: &Label) -> bool {
+        !step.is_regular()
+    }
+
+    fn inherited(&mut self, path: &[Label], skipped: usize) -> Vec<Reference<Label>> {
         let root = self.root();
         let mut found = Vec::new();
-        for length in 1..path.len().min(MAX_INHERITED) {
+        for length in skipped + 1..path.len().min(MAX_INHERITED) {
             let (above, below) = path.split_at(length);
             let own = self.ev.own_references(&self.guards, root, above);
             for mut reference in own.into_iter().filter(|r| r.own) {

@@ -48,7 +48,11 @@ impl References<AddressStep> for Written {
         self.references(path)
     }
 
-    fn inherited(&mut self, _: &[AddressStep]) -> Vec<Reference<AddressStep>> {
+    fn hides(&self, step: &AddressStep) -> bool {
+        matches!(step, AddressStep::Field(label) if label.starts_with(['_', '#']))
+    }
+
+    fn inherited(&mut self, _: &[AddressStep], _: usize) -> Vec<Reference<AddressStep>> {
         Vec::new()
     }
 

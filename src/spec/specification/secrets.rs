@@ -93,7 +93,7 @@ impl Specification {
     }
 
     /// The first of these parts of nodes, or of what they are made of, that a test names. What a
-    /// node reads of itself does not count.
+    /// node reads of itself counts only by what it is made of.
     fn among(
         &mut self,
         node: Option<usize>,
@@ -105,10 +105,14 @@ impl Specification {
         while let Some((node, hits)) = stack.pop() {
             for hit in hits {
                 let own = Some(hit.node) == node;
-                if own || hit.node >= self.links.len() || !seen.insert(hit.clone()) {
+                let whole = hit.rest.is_empty() || hit.node >= self.nodes.len();
+                if (own && whole)
+                    || hit.node >= self.links.len()
+                    || !seen.insert((hit.clone(), own))
+                {
                     continue;
                 }
-                if test(self, &hit) {
+                if !own && test(self, &hit) {
                     return Some(hit);
                 }
                 let mut path = self.links[hit.node].path.clone();
