@@ -22,6 +22,9 @@ use tokio::time::Instant;
 /// How many locks are renewed at once.
 const AT_ONCE: usize = 16;
 
+/// The longest time between the first renewals of two locks.
+const SPACING: Duration = Duration::from_millis(10);
+
 /// The field of a lock that says that an object is being created.
 const CREATING: &str = "creating";
 
@@ -62,8 +65,8 @@ struct Shared {
 }
 
 impl Lock {
-    /// Starts an actor for each lock. Their renewals are spread evenly over time, and a short apply
-    /// needs none.
+    /// Starts an actor for each lock. Their renewals are spread over time, and an apply of less
+    /// than two minutes needs none.
     pub(crate) fn start_all(
         held: Vec<HeldLock>,
         locker: Locker,
@@ -81,7 +84,7 @@ impl Lock {
         let start = |(held, number): (HeldLock, u32)| {
             let address = held.lock.addr.clone();
             let lock = Self::create(|ctx| {
-                Self::renew_after(RENEW_EVERY / 2 + step * number, ctx);
+                Self::renew_after(RENEW_EVERY + step.min(SPACING) * number, ctx);
                 Self {
                     shared: Rc::clone(&shared),
                     held,
@@ -97,6 +100,11 @@ impl Lock {
     /// node while it waits for its turn.
     fn renew_after(delay: Duration, ctx: &mut Context<Self>) {
         ctx.run_later(delay, |lock, ctx| {
+            // The mark of a create has renewed it too.
+            let left = RENEW_EVERY.saturating_sub(lock.renewed.elapsed());
+            if !left.is_zero() {
+                return Self::renew_after(left, ctx);
+            }
             let turn = Arc::clone(&lock.shared.renewals).acquire_owned();
             ctx.spawn(turn.into_actor(lock).map(|turn, lock, ctx| {
                 ctx.wait(lock.renew().map(move |renewed, _, ctx| {

@@ -1,6 +1,6 @@
 //! Locks while an apply takes its time. The clock stands but for what a test waits.
 
-use super::{Confirm, Lock};
+use super::{Confirm, Lock, NoteCreate};
 use crate::Class;
 use crate::halt::Halt;
 
@@ -42,7 +42,9 @@ fn locks_are_renewed_a_few_at_a_time_and_one_that_is_lost_ends_the_apply() {
         let locks = take(&world, locker, &halt).await;
         let before = world.objects.contents();
         world.clock.advance(60);
-        tokio::time::sleep(Duration::from_secs(120)).await;
+        tokio::time::sleep(Duration::from_secs(119)).await;
+        assert_eq!(renewed(&world, &before), 0);
+        tokio::time::sleep(Duration::from_millis(1500)).await;
         let half = renewed(&world, &before);
         assert!((16..=84).contains(&half), "{half}");
         assert_eq!(locks[&address("n50")].send(Confirm).await.unwrap(), Ok(()));
@@ -55,5 +57,25 @@ fn locks_are_renewed_a_few_at_a_time_and_one_that_is_lost_ends_the_apply() {
         world.objects.plant("locks/n7.lock", taken);
         tokio::time::sleep(Duration::from_secs(125)).await;
         assert_eq!(halt.error().unwrap().class, Class::Locked);
+    });
+}
+
+#[test]
+fn the_mark_of_a_create_counts_as_a_renewal() {
+    let world = World::new();
+    let locker = world.locker(&Arc::new(Life::new(None))).unwrap();
+    System::with_tokio_rt(runtime).block_on(async {
+        let locks = take(&world, locker, &Rc::default()).await;
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        assert_eq!(
+            locks[&address("n5")].send(NoteCreate).await.unwrap(),
+            Ok(())
+        );
+        let before = world.objects.contents();
+        world.clock.advance(60);
+        for count in [99, 100] {
+            tokio::time::sleep(Duration::from_secs(65)).await;
+            assert_eq!(renewed(&world, &before), count);
+        }
     });
 }

@@ -1,6 +1,6 @@
 //! All locks of a run or none, and the reservations of a plan.
 
-use super::{Ending, HeldLock, LockLost, Locker, Purpose, Refusal, lock_key};
+use super::{Ending, HeldLock, Locker, Purpose, Refusal, lock_key};
 use crate::{Error, Lasting, Written};
 use pravo_state::{Address, Lock, LockKind, Standing, Status, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -131,42 +131,6 @@ impl Locker {
     fn jittered(&self, pause: Duration) -> Duration {
         let [byte, ..] = self.outside.random();
         pause.mul_f64(0.5 + f64::from(byte) / 255.0)
-    }
-
-    /// Renews all locks.
-    ///
-    /// # Errors
-    /// The first lock, by address, that is lost, else one that can't be confirmed.
-    pub async fn renew_all(&self, held: &mut Vec<HeldLock>) -> Result<(), LockLost> {
-        let mut lost = BTreeMap::new();
-        let mut unconfirmed = BTreeMap::new();
-        let renew = |mut lock: HeldLock| {
-            let locker = self.clone();
-            async move {
-                let renewed = locker.renew(&mut lock).await;
-                (lock, renewed)
-            }
-        };
-        each(std::mem::take(held), renew, |(lock, renewed)| {
-            let addr = lock.lock.addr.clone();
-            held.push(lock);
-            match renewed {
-                Ok(()) => {}
-                Err(error @ LockLost::Lost { .. }) => {
-                    lost.insert(addr, error);
-                }
-                Err(error @ LockLost::Unconfirmed(_)) => {
-                    unconfirmed.insert(addr, error);
-                }
-            }
-            true
-        })
-        .await;
-        held.sort_by(|a, b| a.lock.addr.cmp(&b.lock.addr));
-        match lost.pop_first().or_else(|| unconfirmed.pop_first()) {
-            Some((_, error)) => Err(error),
-            None => Ok(()),
-        }
     }
 
     /// Gives all locks back, as far as the state takes them.

@@ -161,14 +161,14 @@ async fn a_renewed_lock_lives_on_and_a_former_holder_changes_nothing() {
     let one = scene.on_host(Host::new("ci-1"), 1, "u");
     let mut held = vec![one.acquire(&address("a"), &apply("T1")).await.unwrap()];
     scene.world.pass(minutes(9));
-    one.renew_all(&mut held).await.unwrap();
+    one.renew(&mut held[0]).await.unwrap();
     scene.world.pass(minutes(9));
     let two = scene.command(2, "v");
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
     scene.world.pass(minutes(2));
     two.acquire(&address("a"), &apply("T2")).await.unwrap();
     let after = scene.memory.contents();
-    let lost = one.renew_all(&mut held).await.unwrap_err().to_string();
+    let lost = one.renew(&mut held[0]).await.unwrap_err().to_string();
     assert_eq!(
         lost,
         "lock lost: a is now held by pravo apply 2 (pid 2 on here, v)"
@@ -258,11 +258,11 @@ async fn a_plan_that_does_not_know_of_a_stopped_apply_is_refused() {
 async fn a_run_is_interrupted_when_neither_process_nor_lock_lives() {
     let scene = Scene::new().await;
     let one = scene.on_host(Host::new("ci-1"), 1, "u");
-    let mut held = vec![one.acquire(&address("a"), &apply("T1")).await.unwrap()];
+    let mut held = one.acquire(&address("a"), &apply("T1")).await.unwrap();
     let open = scene.begin(&one, "T1").await;
     let two = scene.command(2, "u");
     scene.world.pass(minutes(9));
-    one.renew_all(&mut held).await.unwrap();
+    one.renew(&mut held).await.unwrap();
     scene.world.pass(minutes(5));
     let locks = scene.state.locks().await.unwrap();
     assert!(!two.is_interrupted(open.transaction(), &locks));
