@@ -20,11 +20,8 @@ impl Known {
     }
 
     pub(crate) fn get(&self, address: &Address) -> Option<&Kept<Record>> {
-        self.shared(address).map(Arc::as_ref)
-    }
-
-    pub(crate) fn shared(&self, address: &Address) -> Option<&Arc<Kept<Record>>> {
-        self.newer.get(address).or_else(|| self.loaded.get(address))
+        let kept = self.newer.get(address).or_else(|| self.loaded.get(address));
+        kept.map(Arc::as_ref)
     }
 
     /// Takes a record as it is now.
@@ -38,9 +35,14 @@ impl Known {
 
     /// All records, by address.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Kept<Record>> {
+        self.all_shared().map(Arc::as_ref)
+    }
+
+    /// As [`Known::iter`], for those who keep them.
+    pub(crate) fn all_shared(&self) -> impl Iterator<Item = &Arc<Kept<Record>>> {
         self.loaded
             .iter()
-            .map(|(address, kept)| self.newer.get(address).unwrap_or(kept).as_ref())
+            .map(|(address, kept)| self.newer.get(address).unwrap_or(kept))
     }
 
     pub(crate) fn len(&self) -> usize {

@@ -151,6 +151,8 @@ struct Book {
     settled: Settled,
     /// Its configuration has the hash that its record holds.
     as_recorded: bool,
+    /// An ignored part of its configuration waits for an apply, and so do those who read it.
+    waits: bool,
     /// The value stands in the specification.
     filled: bool,
 
@@ -225,8 +227,11 @@ impl Desk {
     }
 
     fn take_input(&mut self, input: WalkInput) {
-        for (record, node) in self.records.iter_mut().zip(&self.estate.nodes) {
-            *record = input.records.shared(&node.decl.address).cloned();
+        self.records.fill(None);
+        for kept in input.records.all_shared() {
+            if let Some(place) = self.estate.place(&kept.addr) {
+                self.records[place] = Some(Arc::clone(kept));
+            }
         }
         self.input = input;
         self.secrets = None;
@@ -264,6 +269,9 @@ impl Desk {
         // The values that stand in the specification are outdated for everything below.
         let mut open = self.estate.graph.downstream(place).to_vec();
         while let Some(below) = open.pop() {
+            if self.books[below].waits {
+                self.books[below].filled = false;
+            }
             if std::mem::take(&mut self.books[below].above) {
                 open.extend(self.estate.graph.downstream(below));
             }
@@ -313,6 +321,7 @@ impl Desk {
             return Ok(());
         }
         if let Some(object) = self.value(place)? {
+            let object = self.for_readers(place, object)?;
             let node = &self.estate.nodes[place];
             let schema = &node.typed.schema;
             let filled = self.spec.fill(&node.decl.address, schema, &object);
@@ -320,6 +329,20 @@ impl Desk {
         }
         self.books[place].filled = true;
         Ok(())
+    }
+
+    /// An object with unknown values where ignored parts of its configuration wait for an apply.
+    fn for_readers(&mut self, place: usize, object: Arc<Data>) -> Result<Arc<Data>, SpecErrors> {
+        let estate = Arc::clone(&self.estate);
+        let node = &estate.nodes[place];
+        self.books[place].waits = false;
+        if node.ignored.is_empty() || self.pending_upstream(place).is_empty() {
+            return Ok(object);
+        }
+        let config = self.spec.desired(&node.decl.address, &node.typed.schema);
+        let seen = pravo_plan::ignored::waiting(&object, &self.discreet(config)?, &node.ignored);
+        self.books[place].waits = seen != *object;
+        Ok(Arc::new(seen))
     }
 
     /// What lies above these nodes and was not filled for them yet, in an order that follows the

@@ -1,5 +1,6 @@
 //! Leaves alone what may change on its own: `$lifecycle: ignore_changes`.
 
+use crate::decide::value_at;
 use crate::normal::{canonical, change, many};
 use crate::propose::inside;
 use crate::{Path, PathStep};
@@ -13,6 +14,18 @@ pub fn keep_ignored(block: &Block, prior: &Data, config: &Data, ignored: &[Path]
         true => config.clone(),
         false => put_back(block, &configured(block, prior), config, ignored),
     }
+}
+
+/// An object as its readers see it while ignored parts of its configuration are not known. They
+/// read what the specification sets there, so they have to wait although the object does not.
+pub fn waiting(object: &Data, config: &Data, ignored: &[Path]) -> Data {
+    let mut seen = object.clone();
+    for path in ignored {
+        if value_at(config, path).is_some_and(|part| !part.is_wholly_known()) {
+            put(&mut seen, config, &path.0);
+        }
+    }
+    seen
 }
 
 /// An object with the ignored parts of another.

@@ -1,6 +1,6 @@
 //! The judgement on one node whose dependencies are all settled.
 
-use super::{Desk, ProviderNow, Task, Verdict};
+use super::{Book, Desk, ProviderNow, Task, Verdict};
 use crate::estate::Estate;
 use crate::estate::transients::Reader;
 use pravo_plan::normal::without_write_only;
@@ -196,9 +196,10 @@ impl Desk {
     }
 
     /// The direct dependencies that an apply has to change first, sorted.
-    fn pending_upstream(&self, place: usize) -> Vec<Address> {
+    pub(super) fn pending_upstream(&self, place: usize) -> Vec<Address> {
         let upstream = self.estate.graph.upstream(place);
-        let pending = upstream.iter().filter(|up| self.books[**up].is_pending());
+        let is_pending = |book: &Book| book.is_pending() || book.waits;
+        let pending = upstream.iter().filter(|up| is_pending(&self.books[**up]));
         let mut addresses: Vec<Address> = pending
             .map(|up| self.estate.nodes[*up].decl.address.clone())
             .collect();

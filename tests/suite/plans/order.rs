@@ -88,3 +88,51 @@ fn a_replacement_that_fails_half_way_leaves_its_reader_alone() {
     assert_eq!(estate.deeds(), ["delete p", "create p2"]);
     has(&estate.plan(), "p (test_thing) will be created");
 }
+
+#[test]
+fn a_reader_of_an_ignored_attribute_waits_for_what_the_specification_sets_there() {
+    for (set, ignored, read) in [
+        ("note: a.id", r#"["note"]"#, "note"),
+        ("note: a.id", r#""all""#, "note"),
+        ("tags: k: a.id", r#"["tags"]"#, "tags.k"),
+        ("tags: k: a.id", r#"["tags.k"]"#, "tags.k"),
+        ("names: [a.id]", r#"["names[0]"]"#, "names[0]"),
+    ] {
+        let text = format!(
+            "a: T; b: T & {{{set}, $lifecycle: ignore_changes: {ignored}}}; \
+             c: T & {{note: b.{read}}}; d: T & {{note: b.id}}"
+        );
+        let estate = standing(&text);
+        edit(&estate, &format!("{text}; a: name: \"new\""));
+        estate.apply();
+        assert_eq!(
+            estate.deeds(),
+            ["delete a", "create new", "update c"],
+            "{text}"
+        );
+        estate.ends(0, "plan -full -detailed-exitcode");
+    }
+}
+
+#[test]
+fn every_kind_of_reader_of_an_ignored_attribute_is_done_after_one_apply() {
+    let text = r#"a: T; b: T & {note: a.id, $lifecycle: ignore_changes: ["note"]}
+        again: T & {note: b.note, $lifecycle: ignore_changes: ["note"]}
+        far: T & {note: again.note}
+        replaced: T & {name: b.note, names: b.names}
+        guarded: T & {if b.note =~ "new" {size: 1}}
+        asked: L & {name: b.note}
+        out: #Output & {value: b.note}"#;
+    for apply in ["apply -auto-approve", "apply p"] {
+        let estate = standing(text);
+        edit(&estate, &format!("{text}; a: name: \"new\""));
+        estate.ends(0, "plan -out p");
+        estate.ends(0, apply);
+        let id = &estate.record("a").unwrap()["attributes"]["id"];
+        assert_eq!(
+            &estate.record("replaced").unwrap()["attributes"]["name"],
+            id
+        );
+        estate.ends(0, "plan -full -detailed-exitcode");
+    }
+}
