@@ -5,7 +5,7 @@
 //! without sizes). The peer is `cue` on the path; without one the figures stand alone. A folder of
 //! one's own is measured too: `PRAVO_BENCH_DIR` names it, `PRAVO_BENCH_ARGS` holds the words before
 //! the files (`export -e releases`), and all `.cue` files below it, or below `PRAVO_BENCH_BELOW`
-//! inside it, follow as arguments.
+//! inside it, follow as arguments. `PRAVO_BENCH_BEFORE` names an earlier build to measure too.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(
@@ -18,7 +18,7 @@ mod common;
 #[path = "common/library.rs"]
 mod library;
 
-use common::process::{Figure, exists, median, middle, once, ran_one, row, sizes};
+use common::process::{Figure, earlier, exists, median, middle, once, ran_one, row, sizes};
 use common::programs::{self, Style};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -82,7 +82,7 @@ fn estates(dir: &Path, sizes: &[usize], peer: bool) -> Result<(), String> {
 /// How many times as long a larger estate takes as a smaller one. They are run in turns: what else
 /// the machine does then slows down both.
 fn growth(small: &Path, large: &Path) -> Result<f64, String> {
-    let seconds = |folder| once(&mut pravo(folder, &["eval"], &[]), &[0]).map(|f| f.seconds);
+    let seconds = |folder| once(&mut pravo(PRAVO, folder, &["eval"], &[]), &[0]).map(|f| f.seconds);
     let (mut short, mut long) = (Vec::new(), Vec::new());
     for _ in 0..TURNS {
         for _ in 0..SHORT_ONES {
@@ -144,7 +144,7 @@ fn both(
     files: &[PathBuf],
     peer: bool,
 ) -> Result<(), String> {
-    let ours = measured(|| pravo(dir, words, files))?;
+    let ours = measured(|| pravo(PRAVO, dir, words, files))?;
     let theirs = peer
         .then(|| {
             measured(|| {
@@ -155,11 +155,18 @@ fn both(
         })
         .transpose()?;
     row(title, ours, theirs);
+    if let Some(earlier) = earlier() {
+        row(
+            "  the earlier build",
+            measured(|| pravo(&earlier, dir, words, files))?,
+            theirs,
+        );
+    }
     Ok(())
 }
 
-fn pravo(dir: &Path, words: &[&str], files: &[PathBuf]) -> Command {
-    let mut command = Command::new(PRAVO);
+fn pravo(program: &str, dir: &Path, words: &[&str], files: &[PathBuf]) -> Command {
+    let mut command = Command::new(program);
     command.arg("cue").args(words).args(files).current_dir(dir);
     command
 }

@@ -3,7 +3,8 @@
 //!
 //! `cargo bench --bench plan [-- SIZE…]` (1,000 resources without sizes). The peer is `tofu` or
 //! `terraform` on the path, up to 10,000 resources; both talk to the same plugin, the one that
-//! ships inside pravo. Without a peer the figures stand alone.
+//! ships inside pravo. Without a peer the figures stand alone. `PRAVO_BENCH_BEFORE` names an
+//! earlier build, which is measured up to the same size.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(unreachable_pub, reason = "what benches share is theirs alone")]
@@ -11,7 +12,7 @@
 mod common;
 
 use common::estate;
-use common::process::{Figure, exists, median, once, ran_one, row, sizes};
+use common::process::{Figure, earlier, exists, median, once, ran_one, row, sizes};
 use std::error::Error;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -20,6 +21,8 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 
 const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
+
+const PEERS: [&str; 2] = ["tofu", "terraform"];
 
 /// How often a plan is run, unless it takes more than so many seconds.
 const RUNS: (usize, f64) = (5, 10.0);
@@ -60,9 +63,7 @@ fn main() -> Result<()> {
     if ran_one() {
         return Ok(());
     }
-    let peer = ["tofu", "terraform"]
-        .into_iter()
-        .find(|program| exists(program));
+    let peer = PEERS.into_iter().find(|program| exists(program));
     for size in sizes(&[1000]) {
         let peer = peer.filter(|_| size <= 10_000);
         println!("\n{size} resources; pravo | {}", peer.unwrap_or("no peer"));
@@ -98,26 +99,46 @@ fn install(dir: &Path) -> Result<()> {
 fn beside_the_peer(dir: &Path, size: usize, peer: Option<&str>) -> Result<()> {
     estate::write(dir, size)?;
     once(&mut command(PRAVO, dir, "init"), &[0])?;
+    let earlier = earlier().filter(|_| size <= 10_000);
+    if let Some(earlier) = &earlier {
+        fs::create_dir(dir.join("earlier"))?;
+        fs::copy(dir.join("pravo/main.cue"), dir.join("earlier/main.cue"))?;
+        once(&mut command(earlier, dir, "init"), &[0])?;
+    }
     for (name, our_words, their_words) in CASES {
-        let ours = measure(PRAVO, dir, our_words)?;
         let theirs = peer
             .map(|peer| measure(peer, dir, their_words))
             .transpose()?;
-        row(name, ours.0, theirs.map(|theirs| theirs.0));
-        if our_words.starts_with("plan") {
-            let forget = || fs::remove_dir_all(dir.join("cache")).map_err(|e| e.to_string());
-            let evaluated = median(RUNS.0, forget, || command(PRAVO, dir, our_words))?;
-            row(
-                "  without a saved evaluation",
-                evaluated,
-                theirs.map(|theirs| theirs.0),
-            );
-        }
+        let beside = theirs.map(|(figure, _)| figure);
+        let calls = rows(name, PRAVO, (dir, our_words), beside)?;
         let theirs =
             theirs.map_or_else(String::new, |(_, calls)| format!("{:>17} {calls:>9}", "|"));
-        println!("{:<34} {:>9}{theirs}", "  calls of the provider", ours.1);
+        println!("{:<34} {calls:>9}{theirs}", "  calls of the provider");
+        if let Some(earlier) = &earlier
+            && let Err(error) = rows("  the earlier build", earlier, (dir, our_words), beside)
+        {
+            println!("  {error}");
+        }
     }
     Ok(())
+}
+
+/// Prints what a command of a build of pravo takes. Answers how often it calls the provider.
+fn rows(
+    name: &str,
+    program: &str,
+    (dir, words): (&Path, &str),
+    peer: Option<Figure>,
+) -> Result<usize> {
+    let (figure, calls) = measure(program, dir, words)?;
+    row(name, figure, peer);
+    if words.starts_with("plan") {
+        let forget = || fs::remove_dir_all(dir.join("cache")).map_err(|e| e.to_string());
+        let runs = if figure.seconds < 1.0 { RUNS.0 } else { 3 };
+        let evaluated = median(runs, forget, || command(program, dir, words))?;
+        row("  without a saved evaluation", evaluated, peer);
+    }
+    Ok(calls)
 }
 
 /// What a command takes, and how often it calls the provider.
@@ -125,7 +146,7 @@ fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, usize)> {
     fs::write(dir.join("calls"), "")?;
     let mut figure = once(&mut command(program, dir, words), &[0])?;
     let calls = fs::read_to_string(dir.join("calls"))?.lines().count();
-    if words.starts_with("plan") && (program == PRAVO || figure.seconds < RUNS.1) {
+    if words.starts_with("plan") && (!PEERS.contains(&program) || figure.seconds < RUNS.1) {
         figure = median(RUNS.0, || Ok(()), || command(program, dir, words))?;
     }
     Ok((figure, calls))
@@ -165,9 +186,14 @@ fn at_once(dir: &Path) -> Result<()> {
 }
 
 fn command(program: &str, dir: &Path, words: &str) -> Command {
+    let folder = match program {
+        PRAVO => "pravo",
+        _ if PEERS.contains(&program) => "tf",
+        _ => "earlier",
+    };
     let mut command = Command::new(program);
     command
-        .current_dir(dir.join(if program == PRAVO { "pravo" } else { "tf" }))
+        .current_dir(dir.join(folder))
         .args(words.split(' '))
         .env("TF_CLI_CONFIG_FILE", dir.join("cli.tfrc"))
         .env("CHECKPOINT_DISABLE", "1")

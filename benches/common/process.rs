@@ -146,3 +146,12 @@ pub fn sizes(otherwise: &[usize]) -> Vec<usize> {
         false => sizes,
     }
 }
+
+/// The earlier build of pravo that `PRAVO_BENCH_BEFORE` names, to be measured in the same run.
+#[allow(
+    clippy::disallowed_methods,
+    reason = "a bench reads its own environment"
+)]
+pub fn earlier() -> Option<String> {
+    std::env::var("PRAVO_BENCH_BEFORE").ok()
+}
