@@ -372,3 +372,32 @@ fn large_messages() {
     assert_eq!(found, []);
     assert_eq!(planned.get("content"), Some(&text.as_str().into()));
 }
+
+#[test]
+fn a_plan_is_the_same_whether_the_host_allows_deferral_or_not() {
+    let remote = Remote::start("null", Path::new("/"));
+    let kind = remote.resource("null_resource");
+    let config = Data::Map(
+        [
+            ("id".into(), Data::Null),
+            ("triggers".into(), Data::Unknown),
+        ]
+        .into(),
+    );
+    let [refused, allowed] = [false, true].map(|deferral_allowed| {
+        let request = wire::plan_resource_change::Request {
+            type_name: "null_resource".into(),
+            prior_state: sent(&Data::Null, &kind),
+            proposed_new_state: sent(&config, &kind),
+            config: sent(&config, &kind),
+            client_capabilities: Some(wire::ClientCapabilities {
+                deferral_allowed,
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        call!(remote, plan_resource_change, request)
+    });
+    assert_eq!(refused, allowed);
+    assert!(allowed.deferred.is_none() && allowed.diagnostics.is_empty());
+}
