@@ -109,7 +109,7 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     if record.provider != now.source {
         let (was, is) = was_is(&record.provider, now.source);
         causes.push(Reason::SourceChanged(was, is));
-    } else if record.provider_version != now.provider_version {
+    } else if record.provider_version != now.provider_version && !record.is_from_tfstate() {
         let (is, was) = was_is(now.provider_version, &record.provider_version);
         causes.push(Reason::ProviderVersion(is, was));
     }
@@ -201,7 +201,7 @@ pub fn lock_left(lock: &Lock) -> Option<Reason> {
 pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
     let left = lock.and_then(lock_left);
     left.or_else(|| {
-        let unknown = record.refreshed_at.is_none();
+        let unknown = record.refreshed_at.is_none() && !record.is_from_tfstate();
         unknown.then_some(Reason::OutcomeUnknown)
     })
 }

@@ -38,11 +38,11 @@ pub use node::{
     AttributeReads, Counts, Needs, NodeDecl, Offered, OpenContainer, OutputDecl, OutputValue,
     ProviderDecl, Transient, TransientDecl,
 };
-pub use pravo_load::misnamed;
+pub use pravo_load::{decode, misnamed};
 pub use pravo_state::Mode;
 pub use saved::{Cache, Remembered};
 pub use settings::{Age, Settings, StateLocation};
 pub use specification::{
-    Environment, Given, LoadOptions, Recorded, Showing, Specification, arguments,
+    Environment, Given, LoadOptions, Recorded, Showing, Specification, arguments, export,
     foreign_references, function_schema,
 };

@@ -21,7 +21,7 @@ mod values;
 pub(crate) use environment::Answers;
 pub use environment::Environment;
 pub use foreign::foreign_references;
-pub use query::Given;
+pub use query::{Given, export};
 pub use show::Showing;
 pub(crate) use transient::secrets;
 pub use transient::{arguments, function_schema};

@@ -1,6 +1,7 @@
 //! What is known of one resource or data source.
 
 mod attributes;
+pub mod tfstate;
 
 pub use attributes::{Attributes, Opaque};
 
@@ -185,7 +186,7 @@ pub struct Record {
     /// name.
     pub triggers: BTreeMap<String, String>,
     /// How the object was named when it was imported, until an apply writes the record. Empty where
-    /// the name is itself a secret.
+    /// the name is itself a secret, or the record comes from a state file.
     pub imported: Option<String>,
     /// The identity the provider gave it.
     pub identity: Option<Attributes>,
@@ -293,6 +294,11 @@ impl Record {
     /// Whether a read found it changed or gone, and no apply has written it since.
     pub fn is_marked(&self) -> bool {
         self.drifted_at.is_some() || self.gone
+    }
+
+    /// Whether it comes from a state file, and no apply has written it since.
+    pub fn is_from_tfstate(&self) -> bool {
+        self.imported.is_some() && self.provider_version.is_empty()
     }
 
     /// The canonical text of the record.

@@ -1,10 +1,11 @@
-//! Changes of a state by hand: records that are removed, moved or put back, under the locks of
-//! their nodes, and recorded as an edit.
+//! Changes of a state by hand: records that are imported, removed, moved or put back, under the
+//! locks of their nodes, and recorded in the log.
 
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, Kept, Locker, OpenTransaction, Purpose, Refusal};
 use pravo_state::{
-    Action, Address, Record, Status, Touched, Transaction, TransactionId, TransactionKind,
+    Action, Address, OutputChanges, Record, Status, Touched, Transaction, TransactionId,
+    TransactionKind,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,6 +24,21 @@ struct Edit {
 }
 
 impl Locker {
+    /// Writes the records of objects that another tool made, and its outputs.
+    ///
+    /// # Errors
+    /// Who holds one of the nodes, an address that has a record, or a state that can't be written.
+    pub async fn import_records(
+        &self,
+        records: &[&Record],
+        outputs: &OutputChanges,
+    ) -> Result<(), Refusal> {
+        let addrs = records.iter().map(|record| record.addr.clone()).collect();
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Import).await?;
+        let done = edit.import(records, outputs).await;
+        edit.end(open, done, "imported").await
+    }
+
     /// Removes records as they were read; their objects stay.
     ///
     /// # Errors
@@ -30,7 +46,7 @@ impl Locker {
     /// can't be written.
     pub async fn remove_records(&self, records: &[Kept<Record>]) -> Result<(), Refusal> {
         let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
-        let (mut edit, open) = Edit::begin(self, &addrs).await?;
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let done = edit.remove(records).await;
         edit.end(open, done, "removed").await
     }
@@ -43,7 +59,8 @@ impl Locker {
     /// meanwhile, or a state that can't be written.
     pub async fn move_records(&self, moves: &[(Kept<Record>, Address)]) -> Result<(), Refusal> {
         let moving = Moving::find(self, moves).await?;
-        let (mut edit, open) = Edit::begin(self, &moving.addresses()).await?;
+        let (mut edit, open) =
+            Edit::begin(self, &moving.addresses(), TransactionKind::Edit).await?;
         let done = edit.relocate_all(moves, &moving).await;
         edit.end(open, done, "moved").await
     }
@@ -74,7 +91,7 @@ impl Locker {
     /// Who holds one of the nodes, or a state that can't be written.
     pub async fn recover(&self, recovery: &Recovery) -> Result<Vec<(Address, PutBack)>, Refusal> {
         let addrs = recovery.writes.iter().map(|w| w.addr.clone()).collect();
-        let (mut edit, open) = Edit::begin(self, &addrs).await?;
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let mut results = Vec::with_capacity(recovery.writes.len());
         let done = edit.put_back(recovery, &mut results).await;
         edit.end(open, done, "put back").await?;
@@ -119,11 +136,12 @@ impl Edit {
     async fn begin(
         locker: &Locker,
         addrs: &BTreeSet<Address>,
+        kind: TransactionKind,
     ) -> Result<(Self, OpenTransaction), Refusal> {
         let txn = TransactionId::make(locker.outside.as_ref());
         let edit = Self::hold(locker, addrs, txn.clone(), Duration::ZERO).await?;
         let (holder, now) = (locker.holder().clone(), locker.outside.now());
-        let transaction = Transaction::new(txn, TransactionKind::Edit, holder, now);
+        let transaction = Transaction::new(txn, kind, holder, now);
         match locker.state().begin(transaction).await {
             Ok(open) => Ok((edit, open)),
             Err(error) => {
@@ -173,6 +191,26 @@ impl Edit {
             updated_at: Some(self.locker.outside.now()),
             ..record.clone()
         }
+    }
+
+    async fn import(
+        &mut self,
+        records: &[&Record],
+        outputs: &OutputChanges,
+    ) -> Result<usize, Error> {
+        for record in records {
+            let first = Record {
+                revision: 1,
+                generation: Some(self.txn.clone()),
+                ..self.next(record)
+            };
+            self.locker.state().put_record(&first, None).await?;
+            self.note(&record.addr, Action::Import, 0, 1);
+        }
+        // A stopped apply may have created another object, of which its lock is the only trace.
+        self.done.retain(|addr| !self.left.contains(addr));
+        self.locker.state().merge_outputs(outputs).await?;
+        Ok(records.len())
     }
 
     async fn remove(&mut self, records: &[Kept<Record>]) -> Result<usize, Error> {

@@ -125,7 +125,6 @@ const ABSENT_COMMANDS: &[&str] = &[
     "plan drop",
     "state pull",
     "state push",
-    "state import-tfstate",
     "state check-store",
 ];
 

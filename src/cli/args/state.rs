@@ -76,6 +76,18 @@ pub(crate) enum State {
         /// The file
         file: PathBuf,
     },
+    /// Take over the resources and outputs in a state file of OpenTofu or Terraform
+    #[command(after_help = "Example:\n  pravo state import-tfstate terraform.tfstate -dry-run")]
+    ImportTfstate {
+        /// The state file, in format 4
+        file: PathBuf,
+        /// A CUE file that gives instances their addresses: "aws_vpc.main": "net.main"
+        #[arg(long, value_name = "FILE")]
+        map: Option<PathBuf>,
+        /// Say what would be imported, and write nothing
+        #[arg(long)]
+        dry_run: bool,
+    },
     /// List the locks and reservations
     #[command(after_help = "Example:\n  pravo state locks")]
     Locks,

@@ -7,6 +7,7 @@ mod lock;
 mod log;
 mod query;
 mod show;
+mod tfstate;
 
 use crate::args::State;
 use crate::context::Context;
@@ -31,6 +32,9 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         } => edit::remove(context, &addresses, auto_approve),
         State::Mv { from, to } => edit::relocate(context, &from, &to),
         State::Recover { file } => edit::recover(context, &file),
+        State::ImportTfstate { file, map, dry_run } => {
+            tfstate::run(context, &file, map.as_deref(), dry_run)
+        }
         State::Locks => lock::list(context),
         State::Unlock {
             address,

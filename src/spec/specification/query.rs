@@ -72,6 +72,55 @@ impl Given {
     }
 }
 
+/// Evaluates one file by itself, to plain data.
+///
+/// # Errors
+/// What is wrong with the file, or not concrete in it.
+pub fn export(name: &str, text: String) -> Result<Value, SpecErrors> {
+    let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+    let shown = single_file(&mut ev, name, text, Showing::default())?;
+    let root = ev.root(shown.package);
+    ev.finalize(root);
+    match ev.error_of_value(root) {
+        Some(error) => Err(evaluating(&ev, ev.reports(error), "")),
+        None => Answer {
+            ev,
+            shown,
+            value: Val::bare(Data::Vertex(root)),
+        }
+        .json(),
+    }
+}
+
+/// Makes a package of one file.
+fn single_file(
+    ev: &mut Evaluator,
+    name: &str,
+    text: String,
+    showing: Showing,
+) -> Result<Shown, SpecErrors> {
+    let too_large = |_| SpecErrors::one(format!("{name} is too large to be evaluated"));
+    let file = ev.sources.add(name, text).map_err(too_large)?;
+    let parsed = parse_file(&ev.sources, file, &mut ev.names, &Options::default());
+    let source = PackageSource {
+        id: "_".to_owned(),
+        files: vec![Arc::new(sound(ev, parsed, "")?)],
+        ..PackageSource::default()
+    };
+    let package = ev.add_package(source).map_err(|messages| {
+        let reports = ev.message_reports(&messages);
+        evaluating(ev, reports, "")
+    })?;
+    Ok(Shown {
+        package,
+        directory: String::new(),
+        showing: Showing {
+            all: true,
+            ..showing
+        },
+    })
+}
+
 /// A step of a path in a value.
 #[derive(Clone, Debug)]
 enum At {
@@ -120,26 +169,7 @@ impl Answer {
         let mut ev = Evaluator::new(Arc::new(StandardLibrary));
         let fields = fields.iter();
         let text: String = fields.map(|(name, v)| format!("{name}: {v}\n")).collect();
-        let too_large = |_| SpecErrors::one("the state is too large for one query");
-        let file = ev.sources.add("state", text).map_err(too_large)?;
-        let parsed = parse_file(&ev.sources, file, &mut ev.names, &Options::default());
-        let source = PackageSource {
-            id: "_".to_owned(),
-            files: vec![Arc::new(sound(&ev, parsed, "")?)],
-            ..PackageSource::default()
-        };
-        let package = ev.add_package(source).map_err(|messages| {
-            let reports = ev.message_reports(&messages);
-            evaluating(&ev, reports, "")
-        })?;
-        let shown = Shown {
-            package,
-            directory: String::new(),
-            showing: Showing {
-                all: true,
-                ..showing
-            },
-        };
+        let shown = single_file(&mut ev, "state", text, showing)?;
         let value = shown.expression(&mut ev, expression)?;
         let error = match value.data {
             Data::Vertex(v) => ev.error_of_value(v),

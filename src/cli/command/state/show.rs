@@ -35,14 +35,13 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
 }
 
 fn comments(record: &Record, now: Time) -> String {
+    let version = match record.provider_version.as_str() {
+        "" => String::new(),
+        version => format!(" v{version}"),
+    };
     let mut out = format!(
-        "// {} (provider {} v{} as {}, schema version {}, revision {})\n",
-        record.addr,
-        record.provider,
-        record.provider_version,
-        record.provider_key,
-        record.schema_version,
-        record.revision
+        "// {} (provider {}{version} as {}, schema version {}, revision {})\n",
+        record.addr, record.provider, record.provider_key, record.schema_version, record.revision
     );
     let ago = |time: Option<Time>, word: &str| {
         time.map(|time| format!("{word} {} ago", brief_span(now.since(time))))

@@ -1,0 +1,278 @@
+//! Reads a state file of OpenTofu or Terraform, format 4, as records.
+
+mod places;
+
+pub use places::{Declared, LeftOut, places};
+
+use super::{Attributes, Deposed, Mode, Opaque, Record};
+use crate::address::parse_quoted;
+use crate::{Address, AttributePath, Output, Outputs, PathStep, Step, TransactionId};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Value;
+use serde_json::error::Category;
+use std::collections::BTreeMap;
+
+/// What a state file holds.
+#[derive(Debug, Default)]
+pub struct Tfstate {
+    /// The instances of its resources, by their address there: `module.m.t.a["k"]`.
+    pub instances: BTreeMap<String, Result<Instance, LeftOut>>,
+    /// How many instances of data sources it holds. They are read again, not imported.
+    pub data_sources: usize,
+    /// Its outputs.
+    pub outputs: Outputs,
+}
+
+/// One instance of a resource.
+#[derive(Debug)]
+pub struct Instance {
+    /// Its record. The address is made of module names, resource name and keys: `m.a.k`.
+    pub record: Record,
+    /// How many steps of that address are modules and their keys.
+    module_steps: usize,
+}
+
+#[derive(Deserialize)]
+struct Head {
+    version: Option<u64>,
+    encrypted_data: Option<IgnoredAny>,
+    format_version: Option<IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+struct File {
+    resources: Option<Vec<Resource>>,
+    outputs: Option<BTreeMap<String, Published>>,
+}
+
+#[derive(Deserialize)]
+struct Published {
+    value: Value,
+    #[serde(default)]
+    sensitive: bool,
+}
+
+#[derive(Deserialize)]
+struct Resource {
+    #[serde(default)]
+    module: String,
+    mode: String,
+    #[serde(rename = "type")]
+    kind: String,
+    name: String,
+    #[serde(default)]
+    provider: String,
+    instances: Vec<Object>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Object {
+    index_key: Value,
+    provider: Option<String>,
+    status: Option<String>,
+    deposed: Option<String>,
+    schema_version: i64,
+    attributes: Option<Attributes>,
+    sensitive_attributes: Option<Vec<Vec<Value>>>,
+    private: Option<Opaque>,
+    create_before_destroy: bool,
+    skip_destroy: bool,
+    identity: Option<Attributes>,
+    identity_schema_version: i64,
+}
+
+impl Tfstate {
+    /// Reads the text of a state file. Attributes stay as they are written: only their provider
+    /// knows the schema that they were written under.
+    ///
+    /// # Errors
+    /// What is wrong with the text, without any value of it.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        check_format(text)?;
+        let file: File = serde_json::from_str(text).map_err(unreadable)?;
+        let mut state = Self::default();
+        for resource in file.resources.iter().flatten() {
+            match resource.mode.as_str() {
+                "managed" => state.add(resource)?,
+                "data" => state.data_sources += resource.instances.len(),
+                other => {
+                    return Err(format!(
+                        "gives {} the unknown mode {other:?}",
+                        resource.address()
+                    ));
+                }
+            }
+        }
+        for (name, Published { value, sensitive }) in file.outputs.into_iter().flatten() {
+            let name = Address::from_steps(&[Step::Field(name)]).to_string();
+            let output = Output::new(value, sensitive);
+            let output =
+                output.map_err(|problem| format!("has the output {name}, but {problem}"))?;
+            state.outputs.0.insert(name, output);
+        }
+        Ok(state)
+    }
+
+    fn add(&mut self, resource: &Resource) -> Result<(), String> {
+        let address = resource.address();
+        let modules = module_steps(&resource.module);
+        let modules = modules.ok_or_else(|| format!("has a wrong module path in {address}"))?;
+        let mut by_key = BTreeMap::<Option<Step>, Vec<&Object>>::new();
+        for object in &resource.instances {
+            let key = key_step(&object.index_key);
+            if key.is_none() && !object.index_key.is_null() {
+                return Err(format!(
+                    "gives {address} a key that is no text and no whole number"
+                ));
+            }
+            by_key.entry(key).or_default().push(object);
+        }
+        for (key, objects) in by_key {
+            let address = match key {
+                Some(_) => format!("{address}[{}]", objects[0].index_key),
+                None => address.clone(),
+            };
+            let (current, deposed): (Vec<_>, Vec<_>) = objects
+                .into_iter()
+                .partition(|object| object.deposed.is_none());
+            if current.len() > 1 || self.instances.contains_key(&address) {
+                return Err(format!("holds {address} twice"));
+            }
+            let mut steps = modules.clone();
+            steps.push(Step::Field(resource.name.clone()));
+            steps.extend(key);
+            let instance = current
+                .first()
+                .ok_or(LeftOut::OnlyDeposed)
+                .and_then(|object| {
+                    Ok(Instance {
+                        record: resource.record(Address::from_steps(&steps), object, &deposed)?,
+                        module_steps: modules.len(),
+                    })
+                });
+            self.instances.insert(address, instance);
+        }
+        Ok(())
+    }
+}
+
+impl Resource {
+    fn address(&self) -> String {
+        let dot = if self.module.is_empty() { "" } else { "." };
+        format!("{}{dot}{}.{}", self.module, self.kind, self.name)
+    }
+
+    fn record(
+        &self,
+        addr: Address,
+        object: &Object,
+        deposed: &[&Object],
+    ) -> Result<Record, LeftOut> {
+        let attributes = |object: &Object| object.attributes.clone().ok_or(LeftOut::Flat);
+        let deposed = deposed.iter().map(|old| {
+            Ok(Deposed {
+                key: old.deposed.clone().unwrap_or_default(),
+                attributes: attributes(old)?,
+                private: old.private.clone(),
+                schema_version: old.schema_version,
+                provider_key: String::new(),
+                txn: TransactionId::unknown(),
+            })
+        });
+        let sensitive = object.sensitive_attributes.iter().flatten();
+        Ok(Record {
+            provider: source(object.provider.as_ref().unwrap_or(&self.provider)).to_owned(),
+            schema_version: object.schema_version,
+            attributes: attributes(object)?,
+            private: object.private.clone(),
+            tainted: object.status.as_deref() == Some("tainted"),
+            forget: object.skip_destroy,
+            create_before_destroy: object.create_before_destroy,
+            deposed: deposed.collect::<Result<_, _>>()?,
+            imported: Some(String::new()),
+            identity: object.identity.clone(),
+            identity_schema_version: object
+                .identity
+                .as_ref()
+                .and(Some(object.identity_schema_version)),
+            sensitive: sensitive.map(|steps| path(steps).to_string()).collect(),
+            ..Record::new(addr, Mode::Managed, &self.kind)
+        })
+    }
+}
+
+fn check_format(text: &str) -> Result<(), String> {
+    const PULL: &str = "write the state file with \"tofu state pull\" or \"terraform state pull\"";
+    if text.trim().is_empty() {
+        return Err(format!("is empty; {PULL}"));
+    }
+    let head: Head = serde_json::from_str(text).map_err(unreadable)?;
+    Err(match head.version {
+        Some(4) => return Ok(()),
+        Some(version) => format!("has format {version}, want 4; {PULL}"),
+        None if head.encrypted_data.is_some() => format!("is encrypted; {PULL}"),
+        None if head.format_version.is_some() => format!("is the output of \"show -json\"; {PULL}"),
+        None => format!("has no field \"version\"; {PULL}"),
+    })
+}
+
+/// Leaves out the words of the JSON reader, which quote values.
+fn unreadable(error: serde_json::Error) -> String {
+    let what = match error.classify() {
+        Category::Eof => "is cut off",
+        Category::Data => "lacks a field of a state file, or has a wrong value,",
+        Category::Syntax | Category::Io => "is no JSON",
+    };
+    format!("{what} at line {}, column {}", error.line(), error.column())
+}
+
+fn key_step(key: &Value) -> Option<Step> {
+    match key {
+        Value::String(key) => Some(Step::Field(key.clone())),
+        other => other.as_u64()?.try_into().ok().map(Step::Index),
+    }
+}
+
+/// The names and keys in `module.a["k"].module.b[0]`.
+fn module_steps(mut rest: &str) -> Option<Vec<Step>> {
+    let mut steps = Vec::new();
+    while !rest.is_empty() {
+        let (step, tail) = if let Some(quoted) = rest.strip_prefix("[\"") {
+            let (key, tail) = parse_quoted(quoted)?;
+            (Step::Field(key), tail.strip_prefix(']')?)
+        } else if let Some(inner) = rest.strip_prefix('[') {
+            let (digits, tail) = inner.split_once(']')?;
+            (Step::Index(digits.parse().ok()?), tail)
+        } else {
+            let named = rest.trim_start_matches('.').strip_prefix("module.")?;
+            let (name, tail) = named.split_at(named.find(['.', '[']).unwrap_or(named.len()));
+            (Step::Field(name.to_owned()), tail)
+        };
+        steps.push(step);
+        rest = tail;
+    }
+    Some(steps)
+}
+
+/// The source in `module.m.provider["HOST/NAMESPACE/NAME"].alias`, or the name in the
+/// `provider.NAME.alias` of old files.
+fn source(provider: &str) -> &str {
+    let between = |start, end| provider.split_once(start)?.1.split(end).next();
+    between("provider[\"", '"')
+        .or_else(|| between("provider.", '.'))
+        .unwrap_or(provider)
+}
+
+/// A path of the file. It ends early at a step that pravo has no form for, and so hides more.
+fn path(steps: &[Value]) -> AttributePath {
+    let step = |step: &Value| match &step["value"] {
+        Value::String(name) => Some(PathStep::Attribute(name.clone())),
+        key => Some(match key_step(&key["value"])? {
+            Step::Field(key) => PathStep::Key(key),
+            Step::Index(index) => PathStep::Index(index),
+        }),
+    };
+    AttributePath(steps.iter().map_while(step).collect())
+}

@@ -1,0 +1,184 @@
+//! Finds the declared resource that each instance of a state file belongs to.
+
+use super::{Instance, Tfstate};
+use crate::{Address, Record, Step};
+use std::collections::{BTreeMap, HashMap};
+use std::fmt;
+
+/// The two hosts under which the same public providers are known.
+const PUBLIC_HOSTS: [&str; 2] = ["registry.opentofu.org/", "registry.terraform.io/"];
+
+/// A resource of the specification.
+#[derive(Clone, Copy, Debug)]
+pub struct Declared<'a> {
+    /// Its type.
+    pub kind: &'a str,
+    /// The source of its provider, with the host.
+    pub source: &'a str,
+}
+
+/// Why an instance is not imported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LeftOut {
+    /// The specification has no resource of that type and name.
+    Undeclared,
+    /// Type and name fit several resources, or several instances.
+    Ambiguous,
+    /// The resource is built by another provider than the one of this source.
+    OtherProvider(Address, String),
+    /// The resource has a record.
+    Recorded(Address),
+    /// Only replaced objects are left of it.
+    OnlyDeposed,
+    /// Its attributes are in the form of Terraform 0.11.
+    Flat,
+}
+
+impl fmt::Display for LeftOut {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const APPLY: &str = "apply once with the tool that wrote the file";
+        match self {
+            Self::Undeclared => {
+                f.write_str("no resource has its type and name; declare it or use -map")
+            }
+            Self::Ambiguous => f.write_str("its type and name are not unique; use -map"),
+            Self::OtherProvider(addr, source) => write!(
+                f,
+                "{addr} is not built from {source}; use -map if its provider is the same"
+            ),
+            Self::Recorded(addr) => write!(f, "{addr} has a record already"),
+            Self::OnlyDeposed => {
+                write!(f, "it has only deposed objects, which still exist; {APPLY}")
+            }
+            Self::Flat => write!(f, "its attributes are in an older form; {APPLY}"),
+        }
+    }
+}
+
+/// By the address in the file: the address in the specification, or why there is none.
+type Places<'a> = BTreeMap<&'a str, Result<Address, LeftOut>>;
+
+/// Gives each instance an address: the one in the map; else that of the resource with its type and
+/// path; else that of the only resource with its type, name and key.
+///
+/// # Errors
+/// An entry of the map that does not fit the file or the specification.
+pub fn places<'a>(
+    file: &'a Tfstate,
+    mut free: HashMap<&Address, Declared<'_>>,
+    map: &BTreeMap<String, Address>,
+) -> Result<Places<'a>, String> {
+    for (name, addr) in map {
+        let instance = file
+            .instances
+            .get(name)
+            .ok_or_else(|| format!("the state file has no resource {name}"))?;
+        let Some(Declared { kind, .. }) = free.remove(addr) else {
+            return Err(match map.values().filter(|other| *other == addr).count() {
+                1 => format!("the specification declares no resource {addr}"),
+                _ => format!("{addr} is given to more than one instance"),
+            });
+        };
+        if instance
+            .as_ref()
+            .is_ok_and(|instance| instance.record.kind != kind)
+        {
+            return Err(format!("{addr} is of type {kind}, and {name} is not"));
+        }
+    }
+    let mut places = Places::new();
+    let mut open = Vec::new();
+    for (name, instance) in &file.instances {
+        match (instance, map.get(name)) {
+            (Err(why), _) => places.extend([(name.as_str(), Err(why.clone()))]),
+            (Ok(_), Some(addr)) => places.extend([(name.as_str(), Ok(addr.clone()))]),
+            (Ok(instance), None) => open.push((name.as_str(), instance)),
+        }
+    }
+    for by in [By::Path, By::Name] {
+        pair(by, &open, &mut free, &mut places);
+        open.retain(|(name, _)| !places.contains_key(name));
+    }
+    places.extend(
+        open.into_iter()
+            .map(|(name, _)| (name, Err(LeftOut::Undeclared))),
+    );
+    Ok(places)
+}
+
+/// What has to be equal beside the type.
+#[derive(Clone, Copy)]
+enum By {
+    Path,
+    Name,
+}
+
+/// Pairs instances and resources that fit each other and nothing else.
+fn pair<'a>(
+    by: By,
+    open: &[(&'a str, &Instance)],
+    free: &mut HashMap<&Address, Declared<'_>>,
+    places: &mut Places<'a>,
+) {
+    let mut resources = HashMap::<(&str, Vec<Step>), Vec<&Address>>::new();
+    for (addr, declared) in free.iter() {
+        let steps = addr.steps();
+        let starts = match by {
+            By::Path => 0..1,
+            By::Name => steps.len().saturating_sub(2)..steps.len(),
+        };
+        for start in starts {
+            resources
+                .entry((declared.kind, steps[start..].to_vec()))
+                .or_default()
+                .push(addr);
+        }
+    }
+    let mut claims = HashMap::<&Address, Vec<(&str, &Record)>>::new();
+    for (
+        name,
+        Instance {
+            record,
+            module_steps,
+        },
+    ) in open
+    {
+        let steps = match by {
+            By::Path => record.addr.steps(),
+            By::Name => record.addr.steps().split_off(*module_steps),
+        };
+        match resources.get(&(&record.kind, steps)).map(Vec::as_slice) {
+            None => {}
+            Some([addr]) => claims.entry(addr).or_default().push((name, record)),
+            Some(_) => places.extend([(*name, Err(LeftOut::Ambiguous))]),
+        }
+    }
+    for (addr, claims) in claims {
+        for (name, record) in &claims {
+            let place = if claims.len() > 1 {
+                Err(LeftOut::Ambiguous)
+            } else if is_same_provider(&record.provider, free[addr].source) {
+                Ok(addr.clone())
+            } else {
+                Err(LeftOut::OtherProvider(
+                    addr.clone(),
+                    record.provider.clone(),
+                ))
+            };
+            places.insert(name, place);
+        }
+        free.remove(addr);
+    }
+}
+
+fn is_same_provider(recorded: &str, declared: &str) -> bool {
+    fn short(source: &str) -> &str {
+        PUBLIC_HOSTS
+            .iter()
+            .find_map(|host| source.strip_prefix(host))
+            .unwrap_or(source)
+    }
+    // Old files have the name alone.
+    short(recorded).eq_ignore_ascii_case(short(declared))
+        || declared.rsplit('/').next() == Some(recorded)
+}
