@@ -201,7 +201,8 @@ pub fn lock_left(lock: &Lock) -> Option<Reason> {
 pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
     let left = lock.and_then(lock_left);
     left.or_else(|| {
-        let unknown = record.refreshed_at.is_none() && !record.is_from_tfstate();
+        let is_just_imported = record.is_from_tfstate() && record.revision == 1;
+        let unknown = record.refreshed_at.is_none() && !is_just_imported;
         unknown.then_some(Reason::OutcomeUnknown)
     })
 }

@@ -265,3 +265,24 @@ fn another_kind_of_file_is_refused_by_its_cause_and_makes_no_state() {
         assert!(!printed.contains("hush") && !estate.world.dir.join("pravo.state").exists());
     }
 }
+
+#[test]
+fn an_attribute_that_the_provider_has_dropped_stops_no_command() {
+    for command in [
+        "plan",
+        "plan -refresh=false",
+        "eval",
+        "drift",
+        "state show a",
+    ] {
+        let estate = declaring(&["a: #T", "b: #T & {note: a.id}"]);
+        let mut old = object("i", json!({}));
+        old["attributes"]["dropped"] = 1.into();
+        write(&estate, &[resource("", "a", &[old])]);
+        estate.ends(0, IMPORT);
+        estate.ends(0, command);
+        estate.apply();
+        assert_eq!(estate.record("b").unwrap()["attributes"]["note"], "i");
+        estate.ends(0, "plan -detailed-exitcode");
+    }
+}
