@@ -5,6 +5,7 @@ use crate::run::RunError;
 use pravo_plan::Age;
 use pravo_plan::order::Graph;
 use pravo_spec::{AttributeReads, NodeDecl, OutputDecl, ProviderDecl};
+use pravo_state::diagnostic::with_version;
 use pravo_state::{
     Address, AttributePath, Block, Data, Mode, Promises, ProviderSchema, Record, Schema, Type, json,
 };
@@ -324,11 +325,4 @@ fn find_type(
                 decl.kind
             ))
         })
-}
-
-fn with_version(source: &str, version: &str) -> String {
-    match version {
-        "" => source.to_owned(),
-        version => format!("{source} v{version}"),
-    }
 }

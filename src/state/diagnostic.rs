@@ -64,6 +64,14 @@ pub fn few<'a>(addresses: impl IntoIterator<Item = &'a Address>, most: usize) ->
     }
 }
 
+/// Names a provider by its source, and by its version if it has one.
+pub fn with_version(source: &str, version: &str) -> String {
+    match version {
+        "" => source.to_owned(),
+        version => format!("{source} v{version}"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::few;

@@ -8,6 +8,7 @@ mod saved;
 mod stopped;
 
 use crate::estate::Estate;
+use crate::world::has;
 use std::time::{Duration, Instant};
 
 /// Short forms for the tests: `a: T & {…}` is a thing named after its field, `L` a data source.
@@ -44,11 +45,6 @@ fn things(count: usize, note: usize) -> String {
     (0..count)
         .map(|n| format!("t{n}: T & {{note: \"{note}\"}};"))
         .collect()
-}
-
-#[track_caller]
-fn has(printed: &str, wanted: &str) {
-    assert!(printed.contains(wanted), "no {wanted:?} in:\n{printed}");
 }
 
 #[track_caller]

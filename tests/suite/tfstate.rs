@@ -1,6 +1,7 @@
 //! State files of OpenTofu and Terraform, taken over.
 
 use crate::estate::Estate;
+use crate::world::has;
 use serde_json::{Value, json};
 
 const IMPORT: &str = "state import-tfstate tf.json";
@@ -46,11 +47,6 @@ fn write(estate: &Estate, resources: &[Value]) {
         "tf.json",
         json!({"version": 4, "resources": resources}).to_string(),
     );
-}
-
-#[track_caller]
-fn has(printed: &str, wanted: &str) {
-    assert!(printed.contains(wanted), "no {wanted:?} in:\n{printed}");
 }
 
 #[test]

@@ -138,3 +138,9 @@ impl Dice {
         self.below(count as u64) as usize
     }
 }
+
+/// Fails unless the output of a command contains a text.
+#[track_caller]
+pub(crate) fn has(printed: &str, wanted: &str) {
+    assert!(printed.contains(wanted), "no {wanted:?} in:\n{printed}");
+}

@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::diff::Shape;
 use crate::render::text;
+use pravo_state::diagnostic::with_version;
 use pravo_state::time::brief_span;
 use pravo_state::{AttributePath, Block, Data, PathStep, Record, Time, json};
 use std::collections::BTreeSet;
@@ -35,13 +36,13 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
 }
 
 fn comments(record: &Record, now: Time) -> String {
-    let version = match record.provider_version.as_str() {
-        "" => String::new(),
-        version => format!(" v{version}"),
-    };
     let mut out = format!(
-        "// {} (provider {}{version} as {}, schema version {}, revision {})\n",
-        record.addr, record.provider, record.provider_key, record.schema_version, record.revision
+        "// {} (provider {} as {}, schema version {}, revision {})\n",
+        record.addr,
+        with_version(&record.provider, &record.provider_version),
+        record.provider_key,
+        record.schema_version,
+        record.revision
     );
     let ago = |time: Option<Time>, word: &str| {
         time.map(|time| format!("{word} {} ago", brief_span(now.since(time))))
