@@ -225,7 +225,7 @@ impl Extract<'_> {
         }
     }
 
-    /// What references lead to, also through other attributes of this node.
+    /// Follows references to their nodes, also through other attributes of this node.
     fn through_own(&mut self, references: Vec<Reference<Label>>) -> Vec<Hit<Label>> {
         let (mut hits, _) = self.graph.lead(references, self.view);
         let mut seen: HashSet<Hit<Label>> = hits.iter().cloned().collect();

@@ -27,7 +27,7 @@ impl Locker {
     /// Writes the records of objects that another tool made, and its outputs.
     ///
     /// # Errors
-    /// Who holds one of the nodes, an address that has a record, or a state that can't be written.
+    /// Fails if a node is locked or has a record already, or if the state can't be written.
     pub async fn import_records(
         &self,
         records: &[&Record],

@@ -75,7 +75,7 @@ impl Given {
 /// Evaluates one file by itself, to plain data.
 ///
 /// # Errors
-/// What is wrong with the file, or not concrete in it.
+/// Fails if the file has an error or a value that is not concrete.
 pub fn export(name: &str, text: String) -> Result<Value, SpecErrors> {
     let mut ev = Evaluator::new(Arc::new(StandardLibrary));
     let shown = single_file(&mut ev, name, text, Showing::default())?;

@@ -13,7 +13,7 @@ use serde_json::Value;
 use serde_json::error::Category;
 use std::collections::BTreeMap;
 
-/// What a state file holds.
+/// The resources and outputs of a state file.
 #[derive(Debug, Default)]
 pub struct Tfstate {
     /// The instances of its resources, by their address there: `module.m.t.a["k"]`.
@@ -88,7 +88,7 @@ impl Tfstate {
     /// knows the schema that they were written under.
     ///
     /// # Errors
-    /// What is wrong with the text, without any value of it.
+    /// Fails if the text is no state file of format 4. Quotes no value, as it may be a secret.
     pub fn parse(text: &str) -> Result<Self, String> {
         check_format(text)?;
         let file: File = serde_json::from_str(text).map_err(unreadable)?;

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 
-/// What an import does. Instances are named by their address in the file.
+/// The records and outputs to import. Instances are named by their address in the file.
 #[derive(Default)]
 struct Import {
     records: Vec<(String, Record)>,

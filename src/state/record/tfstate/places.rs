@@ -106,7 +106,7 @@ pub fn places<'a>(
     Ok(places)
 }
 
-/// What has to be equal beside the type.
+/// The part of the address by which an instance is matched to a resource of its type.
 #[derive(Clone, Copy)]
 enum By {
     Path,
