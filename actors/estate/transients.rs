@@ -140,7 +140,9 @@ impl Transients {
 /// What a provider says of a transient.
 fn what(decl: &TransientDecl, installed: &BTreeMap<String, Installed>) -> Result<What, RunError> {
     let (offered, word) = match &decl.what {
-        Transient::Variable(_) | Transient::Sensitive(_) => return Ok(What::Variable),
+        Transient::Variable(_) | Transient::Sensitive(_) | Transient::Unread => {
+            return Ok(What::Variable);
+        }
         Transient::Ephemeral(offered) => (offered, "ephemeral resource"),
         Transient::Call(offered) => (offered, "function"),
     };

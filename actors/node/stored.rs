@@ -69,7 +69,12 @@ pub(crate) fn shown_pair(
     sensitive: &[Path],
 ) -> Option<(String, String)> {
     let secrets = secrets_of(block, objects, sensitive);
-    let [one, other] = objects.map(|object| Some(secrets.mask(&simple(object, path)?.1)));
+    let [one, other] = objects.map(|object| match value_at(object, path)? {
+        Data::Null => Some("null".to_owned()),
+        Data::List(items) if items.is_empty() => Some("[]".to_owned()),
+        Data::Map(entries) if entries.is_empty() => Some("{}".to_owned()),
+        _ => Some(secrets.mask(&simple(object, path)?.1)),
+    });
     one.zip(other)
 }
 

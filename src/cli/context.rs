@@ -1,5 +1,8 @@
 //! What every command starts from: its flags, its screen, its root.
 
+mod remote;
+mod state;
+
 use crate::args::{Global, When};
 use crate::exit::{Code, Failure};
 use crate::outside::{self, Machine};
@@ -9,13 +12,14 @@ use crate::screen::Screen;
 use pravo_plan::saved::{Inputs, Saved};
 use pravo_spec::settings::Part;
 use pravo_spec::{
-    Cache, Environment, LoadOptions, Remembered, Settings, Specification, StateLocation,
-    root_package,
+    Cache, Environment, LoadOptions, Remembered, Settings, Specification, root_package,
 };
 use pravo_state::{Diagnostic, Holder, Host, Outside, Time};
-use pravo_store::{DirObjects, Locker, Objects, Refusal, State, SystemProcesses};
+use pravo_store::{Locker, Refusal, State, SystemProcesses};
 use std::path::PathBuf;
 use std::sync::Arc;
+
+const EVALUATING: &str = "evaluating the specification";
 
 impl From<pravo_store::Error> for Failure {
     fn from(error: pravo_store::Error) -> Self {
@@ -50,6 +54,8 @@ pub(crate) struct Context {
     pub(crate) root: PathBuf,
     /// The system variables of `-T`, the same for the whole command.
     system: Option<Vec<(String, String)>>,
+    /// The buckets that the command has used.
+    buckets: state::Buckets,
 }
 
 impl Context {
@@ -86,6 +92,7 @@ impl Context {
             screen,
             start,
             root,
+            buckets: Arc::default(),
         })
     }
 
@@ -96,6 +103,7 @@ impl Context {
         Inputs {
             system: self.system.clone(),
             environment: values.collect(),
+            remote: remote::all_read(),
         }
     }
 
@@ -106,6 +114,7 @@ impl Context {
         context.global.inject_vars = saved.plan.header.inject_vars;
         context.system = saved.inputs.system.clone();
         outside::pin_environment(saved.inputs.environment.clone());
+        remote::pin(saved.inputs.remote.clone());
         named::remember(&context.global);
         context
     }
@@ -127,17 +136,25 @@ impl Context {
             tags: self.global.tags.clone(),
             variables: self.system.clone(),
             modules: outside::module_cache_dir(),
-            environment: Environment(outside::environment),
+            environment: Environment {
+                variable: outside::environment,
+                outputs: Some(remote::read),
+            },
             unfinished: false,
         }
     }
 
-    /// Loads and evaluates the specification in the root.
+    /// Loads and evaluates the specification in the root without reading any state. The outputs of
+    /// other roots are unknown values.
     ///
     /// # Errors
     /// What is wrong with it.
     pub(crate) fn load(&self) -> Result<Specification, Failure> {
-        Ok(Specification::load(&self.load_options())?)
+        let mut options = self.load_options();
+        options.environment.outputs = None;
+        Ok(self
+            .screen
+            .while_busy(EVALUATING, || Specification::load(&options))?)
     }
 
     /// The specification in the root, evaluated only where nothing saved stands for it.
@@ -150,7 +167,9 @@ impl Context {
             let folder = self.start.join(dir).join("evaluations");
             Cache::new(folder, stamp)
         });
-        Ok(Remembered::load(self.load_options(), cache)?)
+        Ok(self
+            .screen
+            .while_busy(EVALUATING, || Remembered::load(self.load_options(), cache))?)
     }
 
     /// Where the state is. That needs `$settings` alone, whatever is wrong with the rest of the
@@ -209,41 +228,6 @@ impl Context {
         })
     }
 
-    /// The place where a specification with these settings keeps its state.
-    pub(crate) fn objects(settings: &Settings) -> Arc<dyn Objects> {
-        let StateLocation::Local(path) = &settings.state;
-        let shown = if path.is_absolute() {
-            path.display().to_string()
-        } else {
-            format!("./{}", path.display())
-        };
-        Arc::new(DirObjects::new(path.clone(), shown))
-    }
-
-    /// Opens the state of the root to read it; nothing is made.
-    ///
-    /// # Errors
-    /// A specification or a state that cannot be read.
-    pub(crate) fn read_state(&self) -> Result<State, Failure> {
-        let objects = Self::objects(&self.settings()?);
-        self.wait(State::open_read(objects))
-    }
-
-    /// Opens the state of the root to change it by hand. One that is not there is not made.
-    ///
-    /// # Errors
-    /// A state that is not there or cannot be written.
-    pub(crate) fn writing_locker(&self) -> Result<Locker, Failure> {
-        let objects = Self::objects(&self.settings()?);
-        let there = self.wait(State::open_read(objects.clone()))?;
-        if there.meta().is_none() {
-            let place = there.place();
-            return Err(Failure::new(format!("there is no state at {place}")));
-        }
-        let state = self.wait(State::open_write(objects, self.outside().as_ref()))?;
-        Ok(self.locker(state))
-    }
-
     /// Runs work on the state to its end.
     ///
     /// # Errors
@@ -252,7 +236,10 @@ impl Context {
         &self,
         work: impl Future<Output = Result<T, E>>,
     ) -> Result<T, Failure> {
-        let done = pravo_store::block_on(work).map_err(|error| format!("no runtime: {error}"))?;
+        let done = self
+            .screen
+            .while_busy("working on the state", || pravo_store::block_on(work));
+        let done = done.map_err(|error| format!("no runtime: {error}"))?;
         done.map_err(Into::into)
     }
 

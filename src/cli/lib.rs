@@ -12,6 +12,7 @@ use args::{Command, Global, Parsed, Plugin, Refusal};
 use context::Context;
 use exit::{Code, Failure};
 use screen::Screen;
+use tracing_subscriber::prelude::*;
 
 /// Runs the command line of this process and returns its exit code.
 pub fn main() -> u8 {
@@ -29,9 +30,14 @@ fn trace() {
     let Some(filter) = outside::variable("PRAVO_LOG") else {
         return;
     };
+    // The SDK of AWS logs credentials and whole objects.
+    let without_sdk =
+        tracing_subscriber::filter::filter_fn(|line| !line.target().starts_with("aws_"));
     tracing_subscriber::fmt()
         .with_env_filter(tracing_subscriber::EnvFilter::new(filter))
         .with_writer(std::io::stderr)
+        .finish()
+        .with(without_sdk)
         .init();
 }
 
@@ -131,7 +137,9 @@ fn in_root(screen: Screen, global: Global, recorded: String, command: Command) -
     screen.emit([render::events::version()]);
     let code = match Context::enter(global, recorded, screen) {
         Ok(context) => {
-            command::run(&context, command).unwrap_or_else(|failure| fail(context.screen, &failure))
+            let ran = command::run(&context, command);
+            context.leave_buckets();
+            ran.unwrap_or_else(|failure| fail(context.screen, &failure))
         }
         Err(failure) => fail(screen, &failure),
     };

@@ -10,7 +10,16 @@ use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::sync::OnceLock;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// Milliseconds that are added to the clock of this machine.
+static CLOCK_SHIFT: AtomicI64 = AtomicI64::new(0);
+
+/// Lets the clock go on from another time: all who share a bucket have to age its locks alike.
+pub(crate) fn set_clock(now: Time) {
+    CLOCK_SHIFT.fetch_add(now.unix_ms() - Machine.now().unix_ms(), Ordering::Relaxed);
+}
 
 /// The clock and randomness of this machine.
 #[derive(Clone, Copy, Debug, Default)]
@@ -22,13 +31,33 @@ impl Outside for Machine {
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
         let milliseconds = i64::try_from(since.as_millis()).unwrap_or(i64::MAX);
-        Time::from_unix_ms(milliseconds)
+        Time::from_unix_ms(milliseconds.saturating_add(CLOCK_SHIFT.load(Ordering::Relaxed)))
             .unwrap_or_else(|| Time::from_unix_ms(0).expect("the epoch is a time"))
     }
 
     fn random(&self) -> [u8; 16] {
         *uuid::Uuid::new_v4().as_bytes()
     }
+}
+
+/// Does work while another thread calls `tick` after each interval.
+pub(crate) fn with_ticks<T>(
+    every: Duration,
+    tick: impl Fn() + Send,
+    work: impl FnOnce() -> T,
+) -> T {
+    std::thread::scope(|scope| {
+        let (_working, ended) = crossbeam_channel::bounded::<()>(0);
+        scope.spawn(move || {
+            while ended
+                .recv_timeout(every)
+                .is_err_and(|error| error.is_timeout())
+            {
+                tick();
+            }
+        });
+        work()
+    })
 }
 
 /// An environment variable; one that is empty or not Unicode counts as absent.

@@ -6,7 +6,7 @@ mod part;
 pub use part::{Part, Selection, Unselectable};
 
 use crate::{Change, Plan, Shown, document};
-use pravo_state::{Address, Block, Record, Revision, TransactionId};
+use pravo_state::{Address, Block, Published, Record, Revision, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -22,6 +22,9 @@ pub struct Inputs {
     pub system: Option<Vec<(String, String)>>,
     /// The variables that `#Env` read; nothing for one that was not set.
     pub environment: BTreeMap<String, Option<String>>,
+    /// The outputs that `#RemoteOutputs` read, by the full name of their state.
+    #[serde(default)]
+    pub remote: BTreeMap<String, Published>,
 }
 
 /// A saved plan.

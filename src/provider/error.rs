@@ -64,6 +64,8 @@ pub enum CallError {
     },
     /// A recorded object was written by a newer version of the provider. No call was made.
     Newer {
+        /// The plugin.
+        plugin: String,
         /// What is newer, such as `the record`.
         what: &'static str,
         /// The type of the resource.
@@ -140,6 +142,7 @@ impl fmt::Display for CallError {
             }
             Self::Value { what, error } => write!(f, "{what} does not fit the schema: {error}"),
             Self::Newer {
+                plugin,
                 what,
                 kind,
                 recorded,
@@ -147,7 +150,7 @@ impl fmt::Display for CallError {
             } => write!(
                 f,
                 "{what} of a {kind} has schema version {recorded}, but the plugin knows only {known}; \
-                 use a newer version of the provider"
+                 use a newer version of the provider {plugin}"
             ),
             Self::Function { text, .. } => f.write_str(text),
         }

@@ -24,6 +24,8 @@ pub(crate) enum Kind {
     SecretEnv,
     SensitiveEnv,
     RemoteOutputs,
+    /// Remote outputs in a command that reads no state.
+    UnreadOutputs,
     Policy,
 }
 
@@ -56,7 +58,7 @@ impl Kind {
             Self::Env => "an environment variable",
             Self::SecretEnv => "a secret environment variable",
             Self::SensitiveEnv => "a sensitive environment variable",
-            Self::RemoteOutputs => "remote outputs",
+            Self::RemoteOutputs | Self::UnreadOutputs => "remote outputs",
             Self::Policy => "a policy",
         }
     }
@@ -70,13 +72,17 @@ impl Kind {
     pub(crate) fn is_transient(self) -> bool {
         matches!(
             self,
-            Self::SensitiveEnv | Self::SecretEnv | Self::Ephemeral | Self::Call
+            Self::SensitiveEnv
+                | Self::SecretEnv
+                | Self::Ephemeral
+                | Self::Call
+                | Self::UnreadOutputs
         )
     }
 
     /// Whether pravo does something with it.
     fn is_built(self) -> bool {
-        !matches!(self, Self::RemoteOutputs | Self::Policy)
+        self != Self::Policy
     }
 }
 

@@ -178,7 +178,7 @@ fn map(
 }
 
 /// A value with nothing of the specification beside it.
-fn known(data: &Data) -> Filling {
+pub(crate) fn known(data: &Data) -> Filling {
     match data {
         Data::Unknown => Filling::Open,
         Data::Null => Filling::Null,

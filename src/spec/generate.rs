@@ -159,7 +159,9 @@ impl StoredTypes {
     /// As for [`read_schema`].
     pub fn transient(&self, what: &Transient) -> Result<Option<Schema>, String> {
         let found = match what {
-            Transient::Variable(_) | Transient::Sensitive(_) => return Ok(None),
+            Transient::Variable(_) | Transient::Sensitive(_) | Transient::Unread => {
+                return Ok(None);
+            }
             Transient::Ephemeral(offered) => {
                 let text = self.schema.ephemerals.get(&offered.kind);
                 text.map(|text| serde_json::from_str(text.get()))

@@ -104,6 +104,8 @@ pub enum Transient {
     Ephemeral(Offered),
     /// A call of a function.
     Call(Offered),
+    /// The outputs of another root, in a command that reads no state.
+    Unread,
 }
 
 /// Who offers an ephemeral resource or a function.
@@ -138,7 +140,7 @@ impl Transient {
 
     /// Whether its value must never be shown.
     pub(crate) fn is_hidden(&self) -> bool {
-        !matches!(self, Self::Call(_))
+        !matches!(self, Self::Call(_) | Self::Unread)
     }
 
     /// The words for it in messages.
@@ -148,6 +150,7 @@ impl Transient {
             Self::Sensitive(_) => "a sensitive environment variable",
             Self::Ephemeral(_) => "an ephemeral resource",
             Self::Call(_) => "a function call",
+            Self::Unread => "remote outputs",
         }
     }
 }

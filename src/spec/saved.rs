@@ -86,11 +86,9 @@ type Saved = (Seen, Outline, Proofs);
 
 /// Whether a load would find what it found then.
 fn holds((seen, outline, _): &Saved, options: &LoadOptions) -> bool {
-    let mut answers = outline.answers.iter();
-    answers.all(|(name, answer)| options.environment.digest(name) == *answer)
-        && seen
-            .iter()
-            .all(|(question, answer)| question.ask() == *answer)
+    seen.iter()
+        .all(|(question, answer)| question.ask() == *answer)
+        && options.environment.gives(&outline.answers)
 }
 
 /// A specification that is evaluated only where nothing saved stands for it.
@@ -223,7 +221,7 @@ impl Remembered {
                 Transient::Sensitive(name) => Some(name),
                 _ => None,
             });
-        answers.keys().chain(sensitive).cloned().collect()
+        answers.variables.keys().chain(sensitive).cloned().collect()
     }
 
     /// As [`Specification::needs`].
@@ -358,6 +356,11 @@ impl Remembered {
             (None, Some(specification)) => Cow::Owned(specification.outline()),
             (None, None) => return Ok(()),
         };
+        let mut remote = outline.answers.remote.iter();
+        if outline.settings.state.has_keys() || remote.any(|(place, _)| place.has_keys()) {
+            // Keys are never saved, so each command has to evaluate them.
+            return Ok(());
+        }
         cache.write(&self.options, &(seen, outline, &self.proofs))?;
         self.news = false;
         Ok(())

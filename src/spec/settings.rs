@@ -3,9 +3,9 @@
 mod part;
 
 pub use part::Part;
+pub use pravo_state::StateLocation;
 
 use serde::{Deserialize, Serialize};
-use std::path::PathBuf;
 
 /// How old a record may be before a plan that looks at it reads it from its provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,13 +63,6 @@ pub fn parse_duration(text: &str) -> Option<u64> {
         total = total.saturating_add(number.take()?.saturating_mul(unit));
     }
     (number.is_none() && !text.is_empty()).then_some(total)
-}
-
-/// Where the state is kept.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StateLocation {
-    /// A directory, relative to the root unless it is absolute.
-    Local(PathBuf),
 }
 
 /// The settings of a root.

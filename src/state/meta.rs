@@ -1,5 +1,9 @@
 //! What a state says of itself, `meta.json`.
 
+mod location;
+
+pub use location::{BucketLocation, StateLocation, StaticKeys};
+
 use crate::json::{Fields, Writer};
 use crate::{Outside, Time, holder};
 use serde_json::{Map, Value};

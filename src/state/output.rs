@@ -1,6 +1,8 @@
 //! What a root publishes, `outputs.json`.
 
 use crate::json::{self, Fields, pretty};
+use crate::{Address, Step};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -55,7 +57,35 @@ pub struct OutputChanges {
     pub removed: Vec<String>,
 }
 
+/// The outputs of a root as other roots see them.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Published {
+    /// The values by name.
+    pub values: Map<String, Value>,
+    /// The names of the sensitive outputs, whose values are left out.
+    pub sensitive: Vec<String>,
+}
+
 impl Outputs {
+    /// The outputs for other roots. One at the top has its label for a name, others their address.
+    pub fn published(self) -> Published {
+        let mut published = Published::default();
+        for (name, output) in self.0 {
+            let name = match Address::parse(&name)
+                .map(|address| address.steps())
+                .as_deref()
+            {
+                Ok([Step::Field(label)]) if !label.contains(['.', '[']) => label.clone(),
+                _ => name,
+            };
+            match output.sensitive {
+                true => published.sensitive.push(name),
+                false => published.values.extend([(name, output.value)]),
+            }
+        }
+        published
+    }
+
     /// Merges what a run changed.
     pub fn merge(&mut self, changes: &OutputChanges) {
         for name in &changes.removed {

@@ -27,7 +27,7 @@ pub enum Failure {
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Wrong { rule, seen } => write!(f, "{rule}, but {seen}"),
+            Self::Wrong { rule, seen } => write!(f, "the test \"{rule}\" failed (found: {seen})"),
             Self::Error(error) => error.fmt(f),
         }
     }
@@ -42,14 +42,20 @@ impl From<Error> for Failure {
 }
 
 /// Tries a place that was prepared, on keys in a folder that nobody else uses, and leaves the
-/// folder without objects. `rounds` says how often each race is run.
+/// folder without objects. Each race has so many racers, and is run at most so many times.
 ///
 /// # Errors
 /// The first rule that does not hold.
-pub async fn check(objects: &Arc<dyn Objects>, folder: &str, rounds: usize) -> Result<(), Failure> {
+pub async fn check(
+    objects: &Arc<dyn Objects>,
+    folder: &str,
+    racers: usize,
+    rounds: usize,
+) -> Result<(), Failure> {
     let place = Place {
         objects: Arc::clone(objects),
         folder: folder.to_owned(),
+        racers,
     };
     place.clear().await?;
     alone::check(&place).await?;
@@ -62,6 +68,7 @@ pub async fn check(objects: &Arc<dyn Objects>, folder: &str, rounds: usize) -> R
 struct Place {
     objects: Arc<dyn Objects>,
     folder: String,
+    racers: usize,
 }
 
 impl Place {

@@ -10,6 +10,9 @@ use pravo_state::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+/// A record of a copy, and the record whose place it takes.
+type Pushed<'a> = (&'a Record, Option<&'a Kept<Record>>);
+
 /// An edit that holds its locks.
 struct Edit {
     locker: Locker,
@@ -37,6 +40,22 @@ impl Locker {
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Import).await?;
         let done = edit.import(records, outputs).await;
         edit.end(open, done, "imported").await
+    }
+
+    /// Writes records of a copy, each in place of the one beside it, and removes others.
+    pub(crate) async fn push_records(
+        &self,
+        written: &[Pushed<'_>],
+        removed: &[Kept<Record>],
+    ) -> Result<(), Refusal> {
+        let addrs = written.iter().map(|(new, _)| &new.addr);
+        let addrs = addrs
+            .chain(removed.iter().map(|kept| &kept.addr))
+            .cloned()
+            .collect();
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
+        let done = async { Ok(edit.push(written).await? + edit.remove(removed).await?) }.await;
+        edit.end(open, done, "pushed").await
     }
 
     /// Removes records as they were read; their objects stay.
@@ -210,6 +229,24 @@ impl Edit {
         // A stopped apply may have created another object, of which its lock is the only trace.
         self.done.retain(|addr| !self.left.contains(addr));
         self.locker.state().merge_outputs(outputs).await?;
+        Ok(records.len())
+    }
+
+    async fn push(&mut self, records: &[Pushed<'_>]) -> Result<usize, Error> {
+        for (new, old) in records {
+            let before = old.map_or(0, |old| old.revision);
+            // The revision always rises, so that plans made from the old record are stale.
+            let next = Record {
+                revision: new.revision.max(before + 1),
+                ..self.next(new)
+            };
+            self.locker
+                .state()
+                .put_record(&next, old.map(|old| &old.version))
+                .await?;
+            self.note(&new.addr, Action::Push, before, next.revision);
+        }
+        self.done.retain(|addr| !self.left.contains(addr));
         Ok(records.len())
     }
 

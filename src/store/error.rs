@@ -49,6 +49,13 @@ pub enum Error {
         /// Its path.
         file: String,
     },
+    /// The state or its store is not fit for what was asked.
+    Unfit {
+        /// The place of the state.
+        place: String,
+        /// The reason, and what to do.
+        problem: String,
+    },
     /// Somebody wanted the run to stop before it had all its locks.
     Stopped,
     /// A state that was opened for reading was to be written.
@@ -84,6 +91,7 @@ impl fmt::Display for Error {
                     "{file} is held by another process that does not finish writing it"
                 )
             }
+            Self::Unfit { place, problem } => write!(f, "state at {place} {problem}"),
             Self::Stopped => f.write_str("stopped before all locks were taken"),
             Self::ReadOnly { place } => {
                 write!(f, "state at {place} was opened for reading only")

@@ -10,6 +10,7 @@
 //! - [`Processes`]: whether the process behind a lock still runs.
 
 pub mod conformance;
+mod copy;
 mod dir;
 mod edit;
 mod error;
@@ -22,6 +23,7 @@ mod state;
 #[cfg(test)]
 mod testing;
 
+pub use copy::{Copied, Overwrite};
 pub use dir::DirObjects;
 pub use error::Error;
 pub use locks::{
@@ -29,9 +31,9 @@ pub use locks::{
     Released, Unlocked,
 };
 pub use memory::{Fault, MemoryObjects};
-pub use objects::{Answer, Lasting, Object, Objects, Version, Written};
+pub use objects::{Answer, Folder, Lasting, Object, Objects, Version, Written};
 pub use process::{Processes, SystemProcesses};
-pub use state::{Kept, Listing, OpenTransaction, Records, State};
+pub use state::{Kept, Listing, META, OUTPUTS, OpenTransaction, RECORDS, Records, State};
 
 /// Runs a piece of asynchronous work to its end on the calling thread, for callers without a
 /// runtime of their own.

@@ -45,6 +45,9 @@ impl fmt::Debug for Object {
     }
 }
 
+/// The objects of a folder with their keys, sorted.
+pub type Folder = Vec<(String, Object)>;
+
 /// How long the bytes of a write have to last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lasting {
@@ -92,6 +95,19 @@ pub trait Objects: Send + Sync + 'static {
         lasting: Lasting,
     ) -> Answer<'a, Written>;
 
+    /// Writes an object through to the disk: in place of that version, or a new one without any.
+    fn put<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        over: Option<&'a Version>,
+    ) -> Answer<'a, Written> {
+        match over {
+            None => self.create(key, bytes, Lasting::Always),
+            Some(version) => self.replace(key, bytes, version, Lasting::Always),
+        }
+    }
+
     /// Deletes an object that must have that version; whether it did.
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool>;
 
@@ -108,5 +124,10 @@ pub trait Objects: Send + Sync + 'static {
             }
             Ok(objects)
         })
+    }
+
+    /// All objects of a folder by key, if the place can read them at less cost than one by one.
+    fn get_folder<'a>(&'a self, _folder: &'a str) -> Answer<'a, Option<Folder>> {
+        Box::pin(async { Ok(None) })
     }
 }

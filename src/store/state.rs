@@ -7,6 +7,7 @@ mod tests;
 mod transactions;
 
 pub use records::Records;
+pub(crate) use records::record_key;
 pub use transactions::OpenTransaction;
 
 use crate::{Error, Lasting, Object, Objects, Version, Written};
@@ -16,7 +17,13 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 /// The key of the head of a state.
-const META: &str = "meta.json";
+pub const META: &str = "meta.json";
+
+/// The key of the outputs.
+pub const OUTPUTS: &str = "outputs.json";
+
+/// The folder of the records.
+pub const RECORDS: &str = "resources/";
 
 /// A thing as it is kept, and which bytes it was read from.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,10 +65,7 @@ impl State {
     /// # Errors
     /// A newer format, a broken head, records without a head, or a place that can't be read.
     pub async fn open_read(objects: Arc<dyn Objects>) -> Result<Self, Error> {
-        let meta = read_meta(objects.as_ref()).await?;
-        if meta.is_none() {
-            refuse_headless(objects.as_ref()).await?;
-        }
+        let meta = find_meta(objects.as_ref()).await?;
         Ok(Self {
             objects,
             meta: meta.map(Arc::new),
@@ -78,18 +82,22 @@ impl State {
         objects: Arc<dyn Objects>,
         outside: &dyn Outside,
     ) -> Result<Self, Error> {
-        let found = read_meta(objects.as_ref()).await?;
-        if found.is_none() {
-            refuse_headless(objects.as_ref()).await?;
-        }
-        objects.prepare().await?;
-        let meta = match found {
+        Self::open_read(objects).await?.for_writing(outside).await
+    }
+
+    /// Lets a state that was opened for reading be written, and makes it where there is none.
+    ///
+    /// # Errors
+    /// A place that can't be written.
+    pub async fn for_writing(self, outside: &dyn Outside) -> Result<Self, Error> {
+        self.objects.prepare().await?;
+        let meta = match self.meta {
             Some(meta) => meta,
-            None => make_meta(objects.as_ref(), outside).await?,
+            None => Arc::new(make_meta(self.objects.as_ref(), outside).await?),
         };
         Ok(Self {
-            objects,
-            meta: Some(Arc::new(meta)),
+            objects: self.objects,
+            meta: Some(meta),
             writable: true,
         })
     }
@@ -193,6 +201,19 @@ impl State {
         self.read_back(key, &bytes, answer).await
     }
 
+    /// Writes an object through to the disk: in place of that version, or a new one without any.
+    pub(crate) async fn put(
+        &self,
+        key: &str,
+        text: String,
+        over: Option<&Version>,
+    ) -> Result<Written, Error> {
+        match over {
+            None => self.create(key, text, Lasting::Always).await,
+            Some(version) => self.replace(key, text, version, Lasting::Always).await,
+        }
+    }
+
     async fn read_back(
         &self,
         key: &str,
@@ -224,6 +245,14 @@ impl State {
         }
     }
 
+    /// An error about the state as a whole. The problem goes on from "state at PLACE".
+    pub fn unfit(&self, problem: impl Into<String>) -> Error {
+        Error::Unfit {
+            place: self.place().to_owned(),
+            problem: problem.into(),
+        }
+    }
+
     pub(crate) fn broken(&self, key: &str, problem: impl Into<String>) -> Error {
         Error::Broken {
             file: self.shown(key),
@@ -232,13 +261,21 @@ impl State {
     }
 }
 
-async fn keys(objects: &dyn Objects, folder: &str, ending: &str) -> Result<Vec<String>, Error> {
+pub(crate) async fn keys(
+    objects: &dyn Objects,
+    folder: &str,
+    ending: &str,
+) -> Result<Vec<String>, Error> {
     let mut keys = objects.list(folder).await?;
-    keys.retain(|key| key.ends_with(ending) && !key[folder.len()..].starts_with('.'));
+    keys.retain(|key| is_own(key, folder, ending));
     Ok(keys)
 }
 
-async fn read_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
+fn is_own(key: &str, folder: &str, ending: &str) -> bool {
+    key.ends_with(ending) && !key[folder.len()..].starts_with('.')
+}
+
+pub(crate) async fn read_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
     let Some(object) = objects.get(META).await? else {
         return Ok(None);
     };
@@ -256,10 +293,15 @@ async fn read_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
     }
 }
 
-/// A head that is missing beside records was lost; making a new one would hide that.
-async fn refuse_headless(objects: &dyn Objects) -> Result<(), Error> {
-    if keys(objects, "resources/", ".json").await?.is_empty() {
-        return Ok(());
+/// Reads the head. One that is missing beside records was lost; making a new one would hide that.
+async fn find_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
+    let meta = read_meta(objects).await?;
+    if meta.is_some() || keys(objects, RECORDS, ".json").await?.is_empty() {
+        return Ok(meta);
+    }
+    // Another command may have made the state and its first record between the two questions.
+    if let Some(meta) = read_meta(objects).await? {
+        return Ok(Some(meta));
     }
     Err(Error::Broken {
         file: format!("{}/{META}", objects.place()),

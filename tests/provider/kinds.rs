@@ -147,9 +147,16 @@ pub(crate) fn offer(newer: bool, rule: &Rule) -> Offer {
     let mut resources = BTreeMap::from(resources.map(|name| (name.into(), resource(name, newer))));
     if let Some(thing) = resources.get_mut("test_thing") {
         thing.version = rule.version;
+        for attribute in &mut thing.block.attributes {
+            attribute.sensitive |= rule.sensitive.contains(&attribute.name);
+        }
     }
-    let lookup = BTreeMap::from([("test_lookup".to_owned(), lookup())]);
+    let mut lookup = BTreeMap::from([("test_lookup".to_owned(), lookup())]);
     let can = |name: &str| rule.can.iter().any(|own| own == name);
+    if can("functions_only") {
+        resources.clear();
+        lookup.clear();
+    }
     Offer {
         schema: ProviderSchema {
             provider: provider(),

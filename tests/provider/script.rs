@@ -55,7 +55,10 @@ pub(crate) struct Rule {
     /// Claims to be of the older kit, whose answers may differ from the configuration.
     pub(crate) legacy: bool,
     /// What the plugin can do besides the basic calls: `plan_destroy`, `schema_optional`, `meta`.
+    /// With `functions_only` it has no types.
     pub(crate) can: Vec<String>,
+    /// Further attributes of a `test_thing` that its schema calls sensitive.
+    pub(crate) sensitive: Vec<String>,
     /// The version of the schema of a `test_thing`.
     pub(crate) version: i64,
     /// Milliseconds until an ephemeral resource has to be renewed, again and again.

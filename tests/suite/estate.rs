@@ -127,6 +127,13 @@ impl Estate {
         printed
     }
 
+    /// Runs a command line that must succeed, and gives its document.
+    #[track_caller]
+    pub(crate) fn json(&self, line: &str) -> Value {
+        let words: Vec<&str> = line.split(' ').chain(["--json"]).collect();
+        serde_json::from_str(&self.ok(&words)).unwrap()
+    }
+
     /// Starts a command line whose output is kept.
     pub(crate) fn start(&self, line: &str) -> Child {
         let mut command = self.command(&line.split(' ').collect::<Vec<_>>());

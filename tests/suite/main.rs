@@ -19,6 +19,7 @@ mod plans;
 mod question;
 mod rules;
 mod saved;
+mod team;
 mod tfstate;
 mod tidy;
 mod transients;

@@ -1,5 +1,6 @@
 //! Plans in the situations that users of other tools report, against the provider of the tests.
 
+mod answers;
 mod drift;
 mod jobs;
 mod order;
@@ -12,7 +13,7 @@ use crate::world::has;
 use std::time::{Duration, Instant};
 
 /// Short forms for the tests: `a: T & {…}` is a thing named after its field, `L` a data source.
-fn spelt_out(short: &str) -> String {
+pub(crate) fn spelt_out(short: &str) -> String {
     let line = |line: &str| {
         let name = line.trim().split(':').next().unwrap();
         let thing = format!(": $test.#Resource.test_thing & {{name: *\"{name}\" | string}}");
@@ -24,31 +25,31 @@ fn spelt_out(short: &str) -> String {
 }
 
 /// An estate of which nothing is applied.
-fn fresh(short: &str) -> Estate {
+pub(crate) fn fresh(short: &str) -> Estate {
     Estate::new("6", &spelt_out(short))
 }
 
 /// An estate that is applied.
-fn standing(short: &str) -> Estate {
+pub(crate) fn standing(short: &str) -> Estate {
     let estate = fresh(short);
     estate.apply();
     estate.forget();
     estate
 }
 
-fn edit(estate: &Estate, short: &str) {
+pub(crate) fn edit(estate: &Estate, short: &str) {
     estate.declare(&spelt_out(short));
 }
 
 /// So many things, `t0` and on, with a note.
-fn things(count: usize, note: usize) -> String {
+pub(crate) fn things(count: usize, note: usize) -> String {
     (0..count)
         .map(|n| format!("t{n}: T & {{note: \"{note}\"}};"))
         .collect()
 }
 
 #[track_caller]
-fn wait_until(holds: impl Fn() -> bool) {
+pub(crate) fn wait_until(holds: impl Fn() -> bool) {
     let patience = Instant::now() + Duration::from_secs(60);
     while !holds() {
         assert!(Instant::now() < patience, "it does not happen");

@@ -282,3 +282,52 @@ fn an_attribute_that_the_provider_has_dropped_stops_no_command() {
         estate.ends(0, "plan -detailed-exitcode");
     }
 }
+
+#[test]
+fn a_second_map_does_not_record_an_object_twice() {
+    let estate = declaring(&["a: #T", "b: #T"]);
+    write(&estate, &[single("", "a")]);
+    estate.ends(0, IMPORT);
+    estate.world.write("_map.cue", r#""test_thing.a": "b""#);
+    has(
+        &estate.ends(0, &format!("{IMPORT} -map _map.cue")),
+        "is recorded as a",
+    );
+    assert_eq!(estate.ends(0, "state list"), "a\n");
+}
+
+#[test]
+fn an_instance_that_is_left_out_keeps_its_resource_from_a_namesake() {
+    let estate = declaring(&["one: a: #T"]);
+    for unfit in [json!({"attributes": null}), json!({"deposed": "1"})] {
+        write(
+            &estate,
+            &[
+                resource("module.one", "a", &[object("own", unfit)]),
+                single("module.two", "a"),
+            ],
+        );
+        has(&estate.ends(0, IMPORT), "0 imported, 2 left out");
+    }
+}
+
+#[test]
+fn a_record_of_a_newer_schema_is_refused_by_the_plan_that_reaches_it() {
+    let estate = declaring(&["a: #T"]);
+    write(
+        &estate,
+        &[resource(
+            "",
+            "a",
+            &[object("a", json!({"schema_version": 3}))],
+        )],
+    );
+    estate.ends(0, IMPORT);
+    let before = estate.record("a");
+    let told = estate.ends(1, "plan");
+    for part in ["Error: a", "version 3", "only 0", "acme/test"] {
+        has(&told, part);
+    }
+    assert_eq!(estate.record("a"), before);
+    estate.ends(0, "state show a");
+}

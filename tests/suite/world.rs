@@ -10,6 +10,9 @@ use std::time::{Duration, Instant};
 /// The program under test.
 pub(crate) const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
 
+/// The keys to the S3 servers that tests start.
+pub(crate) const KEYS: (&str, &str) = ("pravo-test", "pravo-test-secret");
+
 /// An empty directory that goes when the test ends.
 pub(crate) struct World {
     /// The directory.
@@ -49,6 +52,9 @@ impl World {
             .env("LANG", "C.UTF-8")
             // No test asks a server that is not its own.
             .env("PRAVO_OFFLINE", "1")
+            .env("AWS_EC2_METADATA_DISABLED", "true")
+            .env("AWS_ACCESS_KEY_ID", KEYS.0)
+            .env("AWS_SECRET_ACCESS_KEY", KEYS.1)
             .stdin(Stdio::null());
         command
     }
@@ -65,6 +71,29 @@ impl World {
         let (out, err) = (text(&output.stdout), text(&output.stderr));
         assert!(output.status.success(), "pravo {words:?}\n{out}{err}");
         out
+    }
+
+    /// The files below a folder that hold a text.
+    pub(crate) fn holding(&self, folder: &str, wanted: &str) -> Vec<String> {
+        let found = self
+            .command("grep")
+            .args(["-rlF", "--", wanted, folder])
+            .output()
+            .unwrap();
+        assert_ne!(found.status.code(), Some(2), "{}", text(&found.stderr));
+        text(&found.stdout).lines().map(str::to_owned).collect()
+    }
+
+    /// The text of a file.
+    pub(crate) fn read(&self, path: &str) -> String {
+        fs::read_to_string(self.dir.join(path)).unwrap()
+    }
+
+    /// Changes a file of JSON.
+    pub(crate) fn alter(&self, path: &str, change: impl FnOnce(&mut serde_json::Value)) {
+        let mut value = serde_json::from_str(&self.read(path)).unwrap();
+        change(&mut value);
+        self.write(path, value.to_string());
     }
 
     /// The processes that run in the directory.

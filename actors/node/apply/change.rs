@@ -289,7 +289,16 @@ impl Run<'_> {
         let otherwise = settled.tolerated.into_iter().map(|v| v.path).collect();
         let mut error = self.told(answer.diagnostics);
         if !settled.errors.is_empty() {
-            let lines: Vec<String> = settled.errors.iter().map(|v| format!("  - {v}")).collect();
+            let sensitive = &self.work.subject.change.sensitive;
+            let lines = settled.errors.iter().map(|v| {
+                match shown_pair(block, [planned, &settled.state], &v.path, sensitive) {
+                    Some((old, new)) if old != new => {
+                        format!("  - {v} (planned {old}, returned {new})")
+                    }
+                    _ => format!("  - {v}"),
+                }
+            });
+            let lines: Vec<String> = lines.collect();
             let mut wrong = Diagnostic::error(format!(
                 "{}: the provider {} did something else than it planned; this is a bug of the \
                  provider",

@@ -123,9 +123,6 @@ const ABSENT_COMMANDS: &[&str] = &[
     "plan approve",
     "plan gc",
     "plan drop",
-    "state pull",
-    "state push",
-    "state check-store",
 ];
 
 /// Flags that pravo has by name but that this version does not carry out.

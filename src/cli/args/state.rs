@@ -88,6 +88,24 @@ pub(crate) enum State {
         #[arg(long)]
         dry_run: bool,
     },
+    /// Copy the state into a directory, without locks and stored plans
+    #[command(after_help = "Example:\n  pravo state pull backup")]
+    Pull {
+        /// A directory that is empty, missing, or an earlier copy
+        dir: PathBuf,
+    },
+    /// Copy a directory into the state
+    #[command(after_help = "Example:\n  pravo state push pravo.state")]
+    Push {
+        /// A directory that holds a state
+        dir: PathBuf,
+        /// Also overwrite newer records and another lineage, and remove records that DIR lacks
+        #[arg(long)]
+        force: bool,
+    },
+    /// Test whether the directory or bucket keeps the conditions that locks need
+    #[command(after_help = "Example:\n  pravo state check-store")]
+    CheckStore,
     /// List the locks and reservations
     #[command(after_help = "Example:\n  pravo state locks")]
     Locks,

@@ -74,7 +74,6 @@ fn what_this_version_does_not_do_is_refused_by_name() {
     for (line, name) in [
         ("plan -ttl 7d", "-ttl of \"pravo plan\""),
         ("plan list", "\"pravo plan list\""),
-        ("state pull x", "\"pravo state pull\""),
     ] {
         let text = take(line).unwrap_err();
         assert!(

@@ -17,10 +17,9 @@ pub(super) fn run(context: &Context, arguments: &args::Eval) -> Result<Code, Fai
     let specification = if arguments.all || !arguments.expressions.is_empty() {
         Specification::load_whole(&context.load_options())?
     } else {
-        context.load()?
+        Specification::load(&context.load_options())?
     };
-    let objects = Context::objects(specification.settings());
-    let state = context.wait(State::open_read(objects))?;
+    let state = context.open(&specification.settings().state)?;
     let showing = Showing {
         all: arguments.all,
         json: context.global.json,

@@ -220,11 +220,14 @@ impl Work<'_> {
         specification: &Specification,
         mut constraints: BTreeMap<String, String>,
     ) -> Result<(), Failure> {
-        let objects = Context::objects(specification.settings());
-        let records = self.context.wait(async {
-            let state = State::open_read(objects).await?;
-            state.records().await
-        });
+        // A bucket needs credentials and a network, and `init` has to work without both.
+        let place @ pravo_state::StateLocation::Local(_) = &specification.settings().state else {
+            return Ok(());
+        };
+        let objects = self.context.objects(place)?;
+        let records = self
+            .context
+            .wait(async { State::open_read(objects).await?.records().await });
         // Whoever needs the state says what is wrong with it.
         let Ok(records) = records else {
             return Ok(());

@@ -74,10 +74,9 @@ impl Run {
         options: Options,
         footing: Footing<'_>,
     ) -> Result<Self, Failure> {
-        let objects = Context::objects(specification.settings());
         let outside = context.outside();
         let started = std::time::Instant::now();
-        let found = context.wait(State::open_read(objects.clone()))?;
+        let found = context.open(&specification.settings().state)?;
         let records = context.wait(found.records())?;
         let loaded = Loaded {
             took: started.elapsed(),
@@ -94,7 +93,7 @@ impl Run {
         if let Footing::Saved(saved) = footing {
             refuse_stale(saved, &specification, (&found, &loaded), &installed)?;
         }
-        let locker = context.locker(context.wait(State::open_write(objects, outside.as_ref()))?);
+        let locker = context.writer(found)?;
         let (inputs, lock_timeout) = (context.inputs(&specification), options.lock_timeout);
         let (events, received) = crossbeam_channel::unbounded();
         let job = Job {

@@ -1,5 +1,7 @@
 //! `pravo state`: looks at records, edges, transactions and locks, and changes them by hand.
 
+mod check;
+mod copy;
 mod edit;
 mod graph;
 mod list;
@@ -35,6 +37,9 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         State::ImportTfstate { file, map, dry_run } => {
             tfstate::run(context, &file, map.as_deref(), dry_run)
         }
+        State::Pull { dir } => copy::pull(context, dir),
+        State::Push { dir, force } => copy::push(context, dir, force),
+        State::CheckStore => check::run(context),
         State::Locks => lock::list(context),
         State::Unlock {
             address,

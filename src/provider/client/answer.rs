@@ -158,6 +158,7 @@ impl Client {
                 Ok(Some(wire::ResourceIdentityData { identity_data }))
             }
             Ordering::Greater => Err(CallError::Newer {
+                plugin: self.0.plugin.clone(),
                 what: "the identity in the record",
                 kind: kind.to_owned(),
                 recorded: identity.version,

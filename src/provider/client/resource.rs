@@ -50,6 +50,7 @@ impl Client {
         let of = schema.block.implied_type();
         if version > schema.version {
             return Err(CallError::Newer {
+                plugin: self.0.plugin.clone(),
                 what: "the record",
                 kind: kind.to_owned(),
                 recorded: version,

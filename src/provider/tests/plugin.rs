@@ -300,8 +300,8 @@ async fn identities_are_upgraded() {
         request.identity.as_mut().unwrap().version = 2;
         let error = client.read(&request).await.unwrap_err();
         let text = "the identity in the record of a fake_thing has schema version 2, but the \
-                    plugin knows only 1; use a newer version of the provider";
-        assert_eq!(error.to_string(), text);
+                    plugin knows only 1; use a newer version of the provider ";
+        assert!(error.to_string().starts_with(text), "{error}");
     }
 }
 

@@ -29,7 +29,7 @@ impl Specification {
         fingerprint: String,
         environment: Environment,
     ) -> Result<Self, SpecErrors> {
-        let given = (environment, Answers::new());
+        let given = (environment, Answers::default());
         Self::find(
             (view, Refill::default()),
             (fingerprint, given),
@@ -124,7 +124,19 @@ fn evaluated(
             Ok(discovery) => discovery,
             Err(error) => return Err(evaluated.err().unwrap_or(error)),
         };
-        if evaluated.is_err() || !environment.fill((view, refill), &discovery.found, answers)? {
+        if environment.outputs.is_none() {
+            let remote = discovery
+                .found
+                .iter_mut()
+                .filter(|f| f.kind == Kind::RemoteOutputs);
+            remote.for_each(|thing| thing.kind = Kind::UnreadOutputs);
+        }
+        let found = &discovery.found;
+        let is_filled = evaluated.is_ok()
+            && (environment.fill((view, refill), found, answers)?
+                || environment.fill_remote((view, refill), found, answers)?);
+        if !is_filled {
+            let evaluated = evaluated.and_then(|()| environment.check_remote(view, found));
             discovery.found.sort_by_key(|f| f.kind.is_transient());
             return Ok((evaluated, discovery));
         }
@@ -243,7 +255,8 @@ fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
             Kind::Output => counts.outputs += 1,
             Kind::Provider => counts.providers += 1,
             Kind::Policy => counts.policies += 1,
-            Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv | Kind::RemoteOutputs => {}
+            Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv => {}
+            Kind::RemoteOutputs | Kind::UnreadOutputs => {}
         }
     }
     counts

@@ -1,4 +1,6 @@
-//! Variables of the environment that a specification names.
+//! Values that a specification takes from outside: variables, and the outputs of other roots.
+
+mod remote;
 
 use super::build::text_of;
 use crate::discover::{Found, Kind};
@@ -6,29 +8,52 @@ use crate::fill::Filling;
 use crate::refill::Refill;
 use crate::view::View;
 use crate::{Position, SpecErrors};
-use pravo_state::{Address, hash};
+use pravo_state::{Address, StateLocation, hash};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::env::VarError;
 
-/// Answers a variable of the environment. Only the command line looks at the environment; whoever
-/// loads a specification hands this on.
+/// Answers what a specification asks of the world. Only the command line looks there; whoever loads
+/// a specification hands this on.
 #[derive(Clone, Copy, Debug)]
-pub struct Environment(pub fn(&str) -> Result<String, VarError>);
+pub struct Environment {
+    /// Reads a variable.
+    pub variable: fn(&str) -> Result<String, VarError>,
+    /// Reads the outputs of another root. Without it they are unknown values.
+    pub outputs: Option<remote::ReadOutputs>,
+}
 
 impl Default for Environment {
     /// An environment without variables.
     fn default() -> Self {
-        Self(|_| Err(VarError::NotPresent))
+        Self {
+            variable: |_| Err(VarError::NotPresent),
+            outputs: None,
+        }
     }
 }
 
-/// The variables that were asked for, each with the digest of its answer.
-pub(crate) type Answers = BTreeMap<String, String>;
+/// The variables and states that were asked for, each with the digest of its answer.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Answers {
+    pub(crate) variables: BTreeMap<String, String>,
+    pub(crate) remote: Vec<(StateLocation, String)>,
+}
 
 impl Environment {
+    /// Whether it still gives these answers.
+    pub(crate) fn gives(self, Answers { variables, remote }: &Answers) -> bool {
+        variables
+            .iter()
+            .all(|(name, digest)| self.digest(name) == *digest)
+            && remote
+                .iter()
+                .all(|(place, digest)| self.remote_digest(place).as_ref() == Some(digest))
+    }
+
     /// The digest of what it answers now.
-    pub(crate) fn digest(self, name: &str) -> String {
-        let answer = match (self.0)(name) {
+    fn digest(self, name: &str) -> String {
+        let answer = match (self.variable)(name) {
             Ok(value) => format!("set {value}"),
             Err(problem) => problem.to_string(),
         };
@@ -41,7 +66,7 @@ impl Environment {
         name: &str,
         (address, position): (&Address, Option<&Position>),
     ) -> Result<Option<String>, SpecErrors> {
-        match (self.0)(name) {
+        match (self.variable)(name) {
             Ok(value) => Ok(Some(value)),
             Err(VarError::NotPresent) => Ok(None),
             Err(VarError::NotUnicode(_)) => Err(SpecErrors::outside(
@@ -77,7 +102,7 @@ impl Environment {
                     continue;
                 }
             };
-            answers.insert(name.clone(), self.digest(&name));
+            answers.variables.insert(name.clone(), self.digest(&name));
             let Some(value) = value else {
                 errors.append(unset(&name, who, "; set it, or write default: \"…\""));
                 continue;

@@ -1,12 +1,15 @@
 //! `$settings`: what it may hold, and what it says.
 
+pub(super) mod state;
+
 use super::build::missing;
 use crate::body::Open;
 use crate::desired::{missing_fields, missing_line};
 use crate::graph::{Graph, References};
 use crate::reason::{Reasons, depends};
 use crate::view::{Shape, View};
-use crate::{Age, Settings, SpecErrors, StateLocation};
+use crate::{Age, Settings, SpecErrors};
+use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 
 /// What `$settings.refresh` takes.
@@ -14,9 +17,6 @@ const REFRESH: &str = "want \"always\", \"never\" or a duration such as \"15m\",
 
 /// What `$settings` takes.
 const SETTINGS: &str = "want {refresh: AGE, state: path: FOLDER}";
-
-/// What `$settings.state` takes.
-const STATE: &str = "want {path: FOLDER}";
 
 /// Refuses fields that `$settings` does not have and values of the wrong kind, also where it is not
 /// built from its definition: a state that is looked for in the wrong place seems to be empty.
@@ -38,11 +38,9 @@ pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
                 refuse(view, field, format!("$settings.refresh: {REFRESH}"));
             }
             "refresh" => {}
-            "state" if !may_be_struct(view, field) => {
-                refuse(view, field, format!("$settings.state: {STATE}"));
-            }
+
             "state" => {
-                for (part, problem) in wrong_parts(view, field) {
+                for (part, problem) in state::wrong_parts(view, field, "$settings.state") {
                     refuse(view, part, problem);
                 }
             }
@@ -53,35 +51,6 @@ pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
         }
     }
     wrong.into_result()
-}
-
-/// What is wrong below `$settings.state`. Another backend has other fields and is refused by name.
-fn wrong_parts(view: &mut View, state: VId) -> Vec<(VId, String)> {
-    let backend = view.named(state, "backend").map(|v| view.shape(v));
-    if matches!(backend, Some(Shape::String(name)) if name != "local") {
-        return Vec::new();
-    }
-    let mut wrong = Vec::new();
-    for part in view.children(state) {
-        match view.label(view.ev.label(part)).as_str() {
-            "path"
-                if view.shape(part) == Shape::String(String::new()) || !may_be_text(view, part) =>
-            {
-                let problem =
-                    "$settings.state.path: want the path of a folder, such as \"states/dev\"";
-                wrong.push((part, problem.to_owned()));
-            }
-            "backend" if !may_be_text(view, part) => {
-                wrong.push((part, "$settings.state.backend: want \"local\"".to_owned()));
-            }
-            "path" | "backend" => {}
-            other => {
-                let problem = format!("$settings.state has no field {other:?}; {STATE}");
-                wrong.push((part, problem));
-            }
-        }
-    }
-    wrong
 }
 
 /// Whether a value is a struct, or one that something else complains of: it is not concrete or has
@@ -101,11 +70,13 @@ fn may_be_text(view: &View, v: VId) -> bool {
     )
 }
 
-/// The text of a setting, where it is set. One that is not concrete is not taken for one that is
-/// not set.
-fn setting(view: &mut View, v: VId, names: &[&str]) -> Result<Option<String>, SpecErrors> {
-    let mut path = vec![view.ev.string_label("$settings")];
-    let mut at = v;
+/// The value of a field below a path, where it is set. One that is not concrete is not taken for
+/// one that is not set.
+fn setting(view: &mut View, top: &[Label], names: &[&str]) -> Result<Option<Shape>, SpecErrors> {
+    let mut path = top.to_vec();
+    let Some(mut at) = view.vertex(top) else {
+        return Ok(None);
+    };
     for name in names {
         if view.shape(at) == Shape::Open {
             break;
@@ -118,7 +89,6 @@ fn setting(view: &mut View, v: VId, names: &[&str]) -> Result<Option<String>, Sp
         at = field;
     }
     match view.shape(at) {
-        Shape::String(text) => Ok(Some(text)),
         Shape::Open => {
             let references = view.references(&path);
             let mut reasons = Reasons {
@@ -135,7 +105,7 @@ fn setting(view: &mut View, v: VId, names: &[&str]) -> Result<Option<String>, Sp
             let error = format!("{}: {what}", view.text(&path));
             Err(SpecErrors::at(error, position.as_ref()))
         }
-        _ => Ok(None),
+        shape => Ok(Some(shape)),
     }
 }
 
@@ -155,25 +125,13 @@ pub(super) fn read(view: &mut View) -> Result<Settings, SpecErrors> {
             .map(|p| missing_line(&view.text(p), position.as_ref()));
         return Err(missing_fields(lines.collect()));
     }
-    if let Some(text) = setting(view, v, &["refresh"])? {
+    if let Some(Shape::String(text)) = setting(view, &[label], &["refresh"])? {
         settings.refresh = Age::parse(&text).ok_or_else(|| {
             let field = view.named(v, "refresh");
             let position = field.and_then(|field| view.position(field));
             SpecErrors::at(format!("$settings.refresh: {REFRESH}"), position.as_ref())
         })?;
     }
-    match setting(view, v, &["state", "backend"])?.as_deref() {
-        None | Some("local") => {}
-        Some(other) => {
-            let error = format!(
-                "$settings.state: this version of pravo does not support the backend {other:?}; \
-                 use a directory: {{backend: \"local\"}}"
-            );
-            return Err(SpecErrors::at(error, position.as_ref()));
-        }
-    }
-    if let Some(path) = setting(view, v, &["state", "path"])? {
-        settings.state = StateLocation::Local(path.into());
-    }
+    settings.state = state::read(view, &[label])?;
     Ok(settings)
 }

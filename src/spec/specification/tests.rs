@@ -493,7 +493,10 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
         tags: options.split_whitespace().map(str::to_owned).collect(),
         variables: None,
         modules: Some(root.0.join("cache")),
-        environment: Environment(variable),
+        environment: Environment {
+            variable,
+            outputs: None,
+        },
         unfinished: false,
     };
     let mut spec = match Specification::load(&options) {

@@ -34,8 +34,8 @@ impl Edges {
         let valued: Vec<&Found> = found.iter().filter(|f| has_value(f.kind)).collect();
         let mut errors = SpecErrors::default();
         for waiting in &self.gaps {
-            if let Some(number) = waiting.nodes.range(first..).next() {
-                let thing = valued[*number];
+            let mut things = waiting.nodes.range(first..).map(|number| valued[*number]);
+            if let Some(thing) = things.find(|thing| thing.kind != Kind::UnreadOutputs) {
                 let what = format!(
                     "which resources exist depends on {}, {}; its value is known only while a plan \
                      runs",
@@ -260,6 +260,7 @@ pub(super) fn declared(
             Kind::SensitiveEnv => {
                 Transient::Sensitive(text_of(view, v, &["name"]).unwrap_or_default())
             }
+            Kind::UnreadOutputs => Transient::Unread,
             Kind::SecretEnv => Transient::Variable(text_of(view, v, &["name"]).unwrap_or_default()),
             kind => {
                 let (offered, _) = built(view, thing, graph, providers)?;

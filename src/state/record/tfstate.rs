@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 #[derive(Debug, Default)]
 pub struct Tfstate {
     /// The instances of its resources, by their address there: `module.m.t.a["k"]`.
-    pub instances: BTreeMap<String, Result<Instance, LeftOut>>,
+    pub instances: BTreeMap<String, Instance>,
     /// How many instances of data sources it holds. They are read again, not imported.
     pub data_sources: usize,
     /// Its outputs.
@@ -31,6 +31,8 @@ pub struct Instance {
     pub record: Record,
     /// How many steps of that address are modules and their keys.
     module_steps: usize,
+    /// The reason why it can't be imported; its record has no attributes then.
+    unfit: Option<LeftOut>,
 }
 
 #[derive(Deserialize)]
@@ -143,15 +145,18 @@ impl Tfstate {
             let mut steps = modules.clone();
             steps.push(Step::Field(resource.name.clone()));
             steps.extend(key);
-            let instance = current
-                .first()
-                .ok_or(LeftOut::OnlyDeposed)
-                .and_then(|object| {
-                    Ok(Instance {
-                        record: resource.record(Address::from_steps(&steps), object, &deposed)?,
-                        module_steps: modules.len(),
-                    })
-                });
+            let addr = Address::from_steps(&steps);
+            let object = current.first().ok_or(LeftOut::OnlyDeposed);
+            let (record, unfit) =
+                match object.and_then(|object| resource.record(addr.clone(), object, &deposed)) {
+                    Ok(record) => (record, None),
+                    Err(why) => (Record::new(addr, Mode::Managed, &resource.kind), Some(why)),
+                };
+            let instance = Instance {
+                record,
+                module_steps: modules.len(),
+                unfit,
+            };
             self.instances.insert(address, instance);
         }
         Ok(())

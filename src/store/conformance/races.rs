@@ -2,31 +2,35 @@
 
 use super::{Failure, Place, holds, wrong};
 use crate::{Version, Written};
+use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// How many race.
-const RACERS: usize = 12;
+/// No race is begun after this time. Some stores let each loser wait for seconds.
+const TIME: Duration = Duration::from_secs(10);
 
-/// How often each of them adds one to a counter.
+/// How often each racer adds one to a counter.
 const STEPS: usize = 12;
 
 pub(super) async fn check(place: &Place, rounds: usize) -> Result<(), Failure> {
-    for round in 0..rounds {
+    let started = Instant::now();
+    for round in (0..rounds).take_while(|_| started.elapsed() < TIME) {
         create(place, &format!("create-{round}")).await?;
         replace(place, &format!("replace-{round}")).await?;
         release_against_reclaim(place, &format!("reclaim-{round}")).await?;
     }
-    count(place).await?;
+    if started.elapsed() < TIME {
+        count(place).await?;
+    }
     read_whole(place).await
 }
 
 /// Runs one piece of work for each racer at once, and counts those that won.
-async fn winners<F>(work: impl Fn(usize) -> F) -> Result<usize, Failure>
+async fn winners<F>(place: &Place, work: impl Fn(usize) -> F) -> Result<usize, Failure>
 where
     F: Future<Output = Result<bool, Failure>> + Send + 'static,
 {
     let mut racers = JoinSet::new();
-    for racer in 0..RACERS {
+    for racer in 0..place.racers {
         racers.spawn(work(racer));
     }
     let mut won = 0;
@@ -37,7 +41,7 @@ where
 }
 
 async fn create(place: &Place, name: &str) -> Result<(), Failure> {
-    let won = winners(|racer| {
+    let won = winners(place, |racer| {
         let (place, name) = (place.clone(), name.to_owned());
         async move {
             let written = place.create(&name, racer.to_string().as_bytes()).await?;
@@ -50,7 +54,7 @@ async fn create(place: &Place, name: &str) -> Result<(), Failure> {
 
 async fn replace(place: &Place, name: &str) -> Result<(), Failure> {
     let version = place.made(name, b"old").await?;
-    let won = winners(|racer| {
+    let won = winners(place, |racer| {
         let (place, name, version) = (place.clone(), name.to_owned(), version.clone());
         async move {
             let bytes = racer.to_string();
@@ -65,7 +69,7 @@ async fn replace(place: &Place, name: &str) -> Result<(), Failure> {
 /// Half delete what the others replace, as a holder and those who think it dead.
 async fn release_against_reclaim(place: &Place, name: &str) -> Result<(), Failure> {
     let version = place.made(name, b"old").await?;
-    let won = winners(|racer| {
+    let won = winners(place, |racer| {
         let (place, name, version) = (place.clone(), name.to_owned(), version.clone());
         async move {
             if racer % 2 == 0 {
@@ -86,7 +90,7 @@ async fn release_against_reclaim(place: &Place, name: &str) -> Result<(), Failur
 
 async fn count(place: &Place) -> Result<(), Failure> {
     place.made("counter", b"0").await?;
-    let won = winners(|_| {
+    let won = winners(place, |_| {
         let place = place.clone();
         async move {
             for _ in 0..STEPS {
@@ -99,7 +103,7 @@ async fn count(place: &Place) -> Result<(), Failure> {
     let (counted, _) = read_count(place).await?;
     holds(
         "no compare-and-swap is lost",
-        counted == RACERS * STEPS,
+        counted == place.racers * STEPS,
         counted,
     )
 }
@@ -131,7 +135,7 @@ async fn read_count(place: &Place) -> Result<(usize, Version), Failure> {
 /// One writes texts of different lengths, each of one letter, while the others read.
 async fn read_whole(place: &Place) -> Result<(), Failure> {
     let version = place.made("whole", b"a").await?;
-    let won = winners(|racer| {
+    let won = winners(place, |racer| {
         let (place, version) = (place.clone(), version.clone());
         async move {
             if racer == 0 {

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 async fn suite(objects: impl Objects) -> Result<(), Failure> {
     let objects: Arc<dyn Objects> = Arc::new(objects);
     objects.prepare().await?;
-    check(&objects, "check", 5).await
+    check(&objects, "check", 12, 5).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -105,6 +105,6 @@ async fn a_place_that_ignores_a_condition_fails_and_the_condition_is_named() {
             ignored: AtomicUsize::new(0),
         };
         let failure = suite(careless).await.unwrap_err().to_string();
-        assert!(failure.starts_with(named), "{failure}");
+        assert!(failure.contains(named), "{failure}");
     }
 }

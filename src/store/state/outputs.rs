@@ -1,11 +1,8 @@
 //! The outputs of a state: one object that changes by compare-and-swap.
 
-use super::State;
-use crate::{Error, Lasting, Written};
+use super::{OUTPUTS, State};
+use crate::{Error, Written};
 use pravo_state::{OutputChanges, Outputs};
-
-/// The key of the outputs.
-const OUTPUTS: &str = "outputs.json";
 
 /// How often a merge starts over when other commands come between.
 const ROUNDS: usize = 100;
@@ -47,12 +44,7 @@ impl State {
             if version.is_some() && outputs == before {
                 return Ok(outputs);
             }
-            let (text, lasting) = (outputs.to_text(), Lasting::Always);
-            let written = match version {
-                None => self.create(OUTPUTS, text, lasting).await?,
-                Some(version) => self.replace(OUTPUTS, text, version, lasting).await?,
-            };
-            if let Written::Done(_) = written {
+            if self.put(OUTPUTS, outputs.to_text(), version).await? != Written::Refused {
                 return Ok(outputs);
             }
         }

@@ -1,7 +1,7 @@
 //! Records of a state, each written on its own.
 
-use super::{Kept, State};
-use crate::{Error, Lasting, Object, Version, Written};
+use super::{Kept, RECORDS, State, is_own};
+use crate::{Error, Object, Version, Written};
 use pravo_state::{Address, Record, name};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -41,7 +41,15 @@ impl State {
     /// # Errors
     /// As [`State::record`], for the first broken one in the order of file names.
     pub async fn records(&self) -> Result<Records, Error> {
-        let keys = self.keys("resources/", ".json").await?;
+        if let Some(folder) = self.objects.get_folder(RECORDS).await? {
+            let own = folder
+                .into_iter()
+                .filter(|(key, _)| is_own(key, RECORDS, ".json"));
+            return own
+                .map(|(key, object)| self.parse_listed(&key, &object))
+                .collect();
+        }
+        let keys = self.keys(RECORDS, ".json").await?;
         self.records_of(&keys).await
     }
 
@@ -84,10 +92,7 @@ impl State {
             // What was removed since it was listed is gone.
             let found = found.filter_map(|(key, object)| Some((key, object?)));
             found
-                .map(|(key, object)| {
-                    let kept = state.parse_listed(key, &object)?;
-                    Ok((kept.addr.clone(), Arc::new(kept)))
-                })
+                .map(|(key, object)| state.parse_listed(key, &object))
                 .collect()
         });
         parsed
@@ -95,7 +100,11 @@ impl State {
             .unwrap_or_else(|stopped| Err(self.stopped(&stopped)))
     }
 
-    fn parse_listed(&self, key: &str, object: &Object) -> Result<Kept<Record>, Error> {
+    fn parse_listed(
+        &self,
+        key: &str,
+        object: &Object,
+    ) -> Result<(Address, Arc<Kept<Record>>), Error> {
         let kept = self.parse_record(key, object)?;
         if record_key(&kept.addr) != key {
             let problem = format!(
@@ -104,7 +113,7 @@ impl State {
             );
             return Err(self.broken(key, problem));
         }
-        Ok(kept)
+        Ok((kept.addr.clone(), Arc::new(kept)))
     }
 
     fn parse_record(&self, key: &str, object: &Object) -> Result<Kept<Record>, Error> {
@@ -128,12 +137,7 @@ impl State {
         expected: Option<&Version>,
     ) -> Result<Version, Error> {
         let key = record_key(&record.addr);
-        let text = record.to_text();
-        let written = match expected {
-            None => self.create(&key, text, Lasting::Always).await?,
-            Some(version) => self.replace(&key, text, version, Lasting::Always).await?,
-        };
-        match written {
+        match self.put(&key, record.to_text(), expected).await? {
             Written::Done(version) => Ok(version),
             Written::Refused => {
                 // Of another address, it names the collision.
@@ -156,7 +160,7 @@ impl State {
         Err(self.conflict(&key))
     }
 
-    fn conflict(&self, key: &str) -> Error {
+    pub(crate) fn conflict(&self, key: &str) -> Error {
         Error::Conflict {
             file: self.shown(key),
         }
@@ -199,6 +203,6 @@ impl State {
     }
 }
 
-fn record_key(addr: &Address) -> String {
-    ["resources/", &name::encode(addr), ".json"].concat()
+pub(crate) fn record_key(addr: &Address) -> String {
+    [RECORDS, &name::encode(addr), ".json"].concat()
 }

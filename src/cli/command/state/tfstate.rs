@@ -7,7 +7,7 @@ use crate::exit::{Code, Failure};
 use pravo_spec::{NodeDecl, Remembered};
 use pravo_state::record::tfstate::{self, Declared, LeftOut, Tfstate};
 use pravo_state::{Address, Mode, OutputChanges, Record};
-use pravo_store::{Records, State};
+use pravo_store::Records;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
@@ -35,8 +35,7 @@ pub(super) fn run(
         .remembered()
         .inspect_err(|_| warn_of_map_in_root(context, map))?;
     let map = map.map(read_map).transpose()?.unwrap_or_default();
-    let objects = Context::objects(specification.settings());
-    let state = context.wait(State::open_read(objects.clone()))?;
+    let state = context.open(&specification.settings().state)?;
     let recorded = context.wait(state.records())?;
     settle(&mut specification, &recorded)?;
     let mut import = Import::of(&file, &map, &specification, &recorded)?;
@@ -52,11 +51,10 @@ pub(super) fn run(
     }
     let is_empty = import.records.is_empty() && import.outputs.set.is_empty();
     if !dry_run && !is_empty {
-        let state = context.wait(State::open_write(objects, context.outside().as_ref()))?;
         let records: Vec<&Record> = import.records.iter().map(|(_, record)| record).collect();
         context.wait(
             context
-                .locker(state)
+                .writer(state)?
                 .import_records(&records, &import.outputs),
         )?;
     }
@@ -112,6 +110,18 @@ fn settle(specification: &mut Remembered, recorded: &Records) -> Result<(), Fail
     })?)
 }
 
+/// Names an object by its type and `id`, or by all its attributes where it has none.
+fn object_key(record: &Record) -> (&str, String) {
+    let id = record
+        .attributes
+        .id()
+        .filter(|id| !matches!(id.as_str(), "" | "-" | "none"));
+    (
+        &record.kind,
+        id.unwrap_or_else(|| record.attributes.value().to_string()),
+    )
+}
+
 impl Import {
     fn of(
         file: &Tfstate,
@@ -131,6 +141,14 @@ impl Import {
         let places = tfstate::places(file, declared.collect(), map)
             .map_err(|problem| format!("-map: {problem}"))?;
         let mut import = Self::default();
+        // An earlier run with another map may have recorded an object at another address.
+        let placed: BTreeSet<&Address> = places.values().flatten().collect();
+        let others = recorded
+            .iter()
+            .filter(|(address, kept)| kept.mode == Mode::Managed && !placed.contains(address));
+        let owners: HashMap<_, _> = others
+            .map(|(address, kept)| (object_key(kept), address))
+            .collect();
         for (name, place) in places {
             let found = place.and_then(|address| {
                 let node = nodes[&address];
@@ -142,7 +160,13 @@ impl Import {
                     .find(|a| recorded.contains_key(*a))
                 {
                     Some(taken) => Err(LeftOut::Recorded(taken.clone())),
-                    None => Ok((node, file.instances[name].as_ref().map_err(LeftOut::clone)?)),
+                    None => Ok((node, &file.instances[name])),
+                }
+            });
+            let found = found.and_then(|(node, instance)| {
+                match owners.get(&object_key(&instance.record)) {
+                    Some(owner) => Err(LeftOut::RecordedElsewhere((*owner).clone())),
+                    None => Ok((node, instance)),
                 }
             });
             match found {

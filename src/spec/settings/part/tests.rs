@@ -67,7 +67,9 @@ fn load(
 fn place(loaded: Result<Specification, SpecErrors>) -> Result<String, String> {
     match loaded {
         Ok(specification) => {
-            let StateLocation::Local(path) = &specification.settings().state;
+            let StateLocation::Local(path) = &specification.settings().state else {
+                panic!("the state is in a bucket")
+            };
             Ok(path.display().to_string())
         }
         Err(errors) => Err(format!("{:?}", errors.0)),

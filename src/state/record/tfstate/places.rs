@@ -28,6 +28,8 @@ pub enum LeftOut {
     OtherProvider(Address, String),
     /// The resource has a record.
     Recorded(Address),
+    /// The record at this address is of the same object.
+    RecordedElsewhere(Address),
     /// Only replaced objects are left of it.
     OnlyDeposed,
     /// Its attributes are in the form of Terraform 0.11.
@@ -47,6 +49,10 @@ impl fmt::Display for LeftOut {
                 "{addr} is not built from {source}; use -map if its provider is the same"
             ),
             Self::Recorded(addr) => write!(f, "{addr} has a record already"),
+            Self::RecordedElsewhere(addr) => write!(
+                f,
+                "an object with its id is recorded as {addr}; move that record, or use $import"
+            ),
             Self::OnlyDeposed => {
                 write!(f, "it has only deposed objects, which still exist; {APPLY}")
             }
@@ -79,20 +85,16 @@ pub fn places<'a>(
                 _ => format!("{addr} is given to more than one instance"),
             });
         };
-        if instance
-            .as_ref()
-            .is_ok_and(|instance| instance.record.kind != kind)
-        {
+        if instance.record.kind != kind {
             return Err(format!("{addr} is of type {kind}, and {name} is not"));
         }
     }
     let mut places = Places::new();
     let mut open = Vec::new();
     for (name, instance) in &file.instances {
-        match (instance, map.get(name)) {
-            (Err(why), _) => places.extend([(name.as_str(), Err(why.clone()))]),
-            (Ok(_), Some(addr)) => places.extend([(name.as_str(), Ok(addr.clone()))]),
-            (Ok(instance), None) => open.push((name.as_str(), instance)),
+        match map.get(name) {
+            Some(addr) => places.extend([(name.as_str(), Ok(addr.clone()))]),
+            None => open.push((name.as_str(), instance)),
         }
     }
     for by in [By::Path, By::Name] {
@@ -103,6 +105,12 @@ pub fn places<'a>(
         open.into_iter()
             .map(|(name, _)| (name, Err(LeftOut::Undeclared))),
     );
+    // These took part in the pairing, so that no namesake got their resources.
+    let unfit = file
+        .instances
+        .iter()
+        .filter_map(|(name, instance)| Some((name.as_str(), Err(instance.unfit.clone()?))));
+    places.extend(unfit);
     Ok(places)
 }
 
@@ -140,6 +148,7 @@ fn pair<'a>(
         Instance {
             record,
             module_steps,
+            ..
         },
     ) in open
     {

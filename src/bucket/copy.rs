@@ -1,0 +1,151 @@
+//! The local copy of the records. An entry is used only while the listing shows its tag.
+//!
+//! Records hold secrets, so the file is encrypted. Its key is made from the nonce of `meta.json`,
+//! which only the bucket holds: nobody can read or forge a copy who can't read the state.
+
+use crate::requests::Listed;
+use crate::{Store, lock};
+use chacha20poly1305::aead::{Aead, Generate, KeyInit};
+use chacha20poly1305::{XChaCha20Poly1305, XNonce};
+use pravo_store::{Error, Folder, META, Object, RECORDS, Version};
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+use std::fs::{self, DirBuilder};
+use std::io::{self, Write};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+/// The tag and the text of each record, by key.
+type Entries = BTreeMap<String, (String, String)>;
+
+#[derive(Default)]
+pub(crate) struct LocalCopy {
+    file: Option<PathBuf>,
+    cipher: Option<XChaCha20Poly1305>,
+    /// The head was written by another program, which gave it no nonce.
+    lacks_nonce: bool,
+    /// Nothing until the records are first listed.
+    entries: Option<Entries>,
+    is_changed: bool,
+}
+
+impl LocalCopy {
+    pub(crate) fn new(file: Option<PathBuf>) -> Self {
+        Self {
+            file,
+            ..Self::default()
+        }
+    }
+
+    /// Takes the key from the nonce of the head.
+    pub(crate) fn unlock(&mut self, nonce: Option<&str>) {
+        let key = nonce
+            .map(|nonce| <[u8; 32]>::from(Sha256::digest(format!("pravo local copy 1 {nonce}"))));
+        self.cipher = key.map(|key| XChaCha20Poly1305::new(&key.into()));
+        self.lacks_nonce = nonce.is_none();
+    }
+
+    pub(crate) fn insert(&mut self, key: String, object: &Object) {
+        if let (Some(entries), Ok(text)) = (&mut self.entries, str::from_utf8(&object.bytes)) {
+            entries.insert(key, (object.version.to_string(), text.to_owned()));
+            self.is_changed = true;
+        }
+    }
+
+    /// Keeps the entries that a listing confirms. Returns them, and the keys that have to be read.
+    fn confirm(&mut self, listing: Vec<Listed>) -> (Folder, Vec<String>) {
+        let mut old = self
+            .entries
+            .take()
+            .or_else(|| self.read())
+            .unwrap_or_default();
+        let entries = self.entries.insert(Entries::new());
+        let (mut known, mut unknown) = (Folder::new(), Vec::new());
+        for Listed { key, tag, .. } in listing {
+            match old.remove(&key).zip(tag) {
+                Some(((kept, text), tag)) if kept == tag.as_str() => {
+                    known.push((
+                        key.clone(),
+                        Object {
+                            bytes: text.clone().into(),
+                            version: Version::new(&kept),
+                        },
+                    ));
+                    entries.insert(key, (kept, text));
+                }
+                _ => unknown.push(key),
+            }
+        }
+        self.is_changed |= !old.is_empty();
+        (known, unknown)
+    }
+
+    /// Reads the file. One that is damaged or has another key counts as empty.
+    fn read(&self) -> Option<Entries> {
+        let bytes = fs::read(self.file.as_ref()?).ok()?;
+        let (nonce, sealed) = bytes.split_first_chunk::<24>()?;
+        let clear = self
+            .cipher
+            .as_ref()?
+            .decrypt(&XNonce::from(*nonce), sealed)
+            .ok()?;
+        postcard::from_bytes(&clear).ok()
+    }
+
+    pub(crate) fn save(&mut self) -> io::Result<()> {
+        let is_changed = std::mem::take(&mut self.is_changed);
+        let (Some(file), Some(cipher), Some(entries), true) =
+            (&self.file, &self.cipher, &self.entries, is_changed)
+        else {
+            return Ok(());
+        };
+        let clear = postcard::to_allocvec(entries).map_err(io::Error::other)?;
+        let nonce = XNonce::generate();
+        let sealed = cipher
+            .encrypt(&nonce, &clear[..])
+            .map_err(io::Error::other)?;
+        write_file(file, &[&nonce[..], &sealed].concat())
+    }
+}
+
+impl Store {
+    /// All records: from the copy where the listing confirms it, else from the bucket.
+    pub(crate) async fn records(&self) -> Result<Folder, Error> {
+        let listing = self.list(RECORDS).await?;
+        let (mut all, unknown) = lock(&self.copy).confirm(listing);
+        let read = self.get_many(unknown.clone()).await?;
+        let mut copy = lock(&self.copy);
+        for (key, object) in unknown.into_iter().zip(read) {
+            if let Some(object) = object {
+                copy.insert(key.clone(), &object);
+                all.push((key, object));
+            }
+        }
+        all.sort_by(|a, b| a.0.cmp(&b.0));
+        Ok(all)
+    }
+
+    /// Writes a head again that another program copied into the bucket, so that it has a nonce.
+    pub(crate) async fn give_head_a_nonce(&self) -> Result<(), Error> {
+        if !lock(&self.copy).lacks_nonce {
+            return Ok(());
+        }
+        if let Some(head) = self.requests.get(META).await? {
+            self.write(META, &head.bytes, Some(head.tag)).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Writes a file of the cache, whole and for its owner alone.
+pub(crate) fn write_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let folder = path.parent().unwrap_or(Path::new("."));
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(folder)?;
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    file.write_all(bytes)?;
+    file.persist(path)?;
+    Ok(())
+}

@@ -1,0 +1,278 @@
+//! BUCKET: an S3 bucket as a place for the objects of a state.
+//!
+//! From the bottom up: `client` finds region and credentials, `requests` sends one request and
+//! repeats it, `writes` makes conditional writes whose outcome is known, `probe` finds which
+//! conditions a store keeps, and `copy` spares a plan the reading of records that did not change.
+
+mod client;
+mod copy;
+mod probe;
+mod requests;
+mod writes;
+
+pub use client::Traffic;
+pub use probe::Support;
+
+use copy::LocalCopy;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use pravo_state::{BucketLocation, Outside, Time};
+use pravo_store::{
+    Answer, Error, Folder, Lasting, META, Object, Objects, RECORDS, Version, Written,
+};
+use requests::{Requests, Tag};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::OnceCell;
+
+/// How many objects are read at once.
+const AT_ONCE: usize = 32;
+
+/// The settings of the machine that uses a bucket.
+pub struct Options {
+    /// The folder for the local copy and the result of the probe.
+    pub cache: Option<PathBuf>,
+    /// How often a request is sent at most.
+    pub attempts: Option<u32>,
+    /// The clock and randomness.
+    pub outside: Arc<dyn Outside>,
+}
+
+/// A prefix in a bucket.
+pub struct Bucket {
+    store: Arc<Store>,
+    /// Connections end with the runtime that made them, and callers come with several runtimes.
+    runtime: Option<Runtime>,
+}
+
+/// The part of a bucket that its tasks share.
+struct Store {
+    requests: Requests,
+    options: Options,
+    support: OnceCell<Support>,
+    copy: Mutex<LocalCopy>,
+}
+
+impl Bucket {
+    /// Reads the configuration of AWS. No request is sent yet.
+    ///
+    /// # Errors
+    /// Fails if the system gives no thread.
+    pub fn new(location: BucketLocation, options: Options) -> io::Result<Self> {
+        let runtime = Builder::new_multi_thread()
+            .worker_threads(2)
+            .thread_name("bucket")
+            .enable_all()
+            .build()?;
+        let requests = runtime.block_on(Requests::new(location, &options));
+        let file = options
+            .cache
+            .as_ref()
+            .map(|folder| folder.join(requests.cache_name(true)));
+        let store = Store {
+            requests,
+            options,
+            support: OnceCell::new(),
+            copy: Mutex::new(LocalCopy::new(file)),
+        };
+        Ok(Self {
+            store: Arc::new(store),
+            runtime: Some(runtime),
+        })
+    }
+
+    /// The requests and bytes so far.
+    pub fn traffic(&self) -> Traffic {
+        self.store.requests.meter.traffic()
+    }
+
+    /// The time on the store's clock at its last answer.
+    pub fn clock(&self) -> Option<Time> {
+        self.store.requests.meter.clock()
+    }
+
+    /// Saves the local copy of the records, if it changed.
+    ///
+    /// # Errors
+    /// Fails if the cache folder can't be written.
+    pub fn save_copy(&self) -> io::Result<()> {
+        lock(&self.store.copy).save()
+    }
+
+    /// Tries which conditions the store keeps, whatever an earlier probe found.
+    ///
+    /// # Errors
+    /// Fails if it ignores a condition on writes.
+    pub async fn probe(&self) -> Result<Support, Error> {
+        self.run(async |store| {
+            store
+                .support
+                .get_or_try_init(|| store.probe())
+                .await
+                .copied()
+        })
+        .await
+    }
+
+    /// Deletes all objects of a folder that nobody else uses.
+    ///
+    /// # Errors
+    /// Fails if the store does not answer or refuses.
+    pub async fn clear(&self, folder: &str) -> Result<(), Error> {
+        let prefix = format!("{folder}/");
+        self.run(async move |store| {
+            for listed in store.requests.list(&prefix).await? {
+                store.requests.delete(&listed.key, None).await?;
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    /// Runs work on the runtime of the bucket.
+    fn run<T, F>(&self, work: impl FnOnce(Arc<Store>) -> F) -> Answer<'_, T>
+    where
+        T: Send + 'static,
+        F: Future<Output = Result<T, Error>> + Send + 'static,
+    {
+        let work = Box::pin(work(Arc::clone(&self.store)));
+        Box::pin(async move {
+            let runtime = self
+                .runtime
+                .as_ref()
+                .expect("only a drop takes the runtime");
+            let done = runtime.spawn(work).await;
+            done.map_err(|stopped| self.store.requests.failed("use", "", stopped.to_string()))?
+        })
+    }
+
+    fn write(&self, key: &str, bytes: Vec<u8>, over: Option<Tag>) -> Answer<'_, Written> {
+        let key = key.to_owned();
+        self.run(async move |store| {
+            let written = store.write(&key, &bytes, over).await?;
+            if let Written::Done(version) = &written
+                && key.starts_with(RECORDS)
+            {
+                lock(&store.copy).insert(
+                    key,
+                    &Object {
+                        bytes,
+                        version: version.clone(),
+                    },
+                );
+            }
+            Ok(written)
+        })
+    }
+}
+
+impl Drop for Bucket {
+    fn drop(&mut self) {
+        // A plain drop waits for the threads, which is not allowed inside of another runtime.
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_background();
+        }
+    }
+}
+
+impl Objects for Bucket {
+    fn place(&self) -> &str {
+        &self.store.requests.place
+    }
+
+    fn prepare(&self) -> Answer<'_, ()> {
+        self.run(async |store| {
+            if let Err(error) = store.give_head_a_nonce().await {
+                tracing::warn!(%error, "no local copy of the records is kept");
+            }
+            Ok(())
+        })
+    }
+
+    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+        let key = key.to_owned();
+        self.run(async move |store| store.get(key).await)
+    }
+
+    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, _: Lasting) -> Answer<'a, Written> {
+        self.write(key, bytes, None)
+    }
+
+    fn replace<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        version: &'a Version,
+        _: Lasting,
+    ) -> Answer<'a, Written> {
+        match Tag::new(version.as_str()) {
+            Some(tag) => self.write(key, bytes, Some(tag)),
+            None => Box::pin(async { Ok(Written::Refused) }),
+        }
+    }
+
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+        let (key, tag) = (key.to_owned(), Tag::new(version.as_str()));
+        self.run(async move |store| match tag {
+            Some(tag) => store.delete(&key, tag).await,
+            None => Ok(false),
+        })
+    }
+
+    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+        let prefix = prefix.to_owned();
+        self.run(async move |store| {
+            Ok(store
+                .list(&prefix)
+                .await?
+                .into_iter()
+                .map(|listed| listed.key)
+                .collect())
+        })
+    }
+
+    fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+        let keys = keys.to_owned();
+        self.run(async move |store| store.get_many(keys).await)
+    }
+
+    fn get_folder<'a>(&'a self, folder: &'a str) -> Answer<'a, Option<Folder>> {
+        match folder {
+            RECORDS => self.run(async |store| store.records().await.map(Some)),
+            _ => Box::pin(async { Ok(None) }),
+        }
+    }
+}
+
+impl Store {
+    async fn get(&self, key: String) -> Result<Option<Object>, Error> {
+        let Some(found) = self
+            .requests
+            .get(&key)
+            .await?
+            .filter(|found| !found.is_free())
+        else {
+            return Ok(None);
+        };
+        if key == META {
+            lock(&self.copy).unlock(found.nonce.as_deref());
+        }
+        Ok(Some(Object {
+            bytes: found.bytes,
+            version: found.tag.version(),
+        }))
+    }
+
+    async fn get_many(&self, keys: Vec<String>) -> Result<Vec<Option<Object>>, Error> {
+        stream::iter(keys)
+            .map(|key| self.get(key))
+            .buffered(AT_ONCE)
+            .try_collect()
+            .await
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

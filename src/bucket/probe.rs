@@ -1,0 +1,124 @@
+//! Finds which conditions a store keeps, before pravo first writes to it.
+
+use crate::Store;
+use crate::copy::write_file;
+use crate::requests::{Deleted, IfMatch, Tag};
+use pravo_store::Error;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+use uuid::Uuid;
+
+/// How long the result of a probe is used, in milliseconds.
+const GOOD_FOR: u64 = 3_600_000;
+
+/// The ways in which usable stores differ.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Support {
+    /// It takes tags in quotes, as HTTP has them. Older releases of Ceph do not.
+    pub quoted: bool,
+    /// It deletes an object only if that exists and has the given tag.
+    pub conditional_deletes: bool,
+    /// It refuses `If-Match` on a missing object and does not create one.
+    pub refuses_missing: bool,
+}
+
+impl Store {
+    /// The result of a recent probe, or of a new one.
+    pub(crate) async fn support(&self) -> Result<Support, Error> {
+        let find = || async {
+            match self.cached_support() {
+                Some(support) => Ok(support),
+                None => self.probe().await,
+            }
+        };
+        self.support.get_or_try_init(find).await.copied()
+    }
+
+    fn support_file(&self) -> Option<PathBuf> {
+        Some(
+            self.options
+                .cache
+                .as_ref()?
+                .join(self.requests.cache_name(false)),
+        )
+    }
+
+    fn cached_support(&self) -> Option<Support> {
+        let bytes = std::fs::read(self.support_file()?).ok()?;
+        let (at, support): (i64, Option<Support>) = postcard::from_bytes(&bytes).ok()?;
+        support.filter(|_| self.options.outside.now().unix_ms().abs_diff(at) < GOOD_FOR)
+    }
+
+    pub(crate) async fn probe(&self) -> Result<Support, Error> {
+        let key = format!("locks/.probe-{}", Uuid::new_v4());
+        let found = self.try_conditions(&key).await;
+        let cleared = self.requests.delete(&key, None).await;
+        let found = found.and_then(|support| cleared.map(|_| support));
+        let result = (self.options.outside.now().unix_ms(), found.as_ref().ok());
+        if let (Some(file), Ok(bytes)) = (self.support_file(), postcard::to_allocvec(&result))
+            && let Err(error) = write_file(&file, &bytes)
+        {
+            tracing::debug!(%error, "the next command probes the store again");
+        }
+        found
+    }
+
+    async fn try_conditions(&self, key: &str) -> Result<Support, Error> {
+        let Some(first) = self.put(key, b"1", None, true).await? else {
+            return Err(self.unfit("refuses If-None-Match on PUT for a new object"));
+        };
+        if self.put(key, b"2", None, true).await?.is_some() {
+            return Err(self.unfit("ignores If-None-Match on PUT"));
+        }
+        let (second, quoted) = self.replace_either_way(key, &first).await?;
+        if self
+            .put(key, b"4", Some(first.clone()), quoted)
+            .await?
+            .is_some()
+        {
+            return Err(self.unfit("ignores If-Match on PUT"));
+        }
+        let (old, right) = (
+            IfMatch {
+                tag: &first,
+                quoted,
+            },
+            IfMatch {
+                tag: &second,
+                quoted,
+            },
+        );
+        let is_refused = |answer| matches!(answer, Deleted::No | Deleted::Perhaps);
+        let conditional_deletes = is_refused(self.requests.delete(key, Some(old)).await?)
+            && self.delete_if(key, right).await.unwrap_or(false)
+            && is_refused(self.requests.delete(key, Some(right)).await?);
+        if !conditional_deletes {
+            self.requests.delete(key, None).await?;
+        }
+        let refuses_missing = self.put(key, b"5", Some(second), quoted).await?.is_none();
+        Ok(Support {
+            quoted,
+            // Where a late renewal would make a deleted lock again, locks must never be deleted.
+            conditional_deletes: conditional_deletes && refuses_missing,
+            refuses_missing,
+        })
+    }
+
+    async fn replace_either_way(&self, key: &str, tag: &Tag) -> Result<(Tag, bool), Error> {
+        for quoted in [true, false] {
+            if let Some(next) = self.put(key, b"3", Some(tag.clone()), quoted).await? {
+                return Ok((next, quoted));
+            }
+        }
+        Err(self.unfit("refuses If-Match on PUT with the right ETag"))
+    }
+
+    fn unfit(&self, fault: &str) -> Error {
+        Error::Unfit {
+            place: self.requests.place.clone(),
+            problem: format!(
+                "cannot be locked: its store {fault}; use a store with conditional writes"
+            ),
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! Conditional writes and deletes whose outcome is known, also after a lost answer.
+//!
+//! Each write carries a nonce. After a refusal the object is read back: with that nonce the write
+//! is done, and if the condition still holds it is sent again.
+//!
+//! Where a store ignores the condition on deletes, an object is deleted by writing [`FREE`] over
+//! it. Every reader takes such an object for absent.
+
+use crate::requests::{Deleted, Found, IfMatch, Listed, Tag};
+use crate::{Store, lock};
+use pravo_store::{Error, META, RECORDS, Written};
+use uuid::Uuid;
+
+/// The body of an object that counts as deleted.
+const FREE: &[u8] = b"{\"kind\":\"free\"}\n";
+
+/// The MD5 of that body, which most stores list as its tag.
+const FREE_TAG: &str = "c2c0521bb3b7d04f3822ee37c0f37f0e";
+
+/// How often a refused write is sent while its condition holds.
+const ROUNDS: u32 = 8;
+
+impl Found {
+    pub(crate) fn is_free(&self) -> bool {
+        self.bytes == FREE
+    }
+}
+
+impl Store {
+    /// Writes over a tag, or where there is no object.
+    pub(crate) async fn write(
+        &self,
+        key: &str,
+        bytes: &[u8],
+        over: Option<Tag>,
+    ) -> Result<Written, Error> {
+        let support = self.support().await?;
+        if over.is_some() && !support.refuses_missing && self.requests.get(key).await?.is_none() {
+            return Ok(Written::Refused);
+        }
+        let tag = self.put(key, bytes, over, support.quoted).await?;
+        Ok(tag.map_or(Written::Refused, |tag| Written::Done(tag.version())))
+    }
+
+    pub(crate) async fn put(
+        &self,
+        key: &str,
+        bytes: &[u8],
+        over: Option<Tag>,
+        quoted: bool,
+    ) -> Result<Option<Tag>, Error> {
+        // The nonce of the head is the key of the local copy, so it needs more than one UUID's
+        // bits.
+        let nonce = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
+        let mut condition = over.clone();
+        for round in 0..ROUNDS {
+            let if_match = condition.as_ref().map(|tag| IfMatch { tag, quoted });
+            let tag = match self.requests.put(key, bytes, &nonce, if_match).await? {
+                Some(tag) => tag,
+                None => match self.requests.get(key).await? {
+                    Some(found) if found.nonce.as_ref() == Some(&nonce) => found.tag,
+                    found if holds(over.as_ref(), found.as_ref()) => {
+                        condition = found.map(|found| found.tag);
+                        if round > 0 {
+                            self.requests.pause(round - 1).await;
+                        }
+                        continue;
+                    }
+                    _ => break,
+                },
+            };
+            if key == META {
+                lock(&self.copy).unlock(Some(&nonce));
+            }
+            return Ok(Some(tag));
+        }
+        Ok(None)
+    }
+
+    /// Deletes the object if it has that tag; whether it did.
+    pub(crate) async fn delete(&self, key: &str, tag: Tag) -> Result<bool, Error> {
+        let support = self.support().await?;
+        if support.conditional_deletes {
+            return self
+                .delete_if(
+                    key,
+                    IfMatch {
+                        tag: &tag,
+                        quoted: support.quoted,
+                    },
+                )
+                .await;
+        }
+        let is_freed = self.write(key, FREE, Some(tag)).await? != Written::Refused;
+        // Nobody makes these again while the caller holds their lock or claim. A freed lock has to
+        // stay: a plain delete could hit the lock of the next holder.
+        if is_freed && (key.starts_with(RECORDS) || key.starts_with("plans/")) {
+            self.requests.delete(key, None).await?;
+        }
+        Ok(is_freed)
+    }
+
+    pub(crate) async fn delete_if(&self, key: &str, condition: IfMatch<'_>) -> Result<bool, Error> {
+        let mut may_be_done = false;
+        for round in 0..ROUNDS {
+            match self.requests.delete(key, Some(condition)).await? {
+                Deleted::Yes => return Ok(true),
+                answer => may_be_done |= answer == Deleted::Perhaps,
+            }
+            match self.requests.get(key).await? {
+                Some(found) if found.tag == *condition.tag => self.requests.pause(round).await,
+                found => return Ok(may_be_done && found.is_none()),
+            }
+        }
+        Err(self
+            .requests
+            .failed("delete", key, "the store refuses a condition that holds"))
+    }
+
+    /// Lists the objects that are not freed.
+    pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Listed>, Error> {
+        let mut all = self.requests.list(prefix).await?;
+        all.retain(|listed| {
+            listed
+                .tag
+                .as_ref()
+                .is_none_or(|tag| tag.as_str() != FREE_TAG)
+        });
+        // A store that encrypts gives other tags.
+        let may_be_free = |listed: &Listed| listed.size == FREE.len();
+        let keys = all
+            .iter()
+            .filter(|listed| may_be_free(listed))
+            .map(|listed| listed.key.clone());
+        let mut found = self.get_many(keys.collect()).await?.into_iter();
+        all.retain(|listed| !may_be_free(listed) || found.next().flatten().is_some());
+        Ok(all)
+    }
+}
+
+/// Whether the condition of a write holds for what was found.
+fn holds(over: Option<&Tag>, found: Option<&Found>) -> bool {
+    match over {
+        Some(tag) => found.is_some_and(|found| found.tag == *tag),
+        None => found.is_none_or(Found::is_free),
+    }
+}

@@ -1,0 +1,121 @@
+//! `pravo state pull` and `push`: copy the state to a directory and back.
+
+use super::report;
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use pravo_state::{Standing, StateLocation};
+use pravo_store::{Copied, Overwrite, State};
+use serde_json::json;
+use std::path::{Path, PathBuf};
+
+/// The names in the directory of a state.
+const NAMES: [&str; 8] = [
+    "meta.json",
+    "outputs.json",
+    "resources",
+    "txn",
+    "locks",
+    "plans",
+    "policies",
+    "access",
+];
+
+/// Copies the state into a directory.
+pub(super) fn pull(context: &Context, dir: PathBuf) -> Result<Code, Failure> {
+    refuse_other_files(&dir)?;
+    let (source, target) = (
+        as_stored(context, &context.settings()?.state)?,
+        StateLocation::Local(dir),
+    );
+    let copied =
+        context.wait(source.copy_to(context.objects(&target)?.as_ref(), Overwrite::Refuse))?;
+    tell(context, &source, &target, &copied)
+}
+
+/// Copies a directory into the state.
+pub(super) fn push(context: &Context, dir: PathBuf, force: bool) -> Result<Code, Failure> {
+    let (dir, target) = (StateLocation::Local(dir), context.settings()?.state);
+    let (source, objects) = (
+        Context::existing(context.open(&dir)?)?,
+        context.objects(&target)?,
+    );
+    // A file that was broken by hand must not reach the state.
+    context.wait(source.records())?;
+    context.wait(source.outputs())?;
+    let overwrite = if force {
+        Overwrite::Force
+    } else {
+        Overwrite::Refuse
+    };
+    let copied = if context.wait(State::exists(objects.as_ref()))? {
+        let locker = context.writer(context.open(&target)?)?;
+        context.wait(locker.push(&source, overwrite))?
+    } else {
+        context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?
+    };
+    tell(context, &source, &target, &copied)
+}
+
+/// Opens a state that exists, with its objects as they lie there.
+fn as_stored(context: &Context, place: &StateLocation) -> Result<State, Failure> {
+    Context::existing(context.wait(State::open_read(context.objects(place)?))?)
+}
+
+fn refuse_other_files(dir: &Path) -> Result<(), String> {
+    // The copy itself reports a directory that can't be read.
+    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
+    let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
+    match names
+        .filter(|name| !name.starts_with('.') && !NAMES.iter().any(|own| name.starts_with(own)))
+        .min()
+    {
+        Some(name) => Err(format!(
+            "{} holds {name}, which is no part of a state; choose an empty directory",
+            dir.display()
+        )),
+        None => Ok(()),
+    }
+}
+
+fn tell(
+    context: &Context,
+    source: &State,
+    target: &StateLocation,
+    copied: &Copied,
+) -> Result<Code, Failure> {
+    let locker = context.locker(source.clone());
+    for lock in context
+        .wait(source.list_locks())?
+        .found
+        .iter()
+        .filter(|lock| lock.txn.is_some())
+    {
+        let how = if locker.standing(lock) == Standing::Stale {
+            "stopped"
+        } else {
+            "is at work"
+        };
+        context.screen.warn(&format!(
+            "an apply {how} on {}, so the copy may lack what it did",
+            lock.addr
+        ));
+    }
+    let Copied { written, removed } = copied;
+    let (from, records) = (
+        source.place(),
+        if *written == 1 { "record" } else { "records" },
+    );
+    let mut text: String = removed
+        .iter()
+        .map(|key| format!("Removed {target}/{key}, which {from} does not have\n"))
+        .collect();
+    text.push_str(&format!(
+        "Copied {from} to {target}: {written} {records} written.\n"
+    ));
+    report(
+        context,
+        &text,
+        &json!({"from": from, "to": target.to_string(), "written": written, "removed": removed}),
+    );
+    Ok(Code::Done)
+}

@@ -1,0 +1,1 @@
+//! SEAL: encrypts and signs a state.

@@ -1,0 +1,122 @@
+//! Puts the outputs of other roots into the specification: `#RemoteOutputs`.
+
+use super::{Answers, Environment};
+use crate::SpecErrors;
+use crate::discover::{Found, Kind};
+use crate::fill::{self, Filling};
+use crate::graph::{Graph, Target};
+use crate::refill::Refill;
+use crate::specification::build::vertex;
+use crate::specification::settings::state;
+use crate::view::View;
+use pravo_state::{Published, StateLocation, hash, json};
+use std::collections::BTreeSet;
+
+/// Reads what the state at a place publishes. Within one command it always answers the same.
+pub(super) type ReadOutputs = fn(&StateLocation) -> Result<Published, String>;
+
+impl Environment {
+    /// The digest of what a state publishes now.
+    pub(super) fn remote_digest(self, place: &StateLocation) -> Option<String> {
+        let published = self.outputs?(place).ok()?;
+        Some(hash::sha256_hex(json::pretty(&published).as_bytes()))
+    }
+
+    /// Fills in the outputs of each root whose place is known. Returns whether one is new.
+    pub(crate) fn fill_remote(
+        self,
+        (view, refill): (&mut View, &mut Refill),
+        found: &[Found],
+        answers: &mut Answers,
+    ) -> Result<bool, SpecErrors> {
+        let mut is_new = false;
+        for thing in found
+            .iter()
+            .filter(|thing| thing.kind == Kind::RemoteOutputs)
+        {
+            // The place of one may be an output of another; `check_remote` reports what stays open.
+            let (false, Ok(place)) = (refill.is_filled(&thing.path), place_of(view, thing)) else {
+                continue;
+            };
+            let values = json::from_plain(&self.published(thing, &place)?.values.into());
+            let values =
+                values.map_err(|error| refused(thing, format!("an output of {place} {error}")))?;
+            refill.set(
+                view,
+                &thing.path,
+                &Filling::Struct(vec![("outputs".to_owned(), fill::known(&values))]),
+            );
+            answers
+                .remote
+                .extend(self.remote_digest(&place).map(|digest| (place, digest)));
+            is_new = true;
+        }
+        Ok(is_new)
+    }
+
+    /// Refuses outputs that are read or declared here and not published there. A default or a value
+    /// written here would otherwise stand in for them.
+    pub(crate) fn check_remote(self, view: &mut View, found: &[Found]) -> Result<(), SpecErrors> {
+        let mut errors = SpecErrors::default();
+        for thing in found
+            .iter()
+            .filter(|thing| thing.kind == Kind::RemoteOutputs)
+        {
+            let place = place_of(view, thing)?;
+            let Published { values, sensitive } = self.published(thing, &place)?;
+            let path = [&thing.path[..], &[view.ev.string_label("outputs")]].concat();
+            let (hits, _) = Graph::new(&[(path.clone(), Target::Node(0))]).reads(&[], view);
+            let read = hits.iter().filter_map(|hit| hit.rest.first().copied());
+            let declared = view
+                .vertex(&path)
+                .map(|v| view.children(v))
+                .unwrap_or_default();
+            let labels = read.chain(declared.into_iter().map(|v| view.ev.label(v)));
+            let names: BTreeSet<String> = labels.map(|label| view.label(label)).collect();
+            for name in names.iter().filter(|name| !values.contains_key(*name)) {
+                errors.append(refused(
+                    thing,
+                    match sensitive.contains(name) {
+                        true => format!(
+                            "the output {name} of {place} is sensitive, so it is not given out"
+                        ),
+                        false => format!(
+                            "the state at {place} has no output {name}; declare and apply it there"
+                        ),
+                    },
+                ));
+            }
+        }
+        errors.into_result()
+    }
+
+    fn published(self, thing: &Found, place: &StateLocation) -> Result<Published, SpecErrors> {
+        let read = self
+            .outputs
+            .ok_or_else(|| "this command reads no state".to_owned());
+        read.and_then(|read| read(place))
+            .map_err(|problem| refused(thing, problem))
+    }
+}
+
+fn place_of(view: &mut View, thing: &Found) -> Result<StateLocation, SpecErrors> {
+    let name = format!("{}.state", thing.address);
+    let inner = view.composite(vertex(view, thing)?);
+    let Some(field) = inner.and_then(|inner| view.named(inner, "state")) else {
+        return Err(SpecErrors::at(
+            format!("{name}: field is required but not present"),
+            thing.position.as_ref(),
+        ));
+    };
+    match state::wrong_parts(view, field, &name).pop() {
+        Some((part, problem)) => Err(SpecErrors::at(problem, view.position(part).as_ref())),
+        None => state::read(view, &thing.path),
+    }
+}
+
+fn refused(thing: &Found, problem: String) -> SpecErrors {
+    SpecErrors::outside(
+        format!("{}: {problem}", thing.address),
+        thing.position.as_ref(),
+    )
+}

@@ -1,0 +1,86 @@
+//! The place of a state: a directory or a bucket.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::path::PathBuf;
+
+/// The place of a state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StateLocation {
+    /// A directory, relative to the root unless it is absolute.
+    Local(PathBuf),
+    /// A bucket.
+    Bucket(Box<BucketLocation>),
+}
+
+/// A bucket, and how to reach it. The configuration of AWS gives whatever is not set.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BucketLocation {
+    /// The name of the bucket.
+    pub bucket: String,
+    /// The start of every key: empty, or with a final slash.
+    pub prefix: String,
+    /// The region.
+    pub region: Option<String>,
+    /// The URL of a store other than AWS.
+    pub endpoint: Option<String>,
+    /// Whether the name of the bucket goes into the path of a URL and not into its host.
+    pub path_style: bool,
+    /// A profile of the configuration of AWS.
+    pub profile: Option<String>,
+    /// Keys from the specification. They are never serialised.
+    #[serde(skip)]
+    pub keys: Option<StaticKeys>,
+}
+
+/// An access key and its secret.
+#[derive(Clone, PartialEq, Eq)]
+pub struct StaticKeys {
+    /// The access key.
+    pub access: String,
+    /// The secret key.
+    pub secret: String,
+}
+
+impl StateLocation {
+    /// Whether the specification holds the keys to it.
+    pub fn has_keys(&self) -> bool {
+        matches!(self, Self::Bucket(bucket) if bucket.keys.is_some())
+    }
+
+    /// A name that also tells apart buckets of one name at two endpoints.
+    pub fn full_name(&self) -> String {
+        if let Self::Bucket(bucket) = self
+            && let Some(endpoint) = &bucket.endpoint
+        {
+            return format!("{bucket} at {endpoint}");
+        }
+        self.to_string()
+    }
+}
+
+impl fmt::Display for StateLocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Local(path) if path.is_absolute() || path.starts_with("..") => {
+                path.display().fmt(f)
+            }
+            Self::Local(path) => {
+                write!(f, "./{}", path.strip_prefix(".").unwrap_or(path).display())
+            }
+            Self::Bucket(bucket) => bucket.fmt(f),
+        }
+    }
+}
+
+impl fmt::Display for BucketLocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(format!("s3://{}/{}", self.bucket, self.prefix).trim_end_matches('/'))
+    }
+}
+
+impl fmt::Debug for StaticKeys {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("StaticKeys(sensitive)")
+    }
+}

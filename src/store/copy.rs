@@ -1,0 +1,252 @@
+//! Copies a state to another place: `state pull` and `state push`.
+
+use crate::state::{keys, read_meta};
+use crate::{
+    Error, Locker, META, OUTPUTS, Object, Objects, RECORDS, Refusal, State, Version, Written,
+};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use pravo_state::diagnostic::few;
+use pravo_state::{Address, Fit, Record, Standing};
+use std::collections::BTreeMap;
+
+/// The folders that a copy has. Locks and stored plans belong to the place they were made in.
+const FOLDERS: [&str; 4] = ["access/", RECORDS, "policies/", LOG];
+
+const LOG: &str = "txn/";
+
+/// How many objects are written at once.
+const AT_ONCE: usize = 16;
+
+/// Whether a copy may go over records that it does not continue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Such records refuse the copy.
+    Refuse,
+    /// They are overwritten or removed.
+    Force,
+}
+
+/// The outcome of a copy.
+#[derive(Debug, Default)]
+pub struct Copied {
+    /// The number of records that were written.
+    pub written: usize,
+    /// The keys of the records and policies that were removed, as the source has none of them.
+    pub removed: Vec<String>,
+}
+
+type Contents = BTreeMap<String, Object>;
+
+impl State {
+    /// Whether a place holds the head of a state.
+    ///
+    /// # Errors
+    /// A head that can't be read.
+    pub async fn exists(place: &dyn Objects) -> Result<bool, Error> {
+        Ok(read_meta(place).await?.is_some())
+    }
+
+    /// Copies the objects byte by byte, without locks, to a place that is empty or holds an earlier
+    /// copy. The head comes last, so no command takes a first copy that was cut off for a state.
+    ///
+    /// # Errors
+    /// Fails if the place holds another state, or if either side can't be read or written.
+    pub async fn copy_to(
+        &self,
+        place: &dyn Objects,
+        overwrite: Overwrite,
+    ) -> Result<Copied, Error> {
+        let source = self.objects().as_ref();
+        let (from, to) = (
+            contents(source, &FOLDERS).await?,
+            contents(place, &FOLDERS).await?,
+        );
+        let is_other = match read_meta(place).await? {
+            Some(meta) => Some(meta.lineage.as_str()) != self.lineage(),
+            None => to
+                .iter()
+                .any(|(key, object)| key.starts_with(RECORDS) && !holds(&from, key, object)),
+        };
+        if is_other && overwrite == Overwrite::Refuse {
+            return Err(Error::Unfit {
+                place: place.place().to_owned(),
+                problem: format!("is no copy of {}; choose an empty place", self.place()),
+            });
+        }
+        place.prepare().await?;
+        let copied = mirror(&from, &to, place).await?;
+        copy_head(source, place).await?;
+        Ok(copied)
+    }
+}
+
+impl Locker {
+    /// Makes the state hold what another one holds, under the locks of the nodes that differ.
+    ///
+    /// # Errors
+    /// Fails if the state has moved on from the source or is in use, unless that is forced. A lock
+    /// on a node that has to be written is never forced.
+    pub async fn push(&self, source: &State, overwrite: Overwrite) -> Result<Copied, Refusal> {
+        let state = self.state();
+        let (from, to) = (source.records().await?, state.records().await?);
+        if overwrite == Overwrite::Refuse {
+            let is_ahead = |kept: &Record| {
+                from.get(&kept.addr).is_none_or(|new| {
+                    new.revision < kept.revision || new.at().fit(&kept.at()) == Fit::Recreated
+                })
+            };
+            let ahead: Vec<&Address> = to.keys().filter(|addr| is_ahead(&to[*addr])).collect();
+            self.refuse_push(source, &ahead).await?;
+        }
+        let differ = from
+            .values()
+            .filter(|new| to.get(&new.addr).is_none_or(|kept| !is_same(kept, new)));
+        let written: Vec<_> = differ
+            .map(|new| (&new.value, to.get(&new.addr).map(AsRef::as_ref)))
+            .collect();
+        let removed = to.values().filter(|kept| !from.contains_key(&kept.addr));
+        let removed: Vec<_> = removed.map(|kept| kept.as_ref().clone()).collect();
+        self.push_records(&written, &removed).await?;
+
+        let (source, place) = (source.objects().as_ref(), state.objects().as_ref());
+        let rest = ["policies/", LOG];
+        let (mut from, to) = (
+            contents(source, &rest).await?,
+            contents(place, &rest).await?,
+        );
+        // A transaction that was running when it was pulled may have ended since.
+        from.retain(|key, _| !key.starts_with(LOG) || !to.contains_key(key));
+        let mut copied = mirror(&from, &to, place).await?;
+        // The seals of a sealed state are bound to its lineage.
+        if state.meta().is_some_and(|meta| !meta.sealed) {
+            copy_head(source, place).await?;
+        }
+        copied.written = written.len();
+        copied.removed.extend(
+            removed
+                .iter()
+                .map(|kept| crate::state::record_key(&kept.addr)),
+        );
+        Ok(copied)
+    }
+
+    async fn refuse_push(&self, source: &State, ahead: &[&Address]) -> Result<(), Refusal> {
+        let (state, from) = (self.state(), source.place());
+        let unfit = |problem: String| {
+            Err(state
+                .unfit(format!("{problem}; -force overwrites it"))
+                .into())
+        };
+        if source.lineage() != state.lineage() {
+            return unfit(format!("has another lineage than {from}"));
+        }
+        if !ahead.is_empty() {
+            let names = few(ahead.iter().copied(), 10);
+            return unfit(format!(
+                "has records that {from} lacks or has in an older form: {names}"
+            ));
+        }
+        let locks = state.locks().await?.into_iter();
+        let mut live = locks.filter(|lock| self.standing(lock) != Standing::Stale);
+        match live.next() {
+            Some(lock) => Err(Refusal::Held {
+                lock: Box::new(lock.value),
+                others: live.count(),
+            }),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Compares records without what a refresh writes, which raises no revision either.
+fn is_same(kept: &Record, new: &Record) -> bool {
+    let (refreshed_at, updated_at) = (kept.refreshed_at, kept.updated_at);
+    *kept
+        == Record {
+            refreshed_at,
+            updated_at,
+            txn: kept.txn.clone(),
+            ..new.clone()
+        }
+}
+
+/// Reads the outputs and the objects of some folders.
+async fn contents(place: &dyn Objects, folders: &[&str]) -> Result<Contents, Error> {
+    let mut all = vec![OUTPUTS.to_owned()];
+    for folder in folders {
+        all.extend(keys(place, folder, ".json").await?);
+    }
+    let objects = place.get_many(&all).await?;
+    Ok(all
+        .into_iter()
+        .zip(objects)
+        .filter_map(|(key, object)| Some((key, object?)))
+        .collect())
+}
+
+fn holds(contents: &Contents, key: &str, object: &Object) -> bool {
+    contents
+        .get(key)
+        .is_some_and(|kept| kept.bytes == object.bytes)
+}
+
+/// Writes what differs and removes what the source lacks. The log only grows.
+async fn mirror(from: &Contents, to: &Contents, place: &dyn Objects) -> Result<Copied, Error> {
+    let differ: Vec<_> = from
+        .iter()
+        .filter(|(key, object)| !holds(to, key, object))
+        .collect();
+    let writes = differ
+        .iter()
+        .map(|(key, object)| write(place, key, object, to.get(*key).map(|kept| &kept.version)));
+    stream::iter(writes)
+        .buffer_unordered(AT_ONCE)
+        .try_collect::<()>()
+        .await?;
+    let mut removed = Vec::new();
+    for (key, object) in to
+        .iter()
+        .filter(|(key, _)| !from.contains_key(*key) && !key.starts_with(LOG))
+    {
+        if !place.delete(key, &object.version).await? {
+            return Err(conflict(place, key));
+        }
+        removed.push(key.clone());
+    }
+    Ok(Copied {
+        written: differ
+            .iter()
+            .filter(|(key, _)| key.starts_with(RECORDS))
+            .count(),
+        removed,
+    })
+}
+
+async fn copy_head(source: &dyn Objects, place: &dyn Objects) -> Result<(), Error> {
+    let head = source
+        .get(META)
+        .await?
+        .ok_or_else(|| conflict(source, META))?;
+    match place.get(META).await? {
+        Some(kept) if kept.bytes == head.bytes => Ok(()),
+        kept => write(place, META, &head, kept.as_ref().map(|kept| &kept.version)).await,
+    }
+}
+
+async fn write(
+    place: &dyn Objects,
+    key: &str,
+    object: &Object,
+    over: Option<&Version>,
+) -> Result<(), Error> {
+    match place.put(key, object.bytes.clone(), over).await? {
+        Written::Done(_) => Ok(()),
+        Written::Refused => Err(conflict(place, key)),
+    }
+}
+
+fn conflict(place: &dyn Objects, key: &str) -> Error {
+    Error::Conflict {
+        file: format!("{}/{key}", place.place()),
+    }
+}

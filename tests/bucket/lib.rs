@@ -1,0 +1,211 @@
+//! A small S3 server on loopback, with one bucket in memory. It has the quirks of real stores and
+//! fails on demand. It checks no signatures.
+#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+mod http;
+mod s3;
+
+pub use http::Request;
+
+use http::Response;
+use std::collections::BTreeMap;
+use std::io::{self, BufReader, Write};
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::thread::{sleep, spawn};
+use std::time::Duration;
+
+/// The name of the bucket.
+pub const BUCKET: &str = "pravo-test";
+
+/// A way in which a store always differs from AWS.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Quirk {
+    /// PUT ignores `If-None-Match`.
+    IgnoresIfNoneMatch,
+    /// PUT ignores `If-Match`.
+    IgnoresIfMatch,
+    /// DELETE ignores `If-Match`.
+    DeletesAnyway,
+    /// PUT with `If-Match` creates a missing object.
+    CreatesMissing,
+    /// A tag in quotes never matches.
+    WantsBareTags,
+    /// Tags are no MD5 of the body.
+    Encrypts,
+    /// A listing has one key a page.
+    ShortPages,
+    /// Others may write between the check of a condition and the write.
+    Racy,
+}
+
+/// A failure of one request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fault {
+    /// The request is not carried out, and gets this status and code.
+    Refuse(u16, &'static str),
+    /// It is carried out, and answered with 500.
+    FailAfter,
+    /// It is carried out, and the connection is closed.
+    LoseAnswer,
+    /// It is not carried out, and the connection is closed.
+    Reset,
+    /// The last bytes of the answer come late.
+    SlowBody,
+    /// They never come.
+    CutBody,
+    /// A listing shows what the one before it showed.
+    StaleListing,
+}
+
+/// A stored object.
+#[derive(Clone, Debug)]
+pub struct Object {
+    /// Its body.
+    pub bytes: Vec<u8>,
+    tag: String,
+    metadata: Vec<(String, String)>,
+}
+
+/// Chooses the fault of a request.
+pub type Faults = Box<dyn FnMut(&Request) -> Option<Fault> + Send>;
+
+/// The contents and the behaviour of a server.
+#[derive(Default)]
+pub struct Store {
+    /// The objects by key.
+    pub objects: BTreeMap<String, Object>,
+    /// Its quirks.
+    pub quirks: Vec<Quirk>,
+    /// Its faults.
+    pub faults: Option<Faults>,
+    /// How often each fault happened.
+    pub injected: BTreeMap<Fault, usize>,
+    /// Seconds by which its clock is ahead.
+    pub clock_ahead: i64,
+    /// Each request, such as `GET meta.json`, with the bytes of both bodies.
+    pub log: Vec<(String, usize)>,
+    /// The access key of the last request.
+    pub access_key: String,
+    listings: BTreeMap<String, Response>,
+    is_stopped: bool,
+}
+
+/// A server that runs until it is dropped.
+pub struct Server {
+    address: SocketAddr,
+    store: Arc<Mutex<Store>>,
+}
+
+impl Server {
+    /// Starts a server on a free port.
+    pub fn start(quirks: &[Quirk]) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let store = Arc::new(Mutex::new(Store {
+            quirks: quirks.to_vec(),
+            ..Store::default()
+        }));
+        let server = Self {
+            address: listener.local_addr().unwrap(),
+            store: Arc::clone(&store),
+        };
+        spawn(move || {
+            for stream in listener
+                .incoming()
+                .flatten()
+                .take_while(|_| !store.lock().unwrap().is_stopped)
+            {
+                let store = Arc::clone(&store);
+                spawn(move || serve(&stream, &store));
+            }
+        });
+        server
+    }
+
+    /// Its URL.
+    pub fn endpoint(&self) -> String {
+        format!("http://{}", self.address)
+    }
+
+    /// Its contents and behaviour. No request is served while they are held.
+    pub fn store(&self) -> MutexGuard<'_, Store> {
+        self.store
+            .lock()
+            .unwrap_or_else(std::sync::PoisonError::into_inner)
+    }
+
+    /// Sets its faults.
+    pub fn fail(&self, faults: impl FnMut(&Request) -> Option<Fault> + Send + 'static) {
+        self.store().faults = Some(Box::new(faults));
+    }
+
+    /// The keys that start with a text.
+    pub fn keys(&self, prefix: &str) -> Vec<String> {
+        self.store()
+            .objects
+            .keys()
+            .filter(|key| key.starts_with(prefix))
+            .cloned()
+            .collect()
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        self.store().is_stopped = true;
+        // Wakes the listener.
+        let _ = TcpStream::connect(self.address);
+    }
+}
+
+fn serve(mut stream: &TcpStream, store: &Mutex<Store>) -> io::Result<()> {
+    stream.set_nodelay(true)?;
+    let mut reader = BufReader::new(stream);
+    while let Some(request) = Request::read(&mut reader)? {
+        let (answer, fault) = answer(store, &request);
+        let (most, last) = answer.split_at(answer.len() - 3);
+        match fault {
+            Some(Fault::Reset | Fault::LoseAnswer) => break,
+            Some(Fault::CutBody) => return stream.write_all(most),
+            Some(Fault::SlowBody) => {
+                stream.write_all(most)?;
+                sleep(Duration::from_millis(100));
+                stream.write_all(last)?;
+            }
+            _ => stream.write_all(&answer)?,
+        }
+    }
+    Ok(())
+}
+
+fn answer(shared: &Mutex<Store>, request: &Request) -> (Vec<u8>, Option<Fault>) {
+    let mut store = shared.lock().unwrap();
+    let fault = store.faults.as_mut().and_then(|choose| choose(request));
+    if let Some(fault) = fault {
+        *store.injected.entry(fault).or_default() += 1;
+    }
+    let refusal = match fault {
+        Some(Fault::Refuse(status, code)) => Some(Response::error(status, code)),
+        Some(Fault::Reset) => Some(Response::new(500)),
+        Some(Fault::StaleListing) => store.listings.get(&request.key).cloned(),
+        _ => store.refusal(request),
+    };
+    if store.quirks.contains(&Quirk::Racy) && request.is_conditional() {
+        drop(store);
+        sleep(Duration::from_millis(50));
+        store = shared.lock().unwrap();
+    }
+    let mut response = refusal.unwrap_or_else(|| store.carry_out(request));
+    if fault == Some(Fault::FailAfter) {
+        response = Response::error(500, "InternalError");
+    }
+    let credential = request
+        .header("authorization")
+        .and_then(|text| text.split(['=', '/']).nth(1));
+    store.access_key = credential.unwrap_or_default().to_owned();
+    store.log.push((
+        format!("{} {}", request.method, request.key),
+        request.body.len() + response.body.len(),
+    ));
+    (response.to_bytes(store.clock_ahead), fault)
+}

@@ -1,0 +1,136 @@
+//! The operations of S3, and their conditions.
+
+use crate::http::{Request, Response};
+use crate::{BUCKET, Object, Quirk, Store};
+use md5::{Digest, Md5};
+
+impl Store {
+    /// Writes an object without metadata, as another program would.
+    pub fn plant(&mut self, key: &str, bytes: Vec<u8>) -> &mut Object {
+        let salt = if self.has(Quirk::Encrypts) {
+            self.log.len().to_string()
+        } else {
+            String::new()
+        };
+        let tag = format!(
+            "{:x}",
+            Md5::new_with_prefix(salt).chain_update(&bytes).finalize()
+        );
+        self.objects.insert(
+            key.to_owned(),
+            Object {
+                bytes,
+                tag,
+                metadata: Vec::new(),
+            },
+        );
+        self.objects.get_mut(key).unwrap()
+    }
+
+    fn has(&self, quirk: Quirk) -> bool {
+        self.quirks.contains(&quirk)
+    }
+
+    pub(crate) fn refusal(&self, request: &Request) -> Option<Response> {
+        if request.bucket != BUCKET {
+            return Some(Response::error(404, "NoSuchBucket"));
+        }
+        let (found, failed) = (
+            self.objects.get(&request.key),
+            Response::error(412, "PreconditionFailed"),
+        );
+        if request.header("if-none-match").is_some() {
+            return (found.is_some() && !self.has(Quirk::IgnoresIfNoneMatch)).then_some(failed);
+        }
+        let is_put = request.method == "PUT";
+        let is_ignored = self.has(if is_put {
+            Quirk::IgnoresIfMatch
+        } else {
+            Quirk::DeletesAnyway
+        });
+        let tag = request
+            .header("if-match")
+            .filter(|tag| !tag.is_empty() && !is_ignored)?;
+        let tag = if self.has(Quirk::WantsBareTags) {
+            tag
+        } else {
+            tag.trim_matches('"')
+        };
+        match found {
+            None if is_put && self.has(Quirk::CreatesMissing) => None,
+            None => Some(Response::error(404, "NoSuchKey")),
+            Some(object) => (object.tag != tag).then_some(failed),
+        }
+    }
+
+    pub(crate) fn carry_out(&mut self, request: &Request) -> Response {
+        match request.method.as_str() {
+            "LIST" => self.list(request),
+            "GET" => match self.objects.get(&request.key) {
+                Some(object) => Response {
+                    body: object.bytes.clone(),
+                    ..head(object)
+                },
+                None => Response::error(404, "NoSuchKey"),
+            },
+            "PUT" => {
+                let object = self.plant(&request.key, request.body.clone());
+                object.metadata = request
+                    .headers
+                    .clone()
+                    .into_iter()
+                    .filter(|(name, _)| name.starts_with("x-amz-meta-"))
+                    .collect();
+                head(object)
+            }
+            "DELETE" => {
+                self.objects.remove(&request.key);
+                Response::new(204)
+            }
+            _ => Response::error(501, "NotImplemented"),
+        }
+    }
+
+    fn list(&mut self, request: &Request) -> Response {
+        let prefix = &request.key;
+        let first = request.query.get("continuation-token").unwrap_or(prefix);
+        let below = self
+            .objects
+            .range(first.clone()..)
+            .take_while(|(key, _)| key.starts_with(prefix));
+        let mut below = below.filter(|(key, _)| !key[prefix.len()..].contains('/'));
+        let mut text = "<ListBucketResult>".to_owned();
+        for (key, Object { bytes, tag, .. }) in below
+            .by_ref()
+            .take(if self.has(Quirk::ShortPages) { 1 } else { 1000 })
+        {
+            let size = bytes.len();
+            text += &format!(
+                "<Contents><Key>{key}</Key><ETag>\"{tag}\"</ETag><Size>{size}</Size></Contents>"
+            );
+        }
+        let next = below.next();
+        text.extend(
+            next.map(|(key, _)| format!("<NextContinuationToken>{key}</NextContinuationToken>")),
+        );
+        text += &format!(
+            "<IsTruncated>{}</IsTruncated></ListBucketResult>",
+            next.is_some()
+        );
+        let response = Response {
+            body: text.into(),
+            ..Response::new(200)
+        };
+        self.listings.insert(prefix.clone(), response.clone());
+        response
+    }
+}
+
+fn head(object: &Object) -> Response {
+    let mut headers = object.metadata.clone();
+    headers.push(("etag".to_owned(), format!("\"{}\"", object.tag)));
+    Response {
+        headers,
+        ..Response::new(200)
+    }
+}

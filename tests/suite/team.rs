@@ -1,0 +1,103 @@
+//! A state that several people and jobs share.
+//!
+//! Tests with `any_store` in their name use the server at `PRAVO_TEST_S3` where that is set, as
+//! `.ci/stores` does. `PRAVO_TEST_TIMES` multiplies the rounds of races and faults.
+
+mod bucket;
+mod copies;
+mod cost;
+mod faults;
+mod locks;
+mod races;
+mod remote;
+
+use crate::estate::Estate;
+use crate::plans::fresh;
+use crate::world::text;
+use pravo_test_bucket::{BUCKET, Quirk, Server};
+use std::process::Child;
+
+const APPLY: &str = "apply -auto-approve";
+
+/// The quirks of MinIO.
+const MINIO: [Quirk; 2] = [Quirk::DeletesAnyway, Quirk::CreatesMissing];
+
+/// A prefix of its own on an S3 server.
+struct Site {
+    endpoint: String,
+    prefix: String,
+    _server: Option<Server>,
+}
+
+impl Site {
+    /// A site on the server that the environment names, else on a new one with these quirks.
+    fn any(quirks: &[Quirk]) -> Self {
+        let named = std::env::var("PRAVO_TEST_S3").ok();
+        let server = named.is_none().then(|| Server::start(quirks));
+        let endpoint = named.or(server.as_ref().map(Server::endpoint)).unwrap();
+        Self {
+            endpoint,
+            prefix: format!("teams/{}/", uuid::Uuid::new_v4()),
+            _server: server,
+        }
+    }
+
+    fn estate(&self, short: &str) -> Estate {
+        let estate = fresh(short);
+        keep_at(
+            &estate,
+            &self.endpoint,
+            &format!("prefix: {:?}", self.prefix),
+        );
+        estate
+    }
+}
+
+/// The value of a field `state` for the bucket of a server.
+fn state_at(endpoint: &str, more: &str) -> String {
+    format!("{{bucket: *{BUCKET:?} | string, endpoint: {endpoint:?}, path_style: true, {more}}}")
+}
+
+fn keep_at(estate: &Estate, endpoint: &str, more: &str) {
+    estate.world.write(
+        "state.cue",
+        format!(
+            "package main\n$settings: state: {}\n",
+            state_at(endpoint, more)
+        ),
+    );
+}
+
+/// An estate whose state is the whole bucket of a new server.
+fn served(quirks: &[Quirk], short: &str) -> (Estate, Server) {
+    let (estate, server) = (fresh(short), Server::start(quirks));
+    keep_at(&estate, &server.endpoint(), "");
+    (estate, server)
+}
+
+fn times() -> usize {
+    std::env::var("PRAVO_TEST_TIMES").map_or(1, |text| text.parse().unwrap())
+}
+
+/// Waits for a command. Returns its exit code, -1 after a kill, and all that it printed.
+fn ended(command: Child) -> (i32, String) {
+    let output = command.wait_with_output().unwrap();
+    (
+        output.status.code().unwrap_or(-1),
+        text(&output.stdout) + &text(&output.stderr),
+    )
+}
+
+/// Runs command lines at the same time.
+fn together(estate: &Estate, lines: &[impl AsRef<str>]) -> Vec<(i32, String)> {
+    let running: Vec<Child> = lines
+        .iter()
+        .map(|line| estate.start(line.as_ref()))
+        .collect();
+    running.into_iter().map(ended).collect()
+}
+
+#[track_caller]
+fn assert_unlocked(estate: &Estate) {
+    assert_eq!(estate.json("state locks"), serde_json::json!([]));
+}

@@ -1,0 +1,108 @@
+//! `state pull` and `state push`.
+
+use super::{Site, assert_unlocked, keep_at};
+use crate::plans::{edit, standing};
+use crate::world::has;
+use pravo_test_bucket::{Fault, Server};
+
+#[test]
+fn a_state_moves_to_any_store_and_back_byte_by_byte() {
+    let (estate, site) = (
+        standing("a: T; b: T & {note: a.id}; o: #Output & {value: b.id}"),
+        Site::any(&[]),
+    );
+    keep_at(
+        &estate,
+        &site.endpoint,
+        &format!("prefix: {:?}", site.prefix),
+    );
+    has(
+        &estate.ends(1, "state pull copy"),
+        "there is no state at s3://",
+    );
+    has(
+        &estate.ends(0, "state push pravo.state"),
+        "2 records written",
+    );
+    estate.ends(0, "plan -detailed-exitcode");
+    estate.ends(0, "state pull copy");
+    let same = estate
+        .world
+        .command("diff")
+        .args(["-r", "-x", "locks", "pravo.state", "copy"])
+        .status();
+    assert!(same.unwrap().success());
+    edit(&estate, "a: T");
+    estate.apply();
+    has(
+        &estate.ends(0, "state pull copy"),
+        "Removed ./copy/resources/b.json",
+    );
+}
+
+#[test]
+fn a_push_that_would_lose_something_needs_force() {
+    let estate = standing("a: T");
+    for (short, line, name) in [
+        ("a: T & {size: 1}", "apply -auto-approve", ": a;"),
+        ("a: T; b: T", "apply -auto-approve", ": b;"),
+        ("a: T", "apply -auto-approve -replace a", ": a;"),
+    ] {
+        estate.ends(0, "state pull copy");
+        edit(&estate, short);
+        estate.ends(0, line);
+        has(&estate.ends(1, "state push copy"), name);
+        estate.ends(0, "state push copy -force");
+        edit(&estate, "a: T");
+        estate.ends(0, "plan -detailed-exitcode");
+    }
+    estate
+        .world
+        .alter("copy/meta.json", |meta| meta["lineage"] = "other".into());
+    has(&estate.ends(1, "state push copy"), "another lineage");
+    has(&estate.ends(1, "state pull copy"), "is no copy of");
+    has(&estate.ends(1, "state pull ."), "no part of a state");
+    has(
+        &estate.ends(1, "state push nowhere -force"),
+        "there is no state at ./nowhere",
+    );
+}
+
+#[test]
+fn a_record_that_was_edited_by_hand_is_written_under_its_lock_one_revision_higher() {
+    let estate = standing("a: T; b: T");
+    estate.ends(0, "state pull copy");
+    estate.world.alter("copy/resources/a.json", |record| {
+        record["attributes"]["id"] = "mended".into()
+    });
+    estate.ends(0, "plan -replace a -refresh=all --reserve 1h --actor ann");
+    estate.ends(4, "state push copy");
+    estate.ends(4, "state push copy -force");
+    estate.ends(0, "state unlock a");
+    has(&estate.ends(0, "state push copy"), "1 record written");
+    has(&estate.ends(0, "state log"), "push a r1 -> r2");
+    assert_eq!(estate.record("a").unwrap()["attributes"]["id"], "mended");
+    estate.world.write("copy/resources/b.json", "{");
+    has(
+        &estate.ends(1, "state push copy -force"),
+        "copy/resources/b.json",
+    );
+    assert_unlocked(&estate);
+}
+
+#[test]
+fn half_a_push_is_not_taken_for_a_state_and_goes_on() {
+    let (estate, server) = (standing(&crate::plans::things(40, 1)), Server::start(&[]));
+    keep_at(&estate, &server.endpoint(), "");
+    server.fail(|request| {
+        (request.key == "resources/t9.json").then_some(Fault::Refuse(403, "AccessDenied"))
+    });
+    estate.ends(1, "state push pravo.state");
+    server.store().faults = None;
+    has(
+        &estate.ends(1, "plan"),
+        "meta.json is missing though there are records",
+    );
+    estate.ends(0, "state push pravo.state");
+    estate.ends(0, "plan -detailed-exitcode");
+}

@@ -1,0 +1,170 @@
+//! Processes that race for one lock. Each racer is this test program, started once more.
+
+use super::{MINIO, Site, times};
+use crate::world::{KEYS, World};
+use pravo_state::{Address, BucketLocation, Lock, Outside, StaticKeys, Time};
+use pravo_store::{
+    DirObjects, Ending, Locker, Objects, Purpose, Refusal, State, SystemProcesses, block_on,
+};
+use std::io::{BufRead, BufReader, Write};
+use std::process::{Child, Stdio};
+use std::sync::Arc;
+
+/// How many race in one round after another.
+const SIZES: [usize; 20] = [
+    2, 3, 2, 4, 2, 8, 2, 3, 2, 16, 2, 3, 2, 5, 2, 32, 2, 3, 2, 64,
+];
+
+struct Machine;
+
+impl Outside for Machine {
+    fn now(&self) -> Time {
+        std::time::SystemTime::now().into()
+    }
+
+    fn random(&self) -> [u8; 16] {
+        uuid::Uuid::new_v4().into_bytes()
+    }
+}
+
+/// Opens `directory`, or `ENDPOINT PREFIX`.
+fn open(place: &str) -> Arc<dyn Objects> {
+    let Some((endpoint, prefix)) = place.split_once(' ') else {
+        return Arc::new(DirObjects::new(place, place));
+    };
+    let location = BucketLocation {
+        bucket: pravo_test_bucket::BUCKET.into(),
+        prefix: prefix.into(),
+        endpoint: Some(endpoint.into()),
+        path_style: true,
+        keys: Some(StaticKeys {
+            access: KEYS.0.into(),
+            secret: KEYS.1.into(),
+        }),
+        ..BucketLocation::default()
+    };
+    let options = pravo_bucket::Options {
+        cache: Some("cache".into()),
+        attempts: None,
+        outside: Arc::new(Machine),
+    };
+    Arc::new(pravo_bucket::Bucket::new(location, options).unwrap())
+}
+
+/// Takes orders on standard input, and answers each with a number on standard error.
+#[test]
+#[ignore = "the races start it"]
+fn racer() {
+    let Ok(place) = std::env::var("RACE_AT") else {
+        return;
+    };
+    let objects = open(&place);
+    let left = Lock {
+        nonce: "left".into(),
+        ..Lock::lost(Address::parse("a").unwrap())
+    };
+    let work = async {
+        let state = State::open_write(Arc::clone(&objects), &Machine)
+            .await
+            .unwrap();
+        let locker = Locker::new(
+            state,
+            Arc::new(SystemProcesses::new()),
+            Arc::new(Machine),
+            left.holder.clone(),
+        );
+        let mut held = Vec::new();
+        for order in std::io::stdin().lines() {
+            let mut count = None;
+            match order.unwrap().as_str() {
+                "take" => match locker.acquire(&left.addr, &Purpose::default()).await {
+                    Err(Refusal::Held { .. }) => {}
+                    taken => held.push(taken.unwrap()),
+                },
+                "release" => locker
+                    .release_all(std::mem::take(&mut held), Ending::Done)
+                    .await
+                    .unwrap(),
+                "leave" => drop(
+                    objects
+                        .put("locks/a.lock", left.to_text().into(), None)
+                        .await
+                        .unwrap(),
+                ),
+                _ => count = Some(locker.state().locks().await.unwrap().len()),
+            }
+            let line = format!("{}\n", count.unwrap_or(held.len()));
+            std::io::stderr().write_all(line.as_bytes()).unwrap();
+        }
+    };
+    block_on(work).unwrap();
+}
+
+/// Gives orders to some racers at once, and collects their answers.
+fn order(racers: &mut [Child], orders: &[(usize, &str)]) -> Vec<usize> {
+    for (racer, order) in orders {
+        writeln!(racers[*racer].stdin.as_ref().unwrap(), "{order}").unwrap();
+    }
+    let answer = |(racer, _): &(usize, &str)| {
+        let mut lines = BufReader::new(racers[*racer].stderr.as_mut().unwrap())
+            .lines()
+            .map(Result::unwrap);
+        lines
+            .next()
+            .unwrap()
+            .parse()
+            .unwrap_or_else(|_| panic!("{:?}", Vec::from_iter(lines)))
+    };
+    orders.iter().map(answer).collect()
+}
+
+fn race(place: &str) {
+    let world = World::new("races");
+    let mut command = world.command(std::env::current_exe().unwrap().to_str().unwrap());
+    command
+        .args(["team::races::racer", "--exact", "--ignored", "--nocapture"])
+        .env("RACE_AT", place);
+    command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
+    let mut racers: Vec<Child> = (0..64).map(|_| command.spawn().unwrap()).collect();
+    for round in 0..100 * times() {
+        // Every third race is for a lock that a dead command left.
+        if round % 3 == 0 {
+            order(&mut racers, &[(0, "leave")]);
+        }
+        let orders: Vec<_> = (0..SIZES[round % SIZES.len()])
+            .map(|n| ((round + n) % 64, "take"))
+            .collect();
+        let held = order(&mut racers, &orders);
+        assert_eq!(held.iter().sum::<usize>(), 1, "round {round}");
+        let winner = orders[held.iter().position(|count| *count == 1).unwrap()].0;
+        // A release must not remove the lock of the next holder.
+        let next = (winner + 1) % 64;
+        let held = order(&mut racers, &[(winner, "release"), (next, "take")]);
+        assert_eq!(
+            order(&mut racers, &[(winner, "count")]),
+            held[1..],
+            "round {round}"
+        );
+        order(&mut racers, &[(next, "release")]);
+    }
+    assert_eq!(order(&mut racers, &[(0, "count")]), [0]);
+    assert!(
+        racers
+            .iter_mut()
+            .all(|racer| racer.wait().unwrap().success())
+    );
+}
+
+#[test]
+fn each_race_in_a_directory_has_one_winner() {
+    race("directory");
+}
+
+#[test]
+fn each_race_on_any_store_has_one_winner() {
+    let site = Site::any(&MINIO);
+    race(&format!("{} {}", site.endpoint, site.prefix));
+}
