@@ -14,6 +14,7 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+pub(crate) mod judge;
 pub(crate) mod open;
 pub(crate) mod transients;
 
@@ -110,6 +111,7 @@ pub(crate) struct Estate {
     pub(crate) renewed: Vec<bool>,
     pub(crate) instances: BTreeMap<String, Instance>,
     pub(crate) outputs: Vec<OutputDecl>,
+    pub(crate) rules: pravo_state::policy::Rules,
     /// The parts of the specification whose resources are known only after an apply.
     pub(crate) open: Open,
     pub(crate) installed: BTreeMap<String, Installed>,
@@ -238,6 +240,7 @@ impl Estate {
             renewed,
             instances,
             outputs: spec.outputs(),
+            rules: spec.rules(),
             installed,
             types,
             default_age,

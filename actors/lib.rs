@@ -33,11 +33,12 @@ mod transaction;
 mod world;
 
 pub use estate::Installed;
+pub use estate::judge::{Judge, Verdict};
 pub use install::{Found, Installer};
 pub use plugin::{Processes, schema_of};
 pub use run::{Applied, Class, RunError};
 pub use secrets::Secrets;
-pub use session::{Adopted, Job, Loaded, Options, Session};
+pub use session::{Adopted, Job, Loaded, Options, Session, Terms};
 pub use specified::Specified;
 
 /// Where plugins are looked for and how they are started, for whoever starts a session.

@@ -9,7 +9,7 @@ pub(crate) mod apply;
 pub(crate) mod ask;
 pub(crate) mod plan;
 mod record;
-mod stored;
+pub(crate) mod stored;
 pub(crate) mod turn;
 
 use crate::planner;

@@ -17,7 +17,7 @@ pub(crate) use removed::instance_of;
 use crate::node::{apply, turn};
 use crate::provider::{Interrupt as InterruptProvider, Provider, Stop};
 use crate::run::{Applied as Outcome, RunError};
-use crate::session::{Adopted, Options};
+use crate::session::{Adopted, Options, Terms};
 use crate::supervision::{Ended, Who};
 use crate::world::World;
 use actix::{
@@ -56,8 +56,7 @@ pub(crate) struct AdoptObject {
 pub(crate) struct ApplyPlan {
     pub(crate) plan: Box<Plan>,
     pub(crate) patience: Duration,
-    /// For a saved plan: the nodes whose changes wait for a later apply.
-    pub(crate) later: Option<Vec<Address>>,
+    pub(crate) terms: Terms,
 }
 
 /// A node of a plan wave is done.

@@ -13,6 +13,8 @@ pub enum Class {
     Stale,
     /// Locked or reserved by another, or a lock was lost: exit code 4.
     Locked,
+    /// A policy refuses, or approvals are missing: exit code 5.
+    Refused,
     /// The specification is wrong: exit code 6.
     Specification,
 }
@@ -24,6 +26,7 @@ impl Class {
             Self::Failed => 1,
             Self::Stale => 3,
             Self::Locked => 4,
+            Self::Refused => 5,
             Self::Specification => 6,
         }
     }

@@ -1,5 +1,6 @@
 //! A session: the actors of one command, on a thread of their own, asked from outside.
 
+use crate::estate::judge::Judge;
 use crate::estate::{Estate, Installed};
 use crate::evaluator::Evaluator;
 use crate::evaluator::desk::Desk;
@@ -13,7 +14,8 @@ use crate::world::World;
 use crate::world::errands::Errands;
 use actix::{Actor, Addr, Arbiter, ArbiterHandle, Handler, Message, System};
 use crossbeam_channel::{Sender, bounded};
-use pravo_plan::saved::Part;
+use pravo_state::policy::{Approval, Rule, Rules};
+
 use pravo_plan::{Change, Plan, Refresh, drift};
 use pravo_state::{Address, Block, Data, Event, Outside, TransactionId};
 use pravo_store::{Locker, Records};
@@ -86,6 +88,19 @@ pub struct Options {
     pub inject_vars: bool,
 }
 
+/// The terms of one apply.
+#[derive(Debug, Default)]
+pub struct Terms {
+    /// For a saved plan: the nodes whose changes wait for a later apply.
+    pub later: Option<Vec<Address>>,
+    /// For a stored plan: its id, and the transaction that its claim names.
+    pub stored: Option<(String, TransactionId)>,
+    /// The approvals, for the log.
+    pub approvals: Vec<Approval>,
+    /// The policies that judge values which only the apply makes known.
+    pub judge: Option<Arc<Judge>>,
+}
+
 /// An object that was imported.
 #[derive(Debug)]
 pub struct Adopted {
@@ -119,6 +134,7 @@ impl Default for Options {
 /// that listens for the wish to stop.
 pub struct Session {
     planner: Addr<Planner>,
+    estate: Arc<Estate>,
     arbiter: ArbiterHandle,
     options: Options,
     thread: Option<JoinHandle<()>>,
@@ -136,14 +152,14 @@ impl Session {
             job.installed.clone(),
             &job.loaded.records,
         )?);
-        let options = job.options.clone();
+        let (options, shared) = (job.options.clone(), Arc::clone(&estate));
         let (ready, started) = bounded(1);
         let thread = std::thread::Builder::new()
             .name("engine".to_owned())
             .spawn(move || {
                 let system = System::new();
                 let arbiter = Arbiter::current();
-                let planner = system.block_on(async move { cast(job, estate) });
+                let planner = system.block_on(async move { cast(job, shared) });
                 if ready.send((planner, arbiter)).is_ok()
                     && let Err(error) = system.run()
                 {
@@ -158,6 +174,7 @@ impl Session {
             .map_err(|_| RunError::failed("the engine could not be started"))?;
         Ok(Self {
             planner,
+            estate,
             arbiter,
             options,
             thread: Some(thread),
@@ -220,24 +237,29 @@ impl Session {
     /// What stands against it before anything is changed. What goes wrong later is part of the
     /// answer.
     pub fn apply(&self, plan: Plan) -> Result<Applied, RunError> {
-        let patience = self.options.lock_timeout;
-        self.ask(ApplyPlan {
-            plan: Box::new(plan),
-            patience,
-            later: None,
-        })?
+        self.apply_under(Terms::default(), plan)
     }
 
-    /// Applies a part of a saved plan, or all of it.
+    /// Applies a plan that may be saved, stored or judged.
     ///
     /// # Errors
     /// As for [`Session::apply`].
-    pub fn apply_saved(&self, part: Part) -> Result<Applied, RunError> {
+    pub fn apply_under(&self, terms: Terms, plan: Plan) -> Result<Applied, RunError> {
         self.ask(ApplyPlan {
-            plan: Box::new(part.plan),
+            plan: Box::new(plan),
             patience: self.options.lock_timeout,
-            later: Some(part.later),
+            terms,
         })?
+    }
+
+    /// The rules that the specification declares.
+    pub fn rules(&self) -> &Rules {
+        &self.estate.rules
+    }
+
+    /// Prepares the judgement of a plan by rules, each with its name for messages.
+    pub fn judge(&self, plan: &Plan, rules: Vec<(String, Rule)>) -> Judge {
+        Judge::new(&self.estate, plan, rules)
     }
 
     /// Lets nothing new start; what runs is finished and recorded. The plan or apply that is

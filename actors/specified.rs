@@ -5,6 +5,7 @@ use pravo_spec::{
     AttributeReads, Needs, NodeDecl, OpenContainer, OutputDecl, OutputValue, Position,
     ProviderDecl, Recorded, Settings, SpecErrors, TransientDecl,
 };
+use pravo_state::policy::Rules;
 use pravo_state::{Address, AttributePath, Data, Schema};
 use std::io;
 use std::sync::Arc;
@@ -34,6 +35,11 @@ pub trait Specified: Send + 'static {
     /// The parts of which only an apply decides which nodes they hold, and those which recorded
     /// values decided.
     fn open_containers(&self) -> Vec<OpenContainer>;
+
+    /// The rules of its policies.
+    fn rules(&self) -> Rules {
+        Rules::new()
+    }
 
     /// What identifies the text of the specification.
     fn fingerprint(&self) -> String;
@@ -177,6 +183,10 @@ impl Specified for Remembered {
 
     fn open_containers(&self) -> Vec<OpenContainer> {
         Self::open_containers(self).to_vec()
+    }
+
+    fn rules(&self) -> Rules {
+        Self::rules(self).clone()
     }
 
     fn fingerprint(&self) -> String {

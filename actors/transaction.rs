@@ -9,6 +9,7 @@ use actix::{
     Actor, ActorFutureExt, ActorTryFutureExt, AsyncContext, Context, Handler, Message,
     ResponseActFuture, ResponseFuture, WrapFuture,
 };
+use pravo_state::policy::Approval;
 use pravo_state::{
     Action, Address, Diagnostic, Outside, Record, Revision, Status, Time, Touched,
     Transaction as Log, TransactionId, TransactionKind,
@@ -110,6 +111,8 @@ pub(crate) struct Transaction {
     open: Option<OpenTransaction>,
     touched: Vec<Touched>,
     refused: Vec<Refused>,
+    plan: Option<String>,
+    approvals: Vec<Approval>,
     _guard: EndGuard,
 }
 
@@ -132,13 +135,28 @@ impl Transaction {
             open: None,
             touched: Vec::new(),
             refused: Vec::new(),
+            plan: None,
+            approvals: Vec::new(),
             _guard: guard,
+        }
+    }
+
+    /// Names the stored plan that is applied, and its approvals.
+    pub(crate) fn of_plan(self, plan: Option<String>, approvals: Vec<Approval>) -> Self {
+        Self {
+            plan,
+            approvals,
+            ..self
         }
     }
 
     fn log(&self) -> Log {
         let holder = self.locker.holder().clone();
-        Log::new(self.id.clone(), self.kind, holder, self.started)
+        Log {
+            plan: self.plan.clone(),
+            approvals: self.approvals.clone(),
+            ..Log::new(self.id.clone(), self.kind, holder, self.started)
+        }
     }
 
     /// Writes to a file what the state did not take, and says how to go on.
@@ -158,7 +176,8 @@ impl Transaction {
             }
             _ => RunError::failed(format!("the state did not take a record: {error}")),
         };
-        failure.diagnostics[0].detail = match recovery.save(&self.root) {
+        let place = self.locker.state().objects().as_ref();
+        failure.diagnostics[0].detail = match recovery.save(&self.root, place) {
             Ok(path) => {
                 let name = path.file_name().unwrap_or_default().to_string_lossy();
                 format!(
@@ -170,7 +189,7 @@ impl Transaction {
                 "  Nor could {} be written ({problem}); keep this text in a file and run pravo \
                  state recover with it:\n{}",
                 Recovery::file_name(&self.id),
-                recovery.to_text()
+                String::from_utf8_lossy(&recovery.to_bytes(place).unwrap_or_default())
             ),
         };
         failure

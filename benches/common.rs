@@ -5,3 +5,4 @@
 pub mod estate;
 pub mod process;
 pub mod programs;
+pub mod together;

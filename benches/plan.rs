@@ -17,8 +17,7 @@ use std::error::Error;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::time::Instant;
+use std::process::Command;
 
 const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
 
@@ -48,15 +47,6 @@ const CASES: [(&str, &str, &str); 5] = [
     ),
 ];
 
-/// Resources whose creation takes a second.
-const SLEEPS: &str = r#"package estate
-
-import ("list", "pravo.dev/providers/hashicorp/time")
-
-$time: time.#Provider
-for n in list.Range(0, 65, 1) {"s\(n)": $time.#Resource.time_sleep & {create_duration: "1s"}}
-"#;
-
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 fn main() -> Result<()> {
@@ -69,7 +59,9 @@ fn main() -> Result<()> {
         println!("\n{size} resources; pravo | {}", peer.unwrap_or("no peer"));
         in_a_folder(|dir| beside_the_peer(dir, size, peer))?;
     }
-    in_a_folder(at_once)
+    in_a_folder(|dir| {
+        common::together::applies(&dir.join("pravo"), |words| command(PRAVO, dir, words))
+    })
 }
 
 fn in_a_folder(work: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
@@ -150,39 +142,6 @@ fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, usize)> {
         figure = median(RUNS.0, || Ok(()), || command(program, dir, words))?;
     }
     Ok((figure, calls))
-}
-
-/// Applies one saved plan alone, then 64 at once that each replace another resource.
-fn at_once(dir: &Path) -> Result<()> {
-    fs::write(dir.join("pravo/main.cue"), SLEEPS)?;
-    let plans = (0..65).map(|n| format!("plan -replace s{n} -out {n}.plan"));
-    for words in ["init", "apply -auto-approve -parallelism 65"]
-        .map(String::from)
-        .into_iter()
-        .chain(plans)
-    {
-        once(&mut command(PRAVO, dir, &words), &[0])?;
-    }
-    let apply = |plans: std::ops::Range<usize>| -> Result<f64> {
-        let started = Instant::now();
-        let start = |n| {
-            command(PRAVO, dir, &format!("apply {n}.plan"))
-                .stdout(Stdio::null())
-                .spawn()
-        };
-        for apply in plans.map(start).collect::<Vec<_>>() {
-            if !apply?.wait()?.success() {
-                return Err("an apply failed".into());
-            }
-        }
-        Ok(started.elapsed().as_secs_f64())
-    };
-    let (one, many) = (apply(0..1)?, apply(1..65)?);
-    println!(
-        "\none apply {one:.2} s, 64 at once {many:.2} s: {:.1} times",
-        many / one
-    );
-    Ok(())
 }
 
 fn command(program: &str, dir: &Path, words: &str) -> Command {

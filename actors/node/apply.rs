@@ -61,6 +61,8 @@ pub(crate) struct ApplyWork {
     pub(crate) part: Part,
     /// Whether the plan comes from a file.
     pub(crate) is_saved: bool,
+    /// The policies, if there are any.
+    pub(crate) judge: Option<Arc<crate::estate::judge::Judge>>,
     pub(crate) lock: Addr<Lock>,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
@@ -199,6 +201,18 @@ pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Re
 }
 
 impl Run<'_> {
+    /// Lets the policies judge the object that is about to be made. A refusal stops the apply.
+    async fn admit(&self, planned: &pravo_state::Data) -> Result<(), Stopped> {
+        let Some(judge) = self.work.judge.clone() else {
+            return Ok(());
+        };
+        let (change, planned) = (Arc::clone(&self.work.subject.change), planned.clone());
+        let judged = tokio::task::spawn_blocking(move || judge.admit(&change, &planned)).await;
+        judged
+            .unwrap_or_else(|_| Err(RunError::failed("the policies could not be judged")))
+            .map_err(Stopped::Whole)
+    }
+
     async fn carry_out(&mut self) -> Result<(), Stopped> {
         let place = self.world.estate.place(self.address);
         let change = Arc::clone(&self.work.subject.change);

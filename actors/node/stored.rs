@@ -51,7 +51,7 @@ impl Stored {
     }
 }
 
-fn secrets_of(block: &Block, objects: [&Data; 2], sensitive: &[Path]) -> Secrets {
+pub(crate) fn secrets_of(block: &Block, objects: [&Data; 2], sensitive: &[Path]) -> Secrets {
     let mut secrets = Secrets::default();
     for object in objects {
         secrets.take(block, object);

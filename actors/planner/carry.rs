@@ -3,8 +3,10 @@
 mod course;
 mod locks;
 mod outputs;
+mod policies;
 
 use super::{ApplyPlan, Heard, Inbox};
+use crate::estate::judge::Judge;
 use crate::evaluator::desk::{Settled, WalkInput};
 use crate::evaluator::{Load, Restore};
 use crate::known::Known;
@@ -12,6 +14,7 @@ use crate::lock::Lock;
 use crate::node::apply::{ApplyWork, Ended as Was, Part, Report, Subject};
 use crate::node::{Node, Work};
 use crate::run::{Applied, RunError};
+use crate::session::Terms;
 use crate::supervision::Who;
 use crate::transaction::{Begin, Close, Note, Transaction};
 use crate::world::World;
@@ -37,7 +40,7 @@ pub(super) async fn apply_plan(
     ApplyPlan {
         mut plan,
         patience,
-        later,
+        terms,
     }: ApplyPlan,
 ) -> Result<Applied, RunError> {
     if plan.is_empty() {
@@ -47,10 +50,17 @@ pub(super) async fn apply_plan(
             ..Applied::default()
         });
     }
+    let Terms {
+        later,
+        stored,
+        approvals,
+        judge,
+    } = terms;
     if later.is_some() {
         restore(world, &plan).await?;
     }
-    let txn = TransactionId::make(world.outside.as_ref());
+    let (id, txn) = stored.unzip();
+    let txn = txn.unwrap_or_else(|| TransactionId::make(world.outside.as_ref()));
     let kind = match plan.is_destroy() {
         true => TransactionKind::Destroy,
         false => TransactionKind::Apply,
@@ -63,6 +73,7 @@ pub(super) async fn apply_plan(
         (txn.clone(), kind),
         guard,
     )
+    .of_plan(id, approvals)
     .start();
 
     let mut carry = Carry {
@@ -77,6 +88,7 @@ pub(super) async fn apply_plan(
         transaction,
         locks: HashMap::new(),
         finished: 0,
+        judge,
     };
     let started = std::time::Instant::now();
     let applied = carry.run(patience).await;
@@ -121,6 +133,7 @@ struct Carry<'a> {
     txn: TransactionId,
     transaction: Addr<Transaction>,
     locks: HashMap<Address, Addr<Lock>>,
+    judge: Option<Arc<Judge>>,
 }
 
 /// What an apply has to do with one node, and what became of it.
@@ -188,6 +201,11 @@ impl Carry<'_> {
             Ok(outputs) => applied.outputs = outputs,
             Err(error) => fail(&mut applied, error),
         }
+        if applied.error.is_none()
+            && let Err(error) = self.write_policies().await
+        {
+            fail(&mut applied, error);
+        }
         if self.is_saved {
             match self.done().await {
                 Ok(done) => applied.done = done,
@@ -227,6 +245,7 @@ impl Carry<'_> {
     }
 
     async fn check(&mut self) -> Result<(), RunError> {
+        self.check_policies().await?;
         let named = self.plan.expects.keys().chain(self.plan.reads.keys());
         let named: Vec<Address> = named.cloned().collect();
         let mut records = self.world.state.some_records(&named).await?;
@@ -338,6 +357,7 @@ impl Carry<'_> {
             subject,
             part,
             is_saved: self.is_saved,
+            judge: self.judge.clone(),
             lock: self.locks[&job.address].clone(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),

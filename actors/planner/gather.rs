@@ -99,6 +99,7 @@ pub(super) async fn gather(
         frozen,
         changes,
         needs: BTreeMap::new(),
+        policies: Vec::new(),
         stopped: stopped.cloned().collect(),
     };
     if input.save {

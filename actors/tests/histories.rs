@@ -130,10 +130,15 @@ fn apply_part(
         Err(Unselectable::NotClosed { closed, .. }) => saved.select(&Selection::Only(closed)),
         other => other,
     };
+    let part = part.unwrap();
+    let terms = crate::Terms {
+        later: Some(part.later),
+        ..Default::default()
+    };
     world
         .start(sketch, None)?
         .session
-        .apply_saved(part.unwrap())
+        .apply_under(terms, part.plan)
 }
 
 /// The calls since the last time that changed an object, sorted.

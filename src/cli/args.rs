@@ -2,13 +2,15 @@
 //! one in `refusal`.
 
 mod hints;
+mod keys;
 mod plans;
 mod refusal;
 mod spelling;
 mod state;
 
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
-pub(crate) use plans::{Apply, Destroy, Drift, Plan, Show, Why};
+pub(crate) use keys::{Id, Protect};
+pub(crate) use plans::{Apply, Destroy, Drift, Plan, Show, Stored, Why};
 pub(crate) use refusal::Refusal;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::State;
@@ -113,7 +115,7 @@ pub(crate) enum Command {
     /// Print the value of the specification, or of expressions in it
     #[command(after_help = "Example:\n  pravo eval -e web.name -e 'len(servers)'")]
     Eval(Eval),
-    /// Show what apply would do
+    /// Show what apply would do, or look after the plans that are stored in the state
     #[command(after_help = "Example:\n  pravo plan -t env=prod")]
     Plan(Plan),
     /// Say why each resource is changed or left alone
@@ -140,6 +142,12 @@ pub(crate) enum Command {
     /// Look at the recorded resources and transactions, and release locks
     #[command(subcommand)]
     State(State),
+    /// Make or show your keys for sealed states
+    #[command(subcommand)]
+    Id(Id),
+    /// Encrypt and sign the state, change its readers, or undo that
+    #[command(subcommand)]
+    Protect(Protect),
     /// Print a script that completes commands and flags in a shell
     #[command(
         after_help = "Example:\n  pravo completions fish > ~/.config/fish/completions/pravo.fish"
@@ -242,6 +250,9 @@ pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, Refusal> {
     let line = spelling::read(&grammar, arguments);
     let words = std::iter::once("pravo").chain(line.words.iter().map(String::as_str));
     let matches = grammar.try_get_matches_from_mut(words);
+    if let Ok(matches) = &matches {
+        refusal::flags_before_subcommand(matches)?;
+    }
     match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => {
             refusal::unfit_for_json(&cli)?;

@@ -7,6 +7,7 @@ mod eval;
 mod import;
 mod init;
 mod interrupt;
+mod keys;
 mod output;
 mod plan;
 mod plan_file;
@@ -16,6 +17,7 @@ mod schemas;
 pub(crate) mod shell;
 mod show;
 mod state;
+mod stored;
 mod validate;
 mod why;
 
@@ -39,7 +41,12 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Init(arguments) => init::run(context, &arguments),
         Command::Validate => validate::run(context),
         Command::Eval(arguments) => eval::run(context, &arguments),
-        Command::Plan(arguments) => plan::run(context, &arguments),
+        Command::Plan(arguments) => match arguments.stored {
+            Some(command) => stored::run(context, command),
+            None => plan::run(context, &arguments),
+        },
+        Command::Id(command) => keys::id(context, command),
+        Command::Protect(command) => keys::protect(context, &command),
         Command::Why(arguments) => why::run(context, &arguments),
         Command::Show(arguments) => show::run(context, &arguments),
         Command::Apply(arguments) => apply::run(context, &arguments),

@@ -1,5 +1,6 @@
 //! What every command starts from: its flags, its screen, its root.
 
+mod keys;
 mod remote;
 mod state;
 
@@ -16,8 +17,9 @@ use pravo_spec::{
 };
 use pravo_state::{Diagnostic, Holder, Host, Outside, Time};
 use pravo_store::{Locker, Refusal, State, SystemProcesses};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 const EVALUATING: &str = "evaluating the specification";
 
@@ -56,6 +58,8 @@ pub(crate) struct Context {
     system: Option<Vec<(String, String)>>,
     /// The buckets that the command has used.
     buckets: state::Buckets,
+    /// The warnings that [`Context::warn_once`] has told.
+    told: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl Context {
@@ -93,6 +97,7 @@ impl Context {
             start,
             root,
             buckets: Arc::default(),
+            told: Arc::default(),
         })
     }
 
@@ -202,6 +207,25 @@ impl Context {
                 );
                 Ok(Remembered::of(self.load_options(), part))
             }
+        }
+    }
+
+    /// Tells a warning about the state, which one command may open more than once.
+    fn warn_once(&self, text: String) {
+        if self
+            .told
+            .lock()
+            .map_or(true, |mut told| told.insert(text.clone()))
+        {
+            self.screen.warn(&text);
+        }
+    }
+
+    /// Prints a result: as text, or as a document where JSON is wanted.
+    pub(crate) fn report(&self, text: &str, document: &serde_json::Value) {
+        match self.global.json {
+            true => self.screen.result(&pravo_state::json::pretty(document)),
+            false => self.screen.result(text),
         }
     }
 

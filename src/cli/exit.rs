@@ -19,6 +19,8 @@ pub(crate) enum Code {
     Stale = 3,
     /// Locked or reserved by another.
     Locked = 4,
+    /// A policy refuses, or approvals are missing.
+    Refused = 5,
     /// The specification is wrong.
     Specification = 6,
 }
@@ -33,6 +35,14 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
+    /// One error of one sentence.
+    pub(crate) fn of(code: Code, summary: impl Into<String>) -> Self {
+        Self {
+            code,
+            ..Self::new(summary)
+        }
+    }
+
     /// One error of one sentence, of code 1.
     pub(crate) fn new(summary: impl Into<String>) -> Self {
         Self {

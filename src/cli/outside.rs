@@ -141,6 +141,26 @@ pub(crate) fn cache_dir() -> Option<PathBuf> {
     named.or_else(shared).or_else(home)
 }
 
+/// The folder of the person's identity; nothing on a machine without a home.
+pub(crate) fn config_dir() -> Option<PathBuf> {
+    let named = variable("PRAVO_CONFIG_DIR").map(PathBuf::from);
+    let shared = || Some(PathBuf::from(variable("XDG_CONFIG_HOME")?).join("pravo"));
+    let home = || Some(PathBuf::from(variable("HOME")?).join(".config/pravo"));
+    named.or_else(shared).or_else(home)
+}
+
+/// Turns core dumps off for this process and its plugins, which are about to hold sealed values.
+pub(crate) fn forbid_core_dumps() -> std::io::Result<()> {
+    use rustix::process::{Resource, Rlimit, setrlimit};
+    Ok(setrlimit(
+        Resource::Core,
+        Rlimit {
+            current: Some(0),
+            maximum: Some(0),
+        },
+    )?)
+}
+
 /// What tells this build of the program from every other; nothing if its file cannot be looked at.
 pub(crate) fn stamp() -> Option<String> {
     let file = std::env::current_exe().ok()?.metadata().ok()?;

@@ -51,7 +51,10 @@ pub fn document(plan: &Plan, shown: Shown) -> Value {
     top.insert("outputs".into(), outputs.into());
     top.insert(
         "policies".into(),
-        json!({"added": [], "changed": [], "removed": []}),
+        ["added", "changed", "removed"]
+            .into_iter()
+            .map(|action| (action, json!(plan.policies_with(action))))
+            .collect(),
     );
     top.insert("summary".into(), summary(&plan.summary));
     top.insert("warnings".into(), json!(plan.warnings));

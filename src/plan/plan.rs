@@ -1,6 +1,7 @@
 //! The whole of what a run found it has to do.
 
 use crate::{Change, OutputChange, Reason, Summary};
+use pravo_state::policy::PolicyChange;
 use pravo_state::{Address, Data, Mode, Revision, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -119,6 +120,9 @@ pub struct Plan {
     pub order: Vec<Address>,
     /// The outputs that change, by name.
     pub outputs: BTreeMap<String, OutputChange>,
+    /// The policies that change.
+    #[serde(default)]
+    pub policies: Vec<PolicyChange>,
 
     /// The counts.
     pub summary: Summary,
@@ -141,8 +145,14 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Whether the plan changes an object or an output, so that an apply asks.
+    /// Whether the plan changes an object, an output or a policy, so that an apply asks.
     pub fn has_changes(&self) -> bool {
+        self.is_judged() || !self.policies.is_empty()
+    }
+
+    /// Whether policies judge it. They let a plan of policies alone pass, or a rule that refuses
+    /// everything could never be mended.
+    pub fn is_judged(&self) -> bool {
         self.changes.iter().any(Change::is_change) || !self.outputs.is_empty()
     }
 
@@ -154,12 +164,36 @@ impl Plan {
 
     /// Whether an apply of the plan writes nothing at all.
     pub fn is_empty(&self) -> bool {
-        self.changes.is_empty() && self.outputs.is_empty()
+        self.changes.is_empty() && self.outputs.is_empty() && self.policies.is_empty()
     }
 
     /// Whether anything of the plan is shown: changes, reads or outputs.
     pub fn shows_anything(&self) -> bool {
         self.has_changes() || self.changes.iter().any(|c| c.heading(false).is_some())
+    }
+
+    /// The addresses of the policies that are `added`, `changed` or `removed`.
+    pub fn policies_with(&self, action: &str) -> Vec<&Address> {
+        self.policies
+            .iter()
+            .filter(|change| change.action() == action)
+            .map(|change| &change.addr)
+            .collect()
+    }
+
+    /// The changes that a change needs, directly or through records that are only read.
+    pub fn changes_needed_by(&self, address: &Address) -> Vec<Address> {
+        let (mut seen, mut open) = (BTreeSet::new(), vec![address]);
+        while let Some(node) = open.pop() {
+            let needs = self.needs.get(node).into_iter().flatten();
+            open.extend(
+                needs.filter(|need| seen.insert(*need) && !self.expects.contains_key(*need)),
+            );
+        }
+        seen.into_iter()
+            .filter(|need| *need != address && self.expects.contains_key(*need))
+            .cloned()
+            .collect()
     }
 
     /// The change of that node.

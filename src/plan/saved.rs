@@ -133,20 +133,22 @@ impl Saved {
             }
         }
     }
+}
 
-    /// Why the plan no longer holds in a root, a line each; nothing if it does.
+impl Root<'_> {
+    /// Why a plan no longer holds here, a line each; nothing if it does.
     pub fn stale<'a>(
         &self,
-        root: &Root<'_>,
+        plan: &Plan,
         record: impl Fn(&Address) -> Option<&'a Record>,
     ) -> Vec<String> {
-        let header = &self.plan.header;
+        let header = &plan.header;
         let mut reasons = Vec::new();
-        if header.fingerprint != root.fingerprint {
+        if header.fingerprint != self.fingerprint {
             reasons.push("the configuration changed since the plan was made".to_owned());
         }
-        for provider in &self.plan.providers {
-            let now = root.versions.get(provider.source.as_str()).copied();
+        for provider in &plan.providers {
+            let now = self.versions.get(provider.source.as_str()).copied();
             if now != Some(&provider.version) {
                 let (now, then) = (
                     now.map_or("not in use", version),
@@ -158,13 +160,13 @@ impl Saved {
                 ));
             }
         }
-        match root.lineage {
+        match self.lineage {
             None => reasons.push("the state that the plan was made from is not here".to_owned()),
             Some(lineage) if lineage != header.lineage => {
                 reasons.push("the state has another lineage".to_owned())
             }
             Some(_) => {
-                let moved = crate::stale::stale(&self.rest().plan, record);
+                let moved = crate::stale::stale(plan, record);
                 reasons.extend(moved.iter().map(ToString::to_string));
             }
         }

@@ -79,11 +79,6 @@ impl Kind {
                 | Self::UnreadOutputs
         )
     }
-
-    /// Whether pravo does something with it.
-    fn is_built(self) -> bool {
-        self != Self::Policy
-    }
 }
 
 /// A struct with `$kind`.
@@ -227,11 +222,7 @@ fn read(view: &mut View, path: Path, v: VId, kind: Kind) -> Result<Found, SpecEr
 /// What must not be inside a found struct, and what of it pravo does not do yet.
 fn check(view: &mut View, path: &[Label], v: VId, kind: Kind) -> Result<(), SpecErrors> {
     let name = view.text(path);
-    if !kind.is_built() {
-        let words = kind.words();
-        let error = format!("{name} is {words}, which this version of pravo does not support");
-        return Err(SpecErrors::at(error, view.position(v).as_ref()));
-    }
+
     let mut errors = SpecErrors::default();
     if kind.is_node() {
         refuse_fields(view, path, v, &mut errors);

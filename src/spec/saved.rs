@@ -17,6 +17,7 @@ use crate::{
 };
 use pravo_load::{Disk, Seen};
 use pravo_state::Address;
+use pravo_state::policy::Rules;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
@@ -61,6 +62,7 @@ pub(crate) struct Outline {
     pub(crate) open: Vec<OpenContainer>,
     pub(crate) outputs: Vec<OutputDecl>,
     pub(crate) counts: Counts,
+    pub(crate) rules: Rules,
     pub(crate) fingerprint: String,
 }
 
@@ -268,6 +270,11 @@ impl Remembered {
     /// As [`Specification::outputs`].
     pub fn outputs(&self) -> &[OutputDecl] {
         self.either(|o| &o.outputs, Specification::outputs)
+    }
+
+    /// As [`Specification::rules`].
+    pub fn rules(&self) -> &Rules {
+        self.either(|o| &o.rules, Specification::rules)
     }
 
     /// As [`Specification::counts`].

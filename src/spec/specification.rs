@@ -9,6 +9,7 @@ mod foreign;
 mod former;
 mod mask;
 mod place;
+mod policy;
 mod query;
 mod secret;
 mod secrets;
@@ -21,6 +22,7 @@ mod values;
 pub(crate) use environment::Answers;
 pub use environment::Environment;
 pub use foreign::foreign_references;
+pub use policy::{Judgement, judge, load_rules};
 pub use query::{Given, export};
 pub use show::Showing;
 pub(crate) use transient::secrets;
@@ -37,6 +39,7 @@ use crate::{
     Settings, TransientDecl,
 };
 use pravo_cue::eval::label::Label;
+use pravo_state::policy::Rules;
 use pravo_state::{Address, Data, Schema};
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -88,6 +91,7 @@ pub struct Specification {
     open: Vec<OpenContainer>,
     outputs: Vec<OutputDecl>,
     output_paths: Vec<Path>,
+    rules: Rules,
     counts: Counts,
     fingerprint: String,
     /// Bodies taken lately, without the values filled at their own addresses.
@@ -132,6 +136,11 @@ impl Specification {
     /// The outputs, in the order of the specification.
     pub fn outputs(&self) -> &[OutputDecl] {
         &self.outputs
+    }
+
+    /// The rules of its policies.
+    pub fn rules(&self) -> &Rules {
+        &self.rules
     }
 
     /// Which attributes the edges read.
@@ -184,6 +193,7 @@ impl Specification {
             open: self.open.clone(),
             outputs: self.outputs.clone(),
             counts: self.counts,
+            rules: self.rules.clone(),
             fingerprint: self.fingerprint.clone(),
         }
     }

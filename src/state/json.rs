@@ -64,5 +64,20 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
+/// Reads a stored object. An editor may have put a byte order mark before it.
+///
+/// # Errors
+/// The rest of a sentence that begins with the object's name. It quotes no value.
+pub fn parse<'a, T: serde::Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
+    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+    serde_json::from_slice(bytes).map_err(|error| {
+        format!(
+            "is damaged at line {}, column {}",
+            error.line(),
+            error.column()
+        )
+    })
+}
+
 #[cfg(test)]
 mod tests;

@@ -8,6 +8,7 @@
 //! - [`Record`]: what is known of one node; [`Revision`]: which writing of it.
 //! - [`Lock`]: who holds a node; [`Transaction`]: one run; [`Outputs`]: what a root publishes;
 //!   [`Meta`]: the head of a state; [`Holder`]: who acts.
+//! - [`policy`]: rules over plans, and the approvals that they ask for.
 //! - [`Event`]: what happened. [`Diagnostic`]: what a person is told.
 //! - [`Time`]: a moment; [`Outside`]: clock and randomness, named and not read.
 
@@ -25,9 +26,10 @@ pub mod number;
 pub mod output;
 pub mod outside;
 pub mod path;
+pub mod policy;
 pub mod record;
 pub mod schema;
-mod sensitive;
+
 pub mod time;
 pub mod transaction;
 
@@ -43,10 +45,10 @@ pub use output::{Output, OutputChanges, Outputs, Published};
 pub use outside::Outside;
 pub use path::{AttributePath, PathStep};
 pub use record::{Attributes, Deposed, Fit, Mode, Opaque, Promises, Record, Revision};
+pub use schema::sensitive;
 pub use schema::{
     Attribute, AttributeKind, Block, Function, Misplaced, NestedBlock, Nesting, Parameter,
     ProviderSchema, Schema, Type,
 };
-pub use sensitive::sensitive;
 pub use time::Time;
 pub use transaction::{Action, Status, Touched, Transaction, TransactionKind};

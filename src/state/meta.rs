@@ -12,6 +12,9 @@ use serde_json::{Map, Value};
 /// harm.
 pub const FORMAT: u64 = 1;
 
+/// The form of a sealed state. A reader of the first form would write into it in the clear.
+pub const SEALED_FORMAT: u64 = 2;
+
 /// The head of a state.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Meta {
@@ -58,18 +61,27 @@ impl Meta {
     pub fn parse(bytes: &[u8]) -> Result<Self, MetaError> {
         let mut fields = Fields::parse(bytes).map_err(MetaError::Wrong)?;
         let format: u64 = fields.take("format").map_err(MetaError::Wrong)?;
-        if format > FORMAT {
+        let sealed = fields.optional::<bool>("sealed");
+        if format
+            > if sealed == Ok(Some(true)) {
+                SEALED_FORMAT
+            } else {
+                FORMAT
+            }
+        {
             return Err(MetaError::Newer(format));
         }
-        Self::parse_rest(format, fields).map_err(MetaError::Wrong)
+        sealed
+            .and_then(|sealed| Self::parse_rest(format, sealed.unwrap_or_default(), fields))
+            .map_err(MetaError::Wrong)
     }
 
-    fn parse_rest(format: u64, mut fields: Fields<'_>) -> Result<Self, String> {
+    fn parse_rest(format: u64, sealed: bool, mut fields: Fields<'_>) -> Result<Self, String> {
         Ok(Self {
             format,
             lineage: fields.take("lineage")?,
             created: fields.take("created")?,
-            sealed: fields.optional("sealed")?.unwrap_or_default(),
+            sealed,
             rest: fields.rest(),
         })
     }

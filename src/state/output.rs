@@ -121,6 +121,12 @@ impl Outputs {
     /// What is wrong with the text.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let entries = Fields::parse(bytes)?.rest();
+        if entries
+            .get("$sealed")
+            .is_some_and(|seal| seal.get("signature").is_some())
+        {
+            return Err("is sealed, so only its own root can read it".to_owned());
+        }
         let outputs = entries.into_iter().map(|(name, value)| {
             let value = json::canonical(value);
             let output = match hidden(&value) {

@@ -1,6 +1,9 @@
 //! What a provider says its types look like.
 
 mod locate;
+mod sensitive;
+
+pub use sensitive::sensitive;
 
 pub use locate::Misplaced;
 

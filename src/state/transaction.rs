@@ -2,6 +2,7 @@
 
 use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
+use crate::policy::Approval;
 use crate::{Address, Time, TransactionId};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -103,12 +104,14 @@ pub enum Action {
     Push,
     /// Put back a record that a failing state had not taken.
     Recover,
+    /// Wrote a policy; its versions stand for revisions.
+    Policy,
     /// A word of a newer pravo.
     Other(String),
 }
 
 /// The actions and their words.
-const ACTIONS: [(Action, &str); 17] = [
+const ACTIONS: [(Action, &str); 18] = [
     (Action::Create, "create"),
     (Action::Update, "update"),
     (Action::Replace, "replace"),
@@ -126,6 +129,7 @@ const ACTIONS: [(Action, &str); 17] = [
     (Action::Unlock, "unlock"),
     (Action::Push, "push"),
     (Action::Recover, "recover"),
+    (Action::Policy, "policy"),
 ];
 
 impl Action {
@@ -194,7 +198,9 @@ pub struct Transaction {
     pub error: Option<String>,
     /// The plan that was applied: id or digest.
     pub plan: Option<String>,
-    /// Fields of a newer pravo, or of a sealed state.
+    /// The approvals of that plan.
+    pub approvals: Vec<Approval>,
+    /// Fields of a newer pravo.
     pub rest: Map<String, Value>,
 }
 
@@ -213,6 +219,7 @@ impl Transaction {
             renewed_at: Some(now),
             error: None,
             plan: None,
+            approvals: Vec::new(),
             rest: Map::new(),
         }
     }
@@ -256,8 +263,11 @@ impl Transaction {
                 .put_some("renewed_at", self.renewed_at.as_ref());
         }
         out.put_some("error", self.error.as_ref())
-            .put_some("plan", self.plan.as_ref())
-            .put_rest(&self.rest);
+            .put_some("plan", self.plan.as_ref());
+        if !self.approvals.is_empty() {
+            out.put("approvals", serde_json::json!(self.approvals));
+        }
+        out.put_rest(&self.rest);
         out.text()
     }
 
@@ -299,6 +309,7 @@ impl Transaction {
             renewed_at: fields.optional("renewed_at")?,
             error: fields.optional("error")?,
             plan: fields.optional("plan")?,
+            approvals: fields.optional("approvals")?.unwrap_or_default(),
             rest: fields.rest(),
         })
     }

@@ -137,7 +137,10 @@ impl Locker {
                 .unfit(format!("{problem}; -force overwrites it"))
                 .into())
         };
-        if source.lineage() != state.lineage() {
+        // A plan in an empty place makes a head, and nothing that could be lost.
+        let is_used =
+            state.outputs().await?.is_some() || !state.keys(RECORDS, ".json").await?.is_empty();
+        if is_used && source.lineage() != state.lineage() {
             return unfit(format!("has another lineage than {from}"));
         }
         if !ahead.is_empty() {

@@ -6,6 +6,7 @@
 //! - [`State`]: the graph of records in such a place: head, records, outputs, transactions.
 //! - [`Locker`]: takes, renews and gives back the locks and reservations of a command.
 //! - [`Locker::remove_records`], [`Locker::move_records`], [`Locker::recover`]: edits by hand.
+//! - [`plans`]: plans that are stored in the state, their claims and their collection.
 //! - [`recovery`]: what a failing place did not take, in a file.
 //! - [`Processes`]: whether the process behind a lock still runs.
 
@@ -17,6 +18,7 @@ mod error;
 mod locks;
 mod memory;
 mod objects;
+pub mod plans;
 mod process;
 pub mod recovery;
 mod state;

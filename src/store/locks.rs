@@ -174,7 +174,7 @@ impl std::error::Error for LockLost {}
 #[derive(Clone)]
 pub struct Locker {
     state: State,
-    processes: Arc<dyn Processes>,
+    pub(crate) processes: Arc<dyn Processes>,
     pub(crate) outside: Arc<dyn Outside>,
     holder: Arc<Holder>,
 }
@@ -263,7 +263,7 @@ impl Locker {
         lock.txn.as_ref().filter(|_| left)
     }
 
-    fn nonce(&self) -> String {
+    pub(crate) fn nonce(&self) -> String {
         hash::hex(&self.outside.random())
     }
 }

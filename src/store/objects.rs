@@ -126,6 +126,14 @@ pub trait Objects: Send + Sync + 'static {
         })
     }
 
+    /// Protects the bytes of a file that holds values of this place, as its objects are protected.
+    ///
+    /// # Errors
+    /// Fails if they can't be encrypted.
+    fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
+        Ok(bytes)
+    }
+
     /// All objects of a folder by key, if the place can read them at less cost than one by one.
     fn get_folder<'a>(&'a self, _folder: &'a str) -> Answer<'a, Option<Folder>> {
         Box::pin(async { Ok(None) })

@@ -1,6 +1,6 @@
 //! What a failing place did not take: written beside the specification, and put back later.
 
-use crate::{Error, Kept, State};
+use crate::{Error, Kept, Objects, State};
 use pravo_state::json::{Fields, Writer};
 use pravo_state::{Address, Record, Revision, Time, TransactionId};
 use serde_json::value::RawValue;
@@ -69,17 +69,25 @@ impl Recovery {
         out.text()
     }
 
+    /// The bytes of the file, sealed if the place of its state is.
+    ///
+    /// # Errors
+    /// Fails if they can't be encrypted.
+    pub fn to_bytes(&self, place: &dyn Objects) -> std::io::Result<Vec<u8>> {
+        place.protect(self.to_text().into_bytes())
+    }
+
     /// Writes the file into a directory, for its user alone, and replaces one of the same run.
     ///
     /// # Errors
     /// What the system answers; then the text has to be shown, or it is lost.
-    pub fn save(&self, directory: &Path) -> std::io::Result<PathBuf> {
+    pub fn save(&self, directory: &Path, place: &dyn Objects) -> std::io::Result<PathBuf> {
         let path = directory.join(Self::file_name(&self.txn));
         let part = path.with_extension("json.part");
         let mut options = OpenOptions::new();
         options.write(true).create(true).truncate(true).mode(0o600);
         let mut file = options.open(&part)?;
-        file.write_all(self.to_text().as_bytes())?;
+        file.write_all(&self.to_bytes(place)?)?;
         file.sync_all()?;
         std::fs::rename(&part, &path)?;
         std::fs::File::open(directory)?.sync_all()?;

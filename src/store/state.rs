@@ -1,6 +1,7 @@
 //! The graph of records in a place: head, records, outputs, transactions.
 
 mod outputs;
+mod policies;
 mod records;
 #[cfg(test)]
 mod tests;
@@ -102,6 +103,14 @@ impl State {
         })
     }
 
+    /// The same state through a layer over its place.
+    pub fn through(&self, objects: Arc<dyn Objects>) -> Self {
+        Self {
+            objects,
+            ..self.clone()
+        }
+    }
+
     /// The head of the state; nothing where no command has written one yet.
     pub fn meta(&self) -> Option<&Meta> {
         self.meta.as_deref()
@@ -129,7 +138,10 @@ impl State {
 
     /// The keys of a folder that pravo may have made. What others leave beside them is passed over:
     /// `.DS_Store` and `._web.json` of macOS, `web.json~` and `.web.json.swp` of editors.
-    pub(crate) async fn keys(&self, folder: &str, ending: &str) -> Result<Vec<String>, Error> {
+    ///
+    /// # Errors
+    /// A place that can't be read.
+    pub async fn keys(&self, folder: &str, ending: &str) -> Result<Vec<String>, Error> {
         keys(self.objects.as_ref(), folder, ending).await
     }
 
@@ -161,6 +173,15 @@ impl State {
             objects.push(self.objects.get(key).await);
         }
         objects
+    }
+
+    /// Refuses to write in the clear to a state that was sealed after this command opened it.
+    pub(crate) async fn refuse_if_sealed_since(&self) -> Result<(), Error> {
+        let is_sealed = |meta: Option<&Meta>| meta.is_some_and(|meta| meta.sealed);
+        if !is_sealed(self.meta()) && is_sealed(read_meta(self.objects.as_ref()).await?.as_ref()) {
+            return Err(self.unfit("was sealed in the meantime; run the command again"));
+        }
+        Ok(())
     }
 
     fn check_writable(&self) -> Result<(), Error> {
@@ -253,7 +274,8 @@ impl State {
         }
     }
 
-    pub(crate) fn broken(&self, key: &str, problem: impl Into<String>) -> Error {
+    /// An error about one object. The problem goes on from its name.
+    pub fn broken(&self, key: &str, problem: impl Into<String>) -> Error {
         Error::Broken {
             file: self.shown(key),
             problem: problem.into(),

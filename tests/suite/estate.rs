@@ -3,6 +3,7 @@
 use crate::install::platform;
 use crate::world::{PRAVO, World, text};
 use serde_json::{Value, json};
+use std::cell::Cell;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -35,6 +36,8 @@ pub(crate) struct Estate {
     protocol: &'static str,
     /// What the provider does differently.
     pub(crate) rules: Value,
+    /// The person who runs the commands, whose identity is in `people/NAME`.
+    who: Cell<&'static str>,
 }
 
 impl Estate {
@@ -68,6 +71,7 @@ impl Estate {
             world,
             protocol,
             rules: json!([]),
+            who: Cell::new("ada"),
         }
     }
 
@@ -83,11 +87,18 @@ impl Estate {
             .write("main.cue", format!("{HEAD}\n{resources}\n"));
     }
 
+    /// Lets another person run the commands from now on.
+    pub(crate) fn by(&self, who: &'static str) -> &Self {
+        self.who.set(who);
+        self
+    }
+
     pub(crate) fn command(&self, words: &[&str]) -> Command {
         let mut command = self.world.command(PRAVO);
         command
             .args(words)
             .env("TF_CLI_CONFIG_FILE", "rc")
+            .env("PRAVO_CONFIG_DIR", format!("people/{}", self.who.get()))
             .env("TMPDIR", self.world.dir.join("tmp"))
             .env("TEST_PROTOCOL", self.protocol)
             .env("TEST_RULES", self.rules.to_string())

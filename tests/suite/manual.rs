@@ -85,6 +85,8 @@ fn differences(world: &World, block: &Block) -> Vec<String> {
 fn the_examples_of_the_manual_print_what_it_says() {
     check("docs/specification.md");
     check("docs/plans.md");
+    check("docs/review.md");
+    check("docs/sealed.md");
 }
 
 fn check(page: &str) {

@@ -3,13 +3,20 @@
 //! Tests with `any_store` in their name use the server at `PRAVO_TEST_S3` where that is set, as
 //! `.ci/stores` does. `PRAVO_TEST_TIMES` multiplies the rounds of races and faults.
 
+mod approvals;
 mod bucket;
 mod copies;
 mod cost;
+mod crowd;
 mod faults;
+mod format;
+mod intruder;
 mod locks;
+mod policies;
 mod races;
 mod remote;
+mod sealed;
+mod stored;
 
 use crate::estate::Estate;
 use crate::plans::fresh;
@@ -18,6 +25,19 @@ use pravo_test_bucket::{BUCKET, Quirk, Server};
 use std::process::Child;
 
 const APPLY: &str = "apply -auto-approve";
+
+const READERS: &str = ".pravo/access/readers.txt";
+
+const SEAL: &str = "protect init --encrypt --yes --allow-local";
+
+const REKEY: &str = "protect rekey --yes";
+
+const TEAM: &str = "ada:admin dan:writer eve:writer rae:reader";
+
+/// A policy that wants an approval for a plan that destroys.
+const CAREFUL: &str = "careful: pravo.#Policy & {
+    rule: {summary: destroy: 0} | {summary: destroy: >0, approvals: min: 1}
+};";
 
 /// The quirks of MinIO.
 const MINIO: [Quirk; 2] = [Quirk::DeletesAnyway, Quirk::CreatesMissing];
@@ -73,6 +93,69 @@ fn served(quirks: &[Quirk], short: &str) -> (Estate, Server) {
     let (estate, server) = (fresh(short), Server::start(quirks));
     keep_at(&estate, &server.endpoint(), "");
     (estate, server)
+}
+
+/// Writes the readers file for `NAME:ROLE …`, with new identities where there are none.
+fn readers(estate: &Estate, people: &'static str) {
+    let line = |person: &'static str| {
+        let (name, role) = person.split_once(':').unwrap();
+        estate.by(name).run(&["id", "new", "--name", name]);
+        format!(
+            "{} role:{role}\n",
+            estate.json("id show")["line"].as_str().unwrap()
+        )
+    };
+    estate
+        .world
+        .write(READERS, people.split(' ').map(line).collect::<String>());
+    estate.by("ada");
+}
+
+/// Seals the state of an estate for the team.
+fn seal(estate: Estate) -> Estate {
+    readers(&estate, TEAM);
+    estate.ends(0, SEAL);
+    estate
+}
+
+/// Stores a plan and returns its id.
+#[track_caller]
+fn store(estate: &Estate, flags: &str) -> String {
+    estate.json(format!("plan --store {flags}").trim())["id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
+}
+
+/// The status of a stored plan, or `removed`.
+fn status(estate: &Estate, id: &str) -> String {
+    let listing = estate.json("plan list --all");
+    let found = listing["plans"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|plan| plan["id"] == id);
+    found
+        .map_or("removed", |plan| plan["status"].as_str().unwrap())
+        .to_owned()
+}
+
+/// The path of an object of a stored plan in a directory.
+fn part(id: &str, part: &str) -> String {
+    format!("pravo.state/plans/{id}.{part}.json")
+}
+
+#[track_caller]
+fn shell(estate: &Estate, script: &str) {
+    assert!(
+        estate
+            .world
+            .command("sh")
+            .args(["-ec", script])
+            .status()
+            .unwrap()
+            .success()
+    );
 }
 
 fn times() -> usize {

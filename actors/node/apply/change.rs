@@ -63,6 +63,7 @@ impl Run<'_> {
         if self.compare(node, agreed, &prior, &proposal)? {
             return self.nothing_left(node, &prior, &provider, &hash).await;
         }
+        self.admit(&proposal.planned).await?;
         self.confirm().await?;
         let what = (&config, hash.as_str(), &provider);
         self.make(node, &asked, (prior, proposal), what, replaces)
@@ -528,6 +529,8 @@ impl Run<'_> {
             .await;
         let proposal = proposed.map_err(|problem| self.problem(problem))?;
         if !self.compare(node, Action::Replace, prior, &proposal)? {
+            // A refusal of the new object has to come while the old one is still there.
+            self.admit(&proposal.planned).await?;
             return Ok(false);
         }
         self.told(proposal.warnings);

@@ -113,20 +113,10 @@ const PEER_COMMANDS: [(&str, &str); 15] = [
 ];
 
 /// Commands that pravo has by name but that this version does not carry out.
-const ABSENT_COMMANDS: &[&str] = &[
-    "id",
-    "protect",
-    "view",
-    "mcp",
-    "plan list",
-    "plan show",
-    "plan approve",
-    "plan gc",
-    "plan drop",
-];
+const ABSENT_COMMANDS: &[&str] = &["view", "mcp"];
 
 /// Flags that pravo has by name but that this version does not carry out.
-const ABSENT_FLAGS: [&str; 5] = ["no-state", "store", "ttl", "policy", "concise"];
+const ABSENT_FLAGS: [&str; 2] = ["no-state", "concise"];
 
 /// Whether a word is a flag of the peers, or one that this version does not carry out.
 pub(super) fn knows_flag(name: &str) -> bool {

@@ -1,6 +1,6 @@
 //! Arguments of the commands that make, show and apply plans.
 
-use clap::Args;
+use clap::{Args, Subcommand};
 use pravo_actors::Options;
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
@@ -39,6 +39,9 @@ pub(crate) struct Scope {
 /// Arguments of `plan`.
 #[derive(Debug, Args)]
 pub(crate) struct Plan {
+    /// A command on stored plans, in place of a new plan.
+    #[command(subcommand)]
+    pub(crate) stored: Option<Stored>,
     /// How it is made.
     #[command(flatten)]
     pub(crate) planning: Planning,
@@ -48,6 +51,15 @@ pub(crate) struct Plan {
     /// Save the plan in this file, for "pravo apply FILE"
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
+    /// Store the plan in the state, for "pravo apply ID"
+    #[arg(long)]
+    pub(crate) store: bool,
+    /// With --store: let the plan expire after so long [default: 7d]
+    #[arg(long, value_name = "DURATION", value_parser = parse_span, requires = "store")]
+    pub(crate) ttl: Option<Duration>,
+    /// Also judge by the policies in this file or directory; may be repeated
+    #[arg(long, value_name = "PATH")]
+    pub(crate) policy: Vec<PathBuf>,
     /// Keep others from changing what the plan changes for so long, such as 15m
     #[arg(long, value_name = "DURATION", value_parser = parse_span)]
     pub(crate) reserve: Option<Duration>,
@@ -60,6 +72,46 @@ pub(crate) struct Plan {
     /// With --json: hide sensitive values
     #[arg(long)]
     pub(crate) redact: bool,
+}
+
+/// Commands below `plan`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Stored {
+    /// List the stored plans, newest first
+    #[command(after_help = "Example:\n  pravo plan list --all")]
+    List {
+        /// List the applied ones too
+        #[arg(long)]
+        all: bool,
+    },
+    /// Print a stored plan, its approvals, and how it differs from this checkout
+    #[command(after_help = "Example:\n  pravo plan show plan-3fa9c1d2")]
+    Show {
+        /// The id, or at least its first six digits
+        id: String,
+        /// With --json: hide sensitive values
+        #[arg(long)]
+        redact: bool,
+    },
+    /// Sign a stored plan of a sealed state as approved
+    #[command(after_help = "Example:\n  pravo plan approve plan-3fa9c1d2")]
+    Approve {
+        /// The id, or at least its first six digits
+        id: String,
+    },
+    /// Remove plans that expired, were applied a day ago, or were found stale an hour ago
+    #[command(after_help = "Example:\n  pravo plan gc --dry-run")]
+    Gc {
+        /// Say which plans would be removed, and write nothing
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Remove a plan that you stored
+    #[command(after_help = "Example:\n  pravo plan drop plan-3fa9c1d2")]
+    Drop {
+        /// The id, or at least its first six digits
+        id: String,
+    },
 }
 
 /// Arguments of `why`.
@@ -100,7 +152,7 @@ pub(crate) struct Drift {
 /// Arguments of `apply`.
 #[derive(Debug, Args)]
 pub(crate) struct Apply {
-    /// A saved plan, which is applied without asking
+    /// The file of a saved plan or the id of a stored one, which is applied without asking
     #[arg(conflicts_with_all = ["destroy", "full", "replace", "refresh", "reserve"])]
     pub(crate) file: Option<PathBuf>,
     /// Apply only these changes of the saved plan; may be repeated
@@ -123,6 +175,9 @@ pub(crate) struct Destroy {
     /// Do not ask
     #[arg(long)]
     pub(crate) auto_approve: bool,
+    /// Also judge by the policies in this file or directory; may be repeated
+    #[arg(long, value_name = "PATH")]
+    pub(crate) policy: Vec<PathBuf>,
     /// Keep others from changing what the plan changes for so long, or until it is applied
     #[arg(long, value_name = "DURATION", value_parser = parse_span)]
     pub(crate) reserve: Option<Duration>,

@@ -64,6 +64,30 @@ pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), Refusal> {
     Err(Refusal::Usage(text.to_owned()))
 }
 
+/// Refuses `plan -destroy list` and the like, where the flag would be passed over.
+pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), Refusal> {
+    let Some((plan, name)) = matches
+        .subcommand_matches("plan")
+        .and_then(|plan| Some((plan, plan.subcommand_name()?)))
+    else {
+        return Ok(());
+    };
+    let own = super::Plan::augment_args(clap::Command::new("plan"));
+    let is_given = |arg: &&clap::Arg| {
+        plan.value_source(arg.get_id().as_str()) == Some(clap::parser::ValueSource::CommandLine)
+    };
+    match own
+        .get_arguments()
+        .find(is_given)
+        .and_then(clap::Arg::get_long)
+    {
+        Some(flag) => Err(Refusal::Usage(format!(
+            "-{flag} is for a new plan, not for \"pravo plan {name}\""
+        ))),
+        None => Ok(()),
+    }
+}
+
 /// The flags of every command, for the end of a help text.
 fn shared_flags() -> String {
     let flags = Global::augment_args(clap::Command::new("pravo"))

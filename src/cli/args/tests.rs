@@ -72,8 +72,8 @@ fn global_flags_stand_before_or_after_the_command() {
 #[test]
 fn what_this_version_does_not_do_is_refused_by_name() {
     for (line, name) in [
-        ("plan -ttl 7d", "-ttl of \"pravo plan\""),
-        ("plan list", "\"pravo plan list\""),
+        ("plan -concise", "-concise of \"pravo plan\""),
+        ("view", "\"pravo view\""),
     ] {
         let text = take(line).unwrap_err();
         assert!(
@@ -130,7 +130,7 @@ fn what_nobody_knows_is_refused_in_one_sentence_with_the_nearest_word() {
             "plan -color red",
             "invalid -color value \"red\": want auto, always or never",
         ),
-        ("plan web", "\"pravo plan\" takes no argument \"web\""),
+        ("drift web", "\"pravo drift\" takes no argument \"web\""),
         ("qqq", "no command \"pravo qqq\"; run \"pravo --help\""),
         ("-C zones", "a command is missing"),
         ("state show", "\"pravo state show\" needs <ADDRESS>"),

@@ -1,10 +1,13 @@
 //! `pravo apply` and `pravo destroy`: plan, show, ask, do.
 
+mod file;
 mod saved;
+mod stored;
 
 use super::output;
 use super::plan_file::PlanFile;
-use super::run::Run;
+use super::run::{Run, policies};
+use super::stored::{digits_of, warn_of_overlaps};
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -14,12 +17,27 @@ use crate::render::{events, plan};
 use pravo_actors::{Applied, Options};
 use pravo_plan::Plan;
 use pravo_plan::saved::Selection;
+use pravo_state::policy::Approved;
 
 /// Runs `apply`.
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
     let options = arguments.scope.options(&arguments.doing.planning);
     match (&arguments.file, arguments.selection()) {
-        (Some(path), selection) => saved::run(context, PlanFile(path), &selection, options),
+        (Some(path), selection) => {
+            let rules = policies::given(context, &arguments.doing.policy)?;
+            let request = saved::Request {
+                selection,
+                options,
+                rules,
+            };
+            match path
+                .to_str()
+                .filter(|word| !path.exists() && digits_of(word).is_some())
+            {
+                Some(id) => stored::run(context, id, request),
+                None => file::run(context, PlanFile(path), &request),
+            }
+        }
         (None, Selection::All) => plan_and_apply(context, &arguments.doing, options),
         (None, _) => Err(Failure::new(
             "-only and -except choose from a saved plan; run \"pravo plan -out FILE\" first",
@@ -45,31 +63,40 @@ fn plan_and_apply(
             if destroy { "destroy" } else { "apply" }
         )));
     }
+    let given = policies::given(context, &arguments.policy)?;
     let run = Run::start(context, options)?;
-    let planned = run.plan()?;
+    let planned = run.plan_with_policies(context)?;
     run.settle(screen);
     warn(context, &planned);
     match screen.events {
         true => screen.emit(events::of_plan(&planned)),
         false => screen.result(&plan::plan(&planned, screen.paint)),
     }
+    warn_of_overlaps(context, &run.locker, &planned);
+    let asks = planned.has_changes() && !arguments.auto_approve;
+    let judged_by = asks.then(|| run.policies(context)).transpose()?;
+    let mut terms = run.admit(context, &planned, &given, Approved::Unstored)?;
     if let Some(span) = arguments.reserve {
         run.reserve(context, &planned, span)?;
     }
-    if planned.has_changes() && !arguments.auto_approve && !confirmed(context, &run, &planned) {
+    if asks && !confirmed(context, &run, &planned) {
         context
             .screen
             .result("Apply cancelled; nothing was changed.\n");
         return Ok(Code::Error);
     }
+    if asks && judged_by != Some(run.policies(context)?) {
+        terms = run.admit(context, &planned, &given, Approved::Unstored)?;
+    }
+    let policies = plan::policies_line(&planned);
     let (is_empty, is_open) = (planned.is_empty(), !planned.open.is_empty());
     if !is_empty {
         screen.say("\n");
     }
-    let applied = run.apply(planned);
+    let applied = run.apply(terms, planned);
     run.close();
     let applied = applied?;
-    let code = report(context, &applied, destroy);
+    let code = report(context, &applied, destroy, &policies);
     if code == Code::Done {
         close(context, &applied, is_open && !is_empty)?;
     }
@@ -95,7 +122,7 @@ fn confirmed(context: &Context, run: &Run, planned: &Plan) -> bool {
 }
 
 /// Tells what an apply did and what went wrong.
-fn report(context: &Context, applied: &Applied, destroy: bool) -> Code {
+fn report(context: &Context, applied: &Applied, destroy: bool, policies: &str) -> Code {
     context.screen.emit(events::of_applied(applied));
     let Applied {
         added,
@@ -126,7 +153,7 @@ fn report(context: &Context, applied: &Applied, destroy: bool) -> Code {
     let line = match destroy {
         _ if applied.txn.is_none() => return Code::Done,
         false => format!(
-            "\nApply complete! Resources: {added} added, {changed} changed, {destroyed} \
+            "\n{policies}Apply complete! Resources: {added} added, {changed} changed, {destroyed} \
              destroyed{forgotten}.{txn}\n"
         ),
         true => {

@@ -2,7 +2,8 @@
 
 use super::apply::warn;
 use super::plan_file::PlanFile;
-use super::run::Run;
+use super::run::{Run, policies};
+use super::stored;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -21,11 +22,12 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
         .transpose()?;
     let options = Options {
         explain: arguments.include_skipped,
-        save: file.is_some(),
+        save: file.is_some() || arguments.store,
         ..arguments.scope.options(&arguments.planning)
     };
+    let given = policies::given(context, &arguments.policy)?;
     let run = Run::start(context, options)?;
-    let planned = run.plan();
+    let planned = run.plan_with_policies(context);
     run.settle(context.screen);
     let mut planned = planned?;
     for warning in &mut planned.warnings {
@@ -37,16 +39,31 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
             .screen
             .result(&plan::plan(&planned, context.screen.paint));
     }
+    stored::warn_of_overlaps(context, &run.locker, &planned);
+    if let (_, Some(demand)) = run.judge(context, &planned, &given)? {
+        context.screen.say(&format!(
+            "Unless an admin applies it, the plan needs {demand}.\n"
+        ));
+    }
     if let Some(span) = arguments.reserve {
         run.reserve(context, &planned, span)?;
     }
     let saved = Saved::new(planned, run.inputs.clone());
+    let shelf = stored::Shelf {
+        locker: run.locker.clone(),
+        seal: run.seal.clone(),
+    };
     run.close();
     if let Some(file) = file {
-        file.write(&saved)?;
+        file.write(shelf.state(), &saved)?;
         let text = format!("\nSaved the plan to {file}. To apply exactly these actions, run:\n");
         context.screen.say(&format!("{text}  {}\n", file.command()));
     }
+    let id = if arguments.store {
+        shelf.store(context, &saved, arguments.ttl)?
+    } else {
+        None
+    };
     let changes = arguments.detailed_exitcode && saved.plan.has_work();
     // The document comes last, as an error would be a second one.
     if context.global.json {
@@ -57,15 +74,19 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
         };
         context
             .screen
-            .result(&as_json(saved.plan, shown, arguments.redact));
+            .result(&as_json(saved.plan, shown, arguments.redact, id.as_deref()));
     }
     Ok(if changes { Code::Changes } else { Code::Done })
 }
 
-/// The text of the plan document.
-pub(super) fn as_json(mut plan: Plan, shown: Shown, redact: bool) -> String {
+/// The text of the plan document, with the id of a stored plan.
+pub(super) fn as_json(mut plan: Plan, shown: Shown, redact: bool, id: Option<&str>) -> String {
     if redact {
         document::redact(&mut plan);
     }
-    document::text(&document(&plan, shown))
+    let mut whole = document(&plan, shown);
+    if let Some(id) = id {
+        whole["id"] = id.into();
+    }
+    document::text(&whole)
 }

@@ -1,8 +1,10 @@
 //! The file of a saved plan: readable by its owner alone, and replaced whole or not at all.
 
+use crate::context::Context;
 use crate::exit::Failure;
 use pravo_plan::saved::Saved;
 use pravo_state::diagnostic::shell_word;
+use pravo_store::State;
 use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -42,27 +44,30 @@ impl<'a> PlanFile<'a> {
     ///
     /// # Errors
     /// What the file is instead.
-    pub(super) fn read(self) -> Result<Saved, Failure> {
+    pub(super) fn read(self, context: &Context) -> Result<Saved, Failure> {
         let bytes = fs::read(self.0).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound if self.0.is_relative() => {
                 "does not exist in the root".to_owned()
             }
             _ => format!("cannot be read: {error}"),
         });
-        let saved = bytes.and_then(|bytes| Saved::parse(&bytes));
+        let saved = match bytes.map(|bytes| context.unsealed(bytes)) {
+            Ok(clear) => Saved::parse(&clear.map_err(|problem| format!("{self} {problem}"))?),
+            Err(problem) => Err(problem),
+        };
         Ok(saved.map_err(|problem| {
             format!("{self} {problem}; \"pravo plan -out FILE\" saves a plan")
         })?)
     }
 
-    /// Writes the plan.
+    /// Writes the plan, sealed if its state is.
     ///
     /// # Errors
     /// What the system said; the file is as it was.
-    pub(super) fn write(self, saved: &Saved) -> Result<(), Failure> {
+    pub(super) fn write(self, state: &State, saved: &Saved) -> Result<(), Failure> {
         let write = || -> io::Result<()> {
             let mut file = NamedTempFile::new_in(self.folder())?;
-            file.write_all(&saved.to_bytes()?)?;
+            file.write_all(&state.objects().protect(saved.to_bytes()?)?)?;
             file.as_file().sync_all()?;
             file.persist(self.0)?;
             Ok(())
@@ -76,6 +81,8 @@ impl<'a> PlanFile<'a> {
     /// A file that can't be written, or that holds another plan than `known` by now.
     pub(super) fn update(
         self,
+        context: &Context,
+        state: &State,
         known: &Saved,
         change: impl FnOnce(&mut Saved),
     ) -> Result<Saved, Failure> {
@@ -86,12 +93,12 @@ impl<'a> PlanFile<'a> {
         let target = PlanFile(&target);
         // Where folders can't be locked a mark may be lost, which makes the plan stale.
         let _turn = File::open(target.folder()).and_then(|folder| folder.lock().map(|()| folder));
-        let mut saved = self.read()?;
+        let mut saved = self.read(context)?;
         if saved.plan.header != known.plan.header {
             return Err(Failure::new(format!("{self} holds another plan by now")));
         }
         change(&mut saved);
-        target.write(&saved).map(|()| saved)
+        target.write(state, &saved).map(|()| saved)
     }
 
     /// The command that applies it, in its root.

@@ -1,6 +1,7 @@
 //! What `plan`, `apply` and `destroy` share: a session of the engine, its events on the screen,
 //! and the wish to stop.
 
+pub(super) mod policies;
 mod printer;
 
 use super::interrupt::{self, Question, Running};
@@ -13,13 +14,14 @@ use crate::screen::Screen;
 use crossbeam_channel::Sender;
 use pravo_actors::plugins::{Bundled, ConfigPlaces, LaunchOptions, Options as Places};
 use pravo_actors::{
-    Adopted, Applied, Class, Installed, Installer, Job, Loaded, Options, RunError, Session,
+    Adopted, Applied, Class, Installed, Installer, Job, Loaded, Options, RunError, Session, Terms,
 };
-use pravo_plan::saved::{Inputs, Part, Root, Saved};
+use pravo_plan::saved::{Inputs, Root};
 use pravo_plan::{Plan, drift};
+use pravo_seal::Sealed;
 use pravo_spec::{ProviderDecl, Remembered};
 use pravo_state::Address;
-use pravo_store::{Locker, State};
+use pravo_store::{Locker, Records, State};
 use printer::Printer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -34,8 +36,8 @@ pub(super) enum Footing<'a> {
     Whole,
     /// One that may lack parts: for a destroy, or while a configuration is still to be written.
     Unfinished,
-    /// A saved plan.
-    Saved(&'a Saved),
+    /// The part of a saved plan that has to be current.
+    Saved(&'a Plan),
 }
 
 /// A running session of the engine.
@@ -44,7 +46,8 @@ pub(super) struct Run {
     screen: Option<JoinHandle<()>>,
     settle: Sender<Sender<bool>>,
     question: Question,
-    locker: Locker,
+    pub(super) locker: Locker,
+    pub(super) seal: Option<Arc<Sealed>>,
     lock_timeout: Duration,
     /// What the specification took from this machine.
     pub(super) inputs: Inputs,
@@ -76,22 +79,27 @@ impl Run {
     ) -> Result<Self, Failure> {
         let outside = context.outside();
         let started = std::time::Instant::now();
-        let found = context.open(&specification.settings().state)?;
+        let (found, seal) = context.open_with_seal(&specification.settings().state)?;
         let records = context.wait(found.records())?;
         let loaded = Loaded {
             took: started.elapsed(),
             records,
         };
+        if loaded.records.is_empty() {
+            context.warn_of_state_left_behind(&specification.settings().state);
+        }
         if found.meta().is_none() && matches!(footing, Footing::Whole) {
             // A wrong specification makes no state.
             validate::check(specification.specification()?)?;
         }
 
-        let sources = sources(&specification, &loaded);
-        let installer = installer(context, &specification)?;
-        let (installed, plugins) = installer.installed(Path::new("."), sources)?;
-        if let Footing::Saved(saved) = footing {
-            refuse_stale(saved, &specification, (&found, &loaded), &installed)?;
+        let (installed, plugins) = installer(context, &specification)?
+            .installed(Path::new("."), sources(&specification, &loaded.records))?;
+        if let Footing::Saved(plan) = footing {
+            let reasons = why_stale(plan, &specification, (&found, &loaded.records), &installed);
+            if !reasons.is_empty() {
+                return Err(RunError::stale(true, &reasons).into());
+            }
         }
         let locker = context.writer(found)?;
         let (inputs, lock_timeout) = (context.inputs(&specification), options.lock_timeout);
@@ -131,6 +139,7 @@ impl Run {
             settle,
             question,
             locker,
+            seal,
             lock_timeout,
             inputs,
         })
@@ -202,25 +211,17 @@ impl Run {
         Ok(())
     }
 
-    /// Applies a saved plan, or a part of it.
-    ///
-    /// # Errors
-    /// What stands against it before anything is changed.
-    pub(super) fn apply_saved(&self, part: Part) -> Result<Applied, Failure> {
-        Ok(self.session().apply_saved(part)?)
-    }
-
     /// Asks the person; nothing where there is no answer.
     pub(super) fn ask(&self, screen: Screen, question: &str) -> Option<String> {
         self.question.ask(screen, question)
     }
 
-    /// Applies a plan that this run made.
+    /// Applies a plan.
     ///
     /// # Errors
     /// What stands against it before anything is changed.
-    pub(super) fn apply(&self, plan: Plan) -> Result<Applied, Failure> {
-        Ok(self.session().apply(plan)?)
+    pub(super) fn apply(&self, terms: Terms, plan: Plan) -> Result<Applied, Failure> {
+        Ok(self.session().apply_under(terms, plan)?)
     }
 
     /// Waits until all progress so far is printed, and ends it with an empty line if there is any.
@@ -262,13 +263,36 @@ pub(super) fn load(context: &Context, destroy: bool) -> Result<Remembered, Failu
     }
 }
 
-/// Refuses a saved plan that was made from other files, providers or records.
-fn refuse_stale(
-    saved: &Saved,
+/// Compares a saved plan with the checkout and the state, as its apply would.
+///
+/// # Errors
+/// A specification, provider or record that can't be read.
+pub(super) fn differences(
+    context: &Context,
+    state: &State,
+    plan: &Plan,
+) -> Result<Vec<String>, Failure> {
+    let (specification, records) = (
+        load(context, plan.is_destroy())?,
+        context.wait(state.records())?,
+    );
+    let (installed, _) = installer(context, &specification)?
+        .installed(Path::new("."), sources(&specification, &records))?;
+    Ok(why_stale(
+        plan,
+        &specification,
+        (state, &records),
+        &installed,
+    ))
+}
+
+/// Names the files, providers and records that are not those a plan was made from.
+fn why_stale(
+    plan: &Plan,
     specification: &Remembered,
-    (state, loaded): (&State, &Loaded),
+    (state, records): (&State, &Records),
     installed: &BTreeMap<String, Installed>,
-) -> Result<(), RunError> {
+) -> Vec<String> {
     let versions = installed
         .iter()
         .map(|(source, plugin)| (source.as_str(), plugin.version.as_str()));
@@ -277,19 +301,13 @@ fn refuse_stale(
         lineage: state.lineage(),
         versions: versions.collect(),
     };
-    let reasons = saved.stale(&root, |address| {
-        loaded.records.get(address).map(|kept| &kept.value)
-    });
-    match reasons.is_empty() {
-        true => Ok(()),
-        false => Err(RunError::stale(true, &reasons)),
-    }
+    root.stale(plan, |address| records.get(address).map(|kept| &kept.value))
 }
 
 /// The sources whose plugins are asked for: declared ones must be there, recorded ones may be.
-fn sources(specification: &Remembered, loaded: &Loaded) -> BTreeMap<String, bool> {
+fn sources(specification: &Remembered, records: &Records) -> BTreeMap<String, bool> {
     let mut recorded = BTreeSet::new();
-    recorded.extend(loaded.records.values().map(|record| &record.provider));
+    recorded.extend(records.values().map(|record| &record.provider));
     let recorded = recorded.into_iter().map(|source| (source.clone(), false));
     let mut sources: BTreeMap<String, bool> = recorded.collect();
     sources.extend(
@@ -395,6 +413,7 @@ impl Code {
             Class::Failed => Self::Error,
             Class::Stale => Self::Stale,
             Class::Locked => Self::Locked,
+            Class::Refused => Self::Refused,
             Class::Specification => Self::Specification,
         }
     }

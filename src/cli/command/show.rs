@@ -11,10 +11,10 @@ use pravo_plan::{Header, Shown};
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Failure> {
-    let plan = PlanFile(&arguments.file).read()?.plan;
+    let plan = PlanFile(&arguments.file).read(context)?.plan;
     warn(context, &plan);
     context.screen.result(&if context.global.json {
-        as_json(plan, Shown::Planned, arguments.redact)
+        as_json(plan, Shown::Planned, arguments.redact, None)
     } else {
         let Header {
             created,

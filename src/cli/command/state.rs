@@ -14,7 +14,7 @@ mod tfstate;
 use crate::args::State;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_state::{Address, json};
+use pravo_state::Address;
 use pravo_store::Listing;
 
 /// Runs one of the commands.
@@ -58,15 +58,6 @@ fn address(text: &str) -> Result<Address, Failure> {
 fn warn<T>(context: &Context, listing: &Listing<T>) {
     for (_, error) in &listing.unreadable {
         context.screen.warn(&error.to_string());
-    }
-}
-
-/// Prints what was changed: as text, or as a document where JSON is wanted.
-fn report(context: &Context, text: &str, document: &serde_json::Value) {
-    if context.global.json {
-        context.screen.result(&json::pretty(document));
-    } else {
-        context.screen.result(text);
     }
 }
 

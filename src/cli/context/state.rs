@@ -69,11 +69,29 @@ impl Context {
 
     /// Opens a state to read it; nothing is made.
     pub(crate) fn open(&self, place: &StateLocation) -> Result<State, Failure> {
+        Ok(self.open_with_seal(place)?.0)
+    }
+
+    /// Opens a state to read its objects as they lie there, sealed or not.
+    pub(crate) fn open_as_stored(&self, place: &StateLocation) -> Result<State, Failure> {
         let state = self.wait(State::open_read(self.objects(place)?))?;
         if let StateLocation::Bucket(location) = place {
             self.follow_clock(self.bucket(location)?.as_ref());
         }
         Ok(state)
+    }
+
+    /// Warns that an empty bucket has taken the place of a directory with records: the plan would
+    /// create all of them again.
+    pub(crate) fn warn_of_state_left_behind(&self, empty: &StateLocation) {
+        let has_records =
+            || std::fs::read_dir("pravo.state/resources").is_ok_and(|mut all| all.next().is_some());
+        if matches!(empty, StateLocation::Bucket(_)) && has_records() {
+            self.screen.warn(&format!(
+                "{empty} has no records, and ./pravo.state has; to move them, run \"pravo \
+                 state push pravo.state\""
+            ));
+        }
     }
 
     fn follow_clock(&self, bucket: &Bucket) {

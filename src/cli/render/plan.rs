@@ -5,7 +5,8 @@ use super::paint::Paint;
 use super::text;
 use super::written::with_written;
 use pravo_plan::{Action, Change, Order, Plan, ReadKind};
-use pravo_state::{Address, Step};
+use pravo_state::policy::{PolicyChange, Rule};
+use pravo_state::{Address, Data, Step};
 
 /// The text of a plan.
 pub(crate) fn plan(plan: &Plan, paint: Paint) -> String {
@@ -14,6 +15,9 @@ pub(crate) fn plan(plan: &Plan, paint: Paint) -> String {
         out.push_str("pravo will perform the following actions:\n\n");
         for change in &plan.changes {
             push_change(&mut out, change, plan.is_destroy(), paint);
+        }
+        for change in &plan.policies {
+            push_policy(&mut out, change, paint);
         }
         push_outputs(&mut out, plan, paint);
         out.push_str(&plan.summary.plan_line());
@@ -25,7 +29,56 @@ pub(crate) fn plan(plan: &Plan, paint: Paint) -> String {
     out.push('\n');
     out.push_str(&plan.summary.graph_line());
     out.push('\n');
-    out
+    out + &policies_line(plan)
+}
+
+/// Counts the policies that a plan changes; empty if there are none.
+pub(crate) fn policies_line(plan: &Plan) -> String {
+    match ["added", "changed", "removed"].map(|action| plan.policies_with(action).len()) {
+        [0, 0, 0] => String::new(),
+        [new, changed, removed] => {
+            format!("Policies: +{new} new, ~{changed} changed, -{removed} removed.\n")
+        }
+    }
+}
+
+fn push_policy(out: &mut String, change: &PolicyChange, paint: Paint) {
+    let data = |rule: &Rule| {
+        let fields = [("description", &rule.description), ("rule", &rule.source)].into_iter();
+        Data::Map(
+            fields
+                .filter(|(_, text)| !text.is_empty())
+                .map(|(name, text)| (name.to_owned(), Data::String(text.replace('\t', "    "))))
+                .collect(),
+        )
+    };
+    let (before, after) = (
+        change.before.as_ref().map(data),
+        change.after.as_ref().map(data),
+    );
+    let heading = format!("# {} (policy) will be {}", change.addr, change.action());
+    out.push_str(&format!("  {}\n", paint.bold(&heading)));
+    let (mut differ, head) = (
+        Differ::new(std::collections::BTreeSet::new()),
+        &format!("{} ", labels(&change.addr)),
+    );
+    differ.value(
+        Pair {
+            before: before.as_ref(),
+            after: after.as_ref(),
+        },
+        Place {
+            shape: Shape::Free,
+            path: "",
+            depth: 0,
+            head,
+            tail: "",
+        },
+    );
+    for line in &differ.lines {
+        push_line(out, line, paint);
+    }
+    out.push('\n');
 }
 
 /// The text of one change.

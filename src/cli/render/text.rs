@@ -142,5 +142,10 @@ fn push_list(out: &mut String, items: &[Data], depth: usize) {
     out.push(']');
 }
 
+/// A number and a noun whose plural ends in `s`.
+pub(crate) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
 #[cfg(test)]
 mod tests;

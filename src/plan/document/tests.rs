@@ -59,6 +59,7 @@ fn created() -> Change {
 
 fn plan() -> Plan {
     Plan {
+        policies: Vec::new(),
         header: Header {
             created: "2026-01-01T00:00:00Z".into(),
             command: "pravo plan".into(),

@@ -100,7 +100,7 @@ impl Saved {
     }
 
     /// All that is not applied yet.
-    pub(super) fn rest(&self) -> Part {
+    pub fn rest(&self) -> Part {
         self.part(|_| true)
     }
 
@@ -158,6 +158,10 @@ impl Saved {
                 .extract_if(.., |address, _| !chosen.contains(address)),
         );
         plan.reads.retain(|address, _| needed.contains(address));
+        if !later.is_empty() {
+            // The old rules judge every part.
+            plan.policies.clear();
+        }
         Part {
             plan,
             later: later.into_iter().cloned().collect(),

@@ -30,6 +30,7 @@ fn plan() -> Plan {
         ("same", revision(1, "T1")),
     ];
     Plan {
+        policies: Vec::new(),
         header: Header {
             created: String::new(),
             command: String::new(),

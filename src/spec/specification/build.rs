@@ -3,7 +3,7 @@
 use super::check;
 use super::edges::Edges;
 use super::environment::{Answers, Environment, nameless};
-use super::{Links, Specification, former, settings, transient};
+use super::{Links, Specification, former, policy, settings, transient};
 use crate::desired::{missing_fields, missing_line};
 use crate::discover::{Discovery, Found, Gap, Kind, discover};
 use crate::graph::{Graph, Target};
@@ -87,6 +87,7 @@ impl Specification {
         };
         Ok(Self {
             counts: counts(&found, &nodes),
+            rules: policy::declared(&mut view, &found, &mut graph)?,
             provider_dependencies,
             needs: std::mem::take(&mut edges.needs),
             reads: std::mem::take(&mut edges.reads),
@@ -294,7 +295,12 @@ fn links(
 fn required(view: &View, found: &[Found]) -> Result<(), SpecErrors> {
     let mut lines = Vec::new();
     let finished = |thing: &&Found| !(view.unfinished && thing.kind == Kind::Resource);
-    for thing in found.iter().filter(finished) {
+    // The fields that a rule requires are those of a plan.
+    for thing in found
+        .iter()
+        .filter(finished)
+        .filter(|thing| thing.kind != Kind::Policy)
+    {
         let Some(v) = view.vertex(&thing.path) else {
             continue;
         };

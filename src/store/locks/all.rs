@@ -128,7 +128,7 @@ impl Locker {
         }
     }
 
-    fn jittered(&self, pause: Duration) -> Duration {
+    pub(crate) fn jittered(&self, pause: Duration) -> Duration {
         let [byte, ..] = self.outside.random();
         pause.mul_f64(0.5 + f64::from(byte) / 255.0)
     }

@@ -35,16 +35,24 @@ fn recovery() -> Recovery {
 #[test]
 fn the_file_is_private_and_reads_back() {
     let folder = tempfile::tempdir().unwrap();
-    let path = recovery().save(folder.path()).unwrap();
+    let path = recovery()
+        .save(folder.path(), &crate::MemoryObjects::new())
+        .unwrap();
     assert_eq!(path.file_name().unwrap(), "pravo.recovery-T1.json");
     assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
     assert_eq!(
         Recovery::parse(&std::fs::read(&path).unwrap()).unwrap(),
         recovery()
     );
-    recovery().save(folder.path()).unwrap();
+    recovery()
+        .save(folder.path(), &crate::MemoryObjects::new())
+        .unwrap();
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
-    assert!(recovery().save(&folder.path().join("none")).is_err());
+    assert!(
+        recovery()
+            .save(&folder.path().join("none"), &crate::MemoryObjects::new())
+            .is_err()
+    );
 }
 
 #[test]

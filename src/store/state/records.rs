@@ -160,7 +160,8 @@ impl State {
         Err(self.conflict(&key))
     }
 
-    pub(crate) fn conflict(&self, key: &str) -> Error {
+    /// The error about an object that another command wrote in the meantime.
+    pub fn conflict(&self, key: &str) -> Error {
         Error::Conflict {
             file: self.shown(key),
         }

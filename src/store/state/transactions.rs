@@ -41,6 +41,7 @@ impl State {
     /// # Errors
     /// A place that can't be written, or a transaction of that name.
     pub async fn begin(&self, transaction: Transaction) -> Result<OpenTransaction, Error> {
+        self.refuse_if_sealed_since().await?;
         let key = transaction_key(&transaction.id);
         let begun = self.create(&key, transaction.to_text(), Lasting::Always);
         match begun.await? {

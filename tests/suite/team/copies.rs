@@ -106,3 +106,19 @@ fn half_a_push_is_not_taken_for_a_state_and_goes_on() {
     estate.ends(0, "state push pravo.state");
     estate.ends(0, "plan -detailed-exitcode");
 }
+
+#[test]
+fn a_plan_on_an_empty_bucket_points_to_the_directory_that_was_left_behind() {
+    let (estate, server) = (standing("a: T"), Server::start(&[]));
+    keep_at(&estate, &server.endpoint(), "");
+    has(
+        &estate.ends(0, "plan"),
+        "to move them, run \"pravo state push pravo.state\"",
+    );
+    estate.ends(0, "state push pravo.state");
+    assert!(
+        !estate
+            .ends(0, "plan -detailed-exitcode")
+            .contains("Warning")
+    );
+}

@@ -1,60 +1,112 @@
-//! `pravo apply FILE`: applies a saved plan or a part of it, and marks in the file what is done.
+//! Applies a plan that was made earlier, or a part of it, from a file or from the state.
 
 use super::{close, report, warn};
-use crate::command::plan_file::PlanFile;
+use crate::command::run::policies::Named;
 use crate::command::run::{self, Footing, Run};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::events;
-use pravo_actors::{Applied, Class, Options};
-use pravo_plan::saved::{Saved, Selection, Unselectable};
+use crate::render::{events, plan};
+use pravo_actors::{Applied, Class, Options, Terms};
+use pravo_plan::Plan;
+use pravo_plan::saved::{Part, Saved, Selection, Unselectable};
 use pravo_state::Address;
 use pravo_state::diagnostic::shell_word;
-use std::collections::BTreeSet;
+use pravo_state::policy::Approved;
+use pravo_store::State;
 
-/// Runs the command.
+/// The wishes of the command line.
+pub(super) struct Request {
+    pub(super) selection: Selection,
+    pub(super) options: Options,
+    /// The rules of `--policy`.
+    pub(super) rules: Named,
+}
+
+/// The place that keeps a plan and its marks.
+pub(super) trait Source {
+    /// The name of the plan.
+    fn name(&self) -> String;
+
+    /// The command that applies it.
+    fn command(&self) -> String;
+
+    /// The changes and reads that must not be stale when a part is applied.
+    fn current(&self, saved: &Saved, _part: &Part) -> Plan {
+        saved.rest().plan
+    }
+
+    /// Repeats the warnings that the plan was made with.
+    fn warn(&self, context: &Context, plan: &Plan) {
+        warn(context, plan);
+    }
+
+    /// The approvals of the plan.
+    fn approved(&self) -> Approved {
+        Approved::Unstored
+    }
+
+    /// Adds what the log records of the plan.
+    fn add_to(&self, _terms: &mut Terms) {}
+
+    /// Marks what was applied. Returns how many changes remain.
+    fn mark(
+        &mut self,
+        context: &Context,
+        state: &State,
+        saved: &Saved,
+        applied: &Applied,
+    ) -> Result<usize, Failure>;
+}
+
+/// Applies what is asked for of a plan.
 pub(super) fn run(
     context: &Context,
-    file: PlanFile<'_>,
-    selection: &Selection,
-    options: Options,
+    source: &mut dyn Source,
+    saved: &Saved,
+    request: &Request,
 ) -> Result<Code, Failure> {
-    let (screen, saved) = (context.screen, file.read()?);
-    refuse_other_tags(context, file, &saved)?;
+    let (screen, name) = (context.screen, &source.name());
     let part = saved
-        .select(selection)
-        .map_err(|why| unselectable(file, &why))?;
+        .select(&request.selection)
+        .map_err(|why| unselectable(name, &why))?;
     if saved.finished {
-        screen.say(&format!(
-            "Nothing is left to do: all of {file} is applied.\n"
-        ));
-        return Ok(Code::Done);
+        return Ok(nothing_left(context, name));
     }
-    let context = &context.as_planned(&saved);
+    let context = &context.as_planned(saved);
     let (destroy, is_last) = (saved.plan.is_destroy(), part.later.is_empty());
+    let (specification, options) = (run::load(context, destroy)?, request.options.clone());
     let run = Run::with(
         context,
-        run::load(context, destroy)?,
+        specification,
         options,
-        Footing::Saved(&saved),
+        Footing::Saved(&source.current(saved, &part)),
     )?;
-    warn(context, &saved.plan);
+    source.warn(context, &saved.plan);
+    let mut terms = run.admit(
+        context,
+        &saved.rest().plan,
+        &request.rules,
+        source.approved(),
+    )?;
+    source.add_to(&mut terms);
     screen.emit(events::of_plan(&part.plan));
     let (count, before) = (part.count(), saved.remaining());
     if part.plan.changes.len() < saved.plan.changes.len() {
         screen.say(&format!(
-            "Applying {count} of {before} remaining {} from {file}.\n",
+            "Applying {count} of {before} remaining {} from {name}.\n",
             changes(before)
         ));
     } else if part.plan.is_empty() {
-        screen.say(&format!("No changes. {file} holds nothing to apply.\n"));
+        screen.say(&format!("No changes. {name} holds nothing to apply.\n"));
     }
-    let applied = run.apply_saved(part);
+    let (state, policies) = (run.locker.state().clone(), plan::policies_line(&part.plan));
+    terms.later = Some(part.later);
+    let applied = run.apply(terms, part.plan);
     run.close();
     let applied = applied?;
-    let remaining = mark(context, file, &saved, &applied);
-    let code = report(context, &applied, destroy && is_last);
-    let command = file.command();
+    let remaining = mark(context, source, &state, saved, &applied);
+    let code = report(context, &applied, destroy && is_last, &policies);
+    let command = source.command();
     match remaining {
         None | Some(0) => {}
         Some(left) if code != Code::Done => screen.note(&format!(
@@ -63,10 +115,10 @@ pub(super) fn run(
             changes(count)
         )),
         Some(1) => screen.say(&format!(
-            "1 change remains in {file}; apply with \"{command}\".\n"
+            "1 change remains in {name}; apply with \"{command}\".\n"
         )),
         Some(left) => screen.say(&format!(
-            "{left} changes remain in {file}; apply with \"{command}\".\n"
+            "{left} changes remain in {name}; apply with \"{command}\".\n"
         )),
     }
     if code == Code::Done {
@@ -79,67 +131,44 @@ fn changes(count: usize) -> &'static str {
     if count == 1 { "change" } else { "changes" }
 }
 
-/// Marks what was applied. Answers how many changes remain, unless the file can't be used any more.
-fn mark(context: &Context, file: PlanFile<'_>, saved: &Saved, applied: &Applied) -> Option<usize> {
-    let Some(txn) = &applied.txn else {
-        return Some(saved.remaining());
-    };
-    // After a provider changed its mind, the rest needs a new plan and a new review.
+pub(super) fn nothing_left(context: &Context, name: &str) -> Code {
+    context.screen.say(&format!(
+        "Nothing is left to do: all of {name} is applied.\n"
+    ));
+    Code::Done
+}
+
+/// Whether an apply made all changes that were left. Only such a one has written all outputs.
+pub(super) fn is_whole(saved: &Saved, applied: &Applied) -> bool {
+    saved
+        .pending()
+        .all(|change| applied.done.contains_key(&change.address))
+}
+
+/// Marks what was applied. Returns how many changes remain, unless the plan can't be used any more.
+fn mark(
+    context: &Context,
+    source: &mut dyn Source,
+    state: &State,
+    saved: &Saved,
+    applied: &Applied,
+) -> Option<usize> {
+    // After a provider changed its mind or a policy refused, the rest needs a new plan and review.
     if applied
         .error
         .as_ref()
-        .is_some_and(|error| error.class == Class::Stale)
+        .is_some_and(|error| matches!(error.class, Class::Stale | Class::Refused))
     {
         return None;
     }
-    // Only an apply that saw every change made has written all outputs.
-    let is_whole = saved
-        .pending()
-        .all(|change| applied.done.contains_key(&change.address));
-    let marked = file.update(saved, |saved| {
-        saved.mark(txn, &applied.done);
-        saved.finished |= is_whole && applied.error.is_none();
-    });
-    match marked {
-        Ok(saved) => {
-            if saved.remaining() == 0 && !is_whole && !saved.plan.outputs.is_empty() {
-                let text = "the outputs that read several parts are not recorded yet; run";
-                context
-                    .screen
-                    .warn(&format!("{text} \"{}\"", file.command()));
-            }
-            Some(saved.remaining())
-        }
-        Err(failure) => {
-            let text =
-                "the state has what was applied, but the file does not; any rest needs a new plan";
-            context.tell_broken(text, &failure.errors);
-            None
-        }
-    }
+    let text = "the state has what was applied, but the plan does not; any rest needs a new plan";
+    source
+        .mark(context, state, saved, applied)
+        .map_err(|failure| context.tell_broken(text, &failure.errors))
+        .ok()
 }
 
-/// A plan brings its own tags; others would mean another specification, or another state.
-fn refuse_other_tags(context: &Context, file: PlanFile<'_>, saved: &Saved) -> Result<(), String> {
-    let flags = |tags: &[String], system: bool| -> BTreeSet<String> {
-        let tags = tags.iter().map(|tag| format!("-t {}", shell_word(tag)));
-        tags.chain(system.then(|| "-T".to_owned())).collect()
-    };
-    let given = flags(&context.global.tags, context.global.inject_vars);
-    let planned = flags(&saved.plan.header.tags, saved.plan.header.inject_vars);
-    let Some(other) = given.difference(&planned).next().cloned() else {
-        return Ok(());
-    };
-    let planned = match planned.is_empty() {
-        true => "no tags".to_owned(),
-        false => Vec::from_iter(planned).join(" "),
-    };
-    Err(format!(
-        "{file} was made with {planned}, not with {other}; leave the tags out to apply it as it is"
-    ))
-}
-
-fn unselectable(file: PlanFile<'_>, why: &Unselectable) -> Failure {
+fn unselectable(name: &str, why: &Unselectable) -> Failure {
     let list = |all: &[Address], between| {
         all.iter()
             .map(Address::as_str)
@@ -148,7 +177,7 @@ fn unselectable(file: PlanFile<'_>, why: &Unselectable) -> Failure {
     };
     match why {
         Unselectable::NoChange(address) => {
-            Failure::new(format!("{address} is not a change in {file}"))
+            Failure::new(format!("{address} is not a change in {name}"))
         }
         Unselectable::NotClosed { missing, closed } => {
             let (missing, closed) = (list(missing, ", "), shell_word(&list(closed, ",")));

@@ -1,6 +1,5 @@
 //! `pravo state check-store`: tests the place of the state, alone and with racing writers.
 
-use super::report;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_state::StateLocation;
@@ -58,8 +57,7 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     };
     let text =
         format!("{place} is safe to lock: each race of writers had one winner.\n{release}\n");
-    report(
-        context,
+    context.report(
         &text,
         &json!({"place": place.to_string(), "conditional_deletes": conditional_deletes}),
     );

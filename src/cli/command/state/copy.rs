@@ -1,8 +1,8 @@
 //! `pravo state pull` and `push`: copy the state to a directory and back.
 
-use super::report;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use pravo_state::policy::Role;
 use pravo_state::{Standing, StateLocation};
 use pravo_store::{Copied, Overwrite, State};
 use serde_json::json;
@@ -48,8 +48,20 @@ pub(super) fn push(context: &Context, dir: PathBuf, force: bool) -> Result<Code,
         Overwrite::Refuse
     };
     let copied = if context.wait(State::exists(objects.as_ref()))? {
-        let locker = context.writer(context.open(&target)?)?;
-        context.wait(locker.push(&source, overwrite))?
+        let (state, seal) = context.open_with_seal(&target)?;
+        match seal {
+            // A push writes policies without a plan, and so without approvals.
+            Some(seal) => drop(seal.acting_as(Role::Admin)?),
+            None if source.meta().is_some_and(|meta| meta.sealed) => {
+                return Err(state
+                    .unfit(format!(
+                        "is not sealed, and {dir} is; seal it first, or push to an empty place"
+                    ))
+                    .into());
+            }
+            None => {}
+        }
+        context.wait(context.writer(state)?.push(&source, overwrite))?
     } else {
         context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?
     };
@@ -58,7 +70,7 @@ pub(super) fn push(context: &Context, dir: PathBuf, force: bool) -> Result<Code,
 
 /// Opens a state that exists, with its objects as they lie there.
 fn as_stored(context: &Context, place: &StateLocation) -> Result<State, Failure> {
-    Context::existing(context.wait(State::open_read(context.objects(place)?))?)
+    Context::existing(context.open_as_stored(place)?)
 }
 
 fn refuse_other_files(dir: &Path) -> Result<(), String> {
@@ -112,8 +124,7 @@ fn tell(
     text.push_str(&format!(
         "Copied {from} to {target}: {written} {records} written.\n"
     ));
-    report(
-        context,
+    context.report(
         &text,
         &json!({"from": from, "to": target.to_string(), "written": written, "removed": removed}),
     );

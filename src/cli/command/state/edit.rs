@@ -1,6 +1,6 @@
 //! `pravo state rm`, `mv` and `recover`: changes of the state by hand.
 
-use super::{address, no_record, report};
+use super::{address, no_record};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::outside;
@@ -59,11 +59,7 @@ pub(super) fn remove(
     context.wait(locker.remove_records(&records))?;
     let lines = wanted.iter().map(|address| format!("Removed {address}\n"));
     let names: Vec<&str> = wanted.iter().map(Address::as_str).collect();
-    report(
-        context,
-        &lines.collect::<String>(),
-        &json!({"removed": names}),
-    );
+    context.report(&lines.collect::<String>(), &json!({"removed": names}));
     Ok(Code::Done)
 }
 
@@ -124,7 +120,7 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
     let lines: String = moved
         .map(|(from, to)| format!("Moved {from} to {to}\n"))
         .collect();
-    report(context, &lines, &document);
+    context.report(&lines, &document);
     Ok(Code::Done)
 }
 
@@ -172,7 +168,10 @@ fn check_declared(context: &Context, moves: &[(Kept<Record>, Address)]) -> Resul
 pub(super) fn recover(context: &Context, file: &Path) -> Result<Code, Failure> {
     let shown = file.display();
     let bytes = std::fs::read(file).map_err(|error| format!("cannot read {shown}: {error}"))?;
-    let recovery = Recovery::parse(&bytes).map_err(|problem| format!("{shown} {problem}"))?;
+    let recovery = context
+        .unsealed(bytes)
+        .and_then(|bytes| Recovery::parse(&bytes))
+        .map_err(|problem| format!("{shown} {problem}"))?;
     let locker = context.writing_locker()?;
     if locker.state().lineage() != Some(recovery.lineage.as_str()) {
         return Err(Failure::new(format!(
@@ -205,9 +204,9 @@ pub(super) fn recover(context: &Context, file: &Path) -> Result<Code, Failure> {
         return Err(failure);
     }
     lines.push_str(&format!(
-        "{shown} is not needed any more; remove it, since it holds attributes in the clear.\n"
+        "{shown} is not needed any more; remove it, since it holds attributes.\n"
     ));
     let names: Vec<&str> = results.iter().map(|(addr, _)| addr.as_str()).collect();
-    report(context, &lines, &json!({"recovered": names}));
+    context.report(&lines, &json!({"recovered": names}));
     Ok(Code::Done)
 }

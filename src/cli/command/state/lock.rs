@@ -1,6 +1,6 @@
 //! `pravo state locks` and `pravo state unlock`: who holds what, and releasing it by hand.
 
-use super::{address, report, warn};
+use super::{address, warn};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_state::{Action, Liveness, Lock, LockKind, Standing, Status, Touched, Transaction, json};
@@ -78,7 +78,7 @@ pub(super) fn unlock(
     let document = serde_json::json!({"released": names});
     if released.is_empty() {
         let text = "No stale locks or expired reservations.\n";
-        report(context, text, &document);
+        context.report(text, &document);
         return Ok(Code::Done);
     }
     record(context, &locker, &released)?;
@@ -86,7 +86,7 @@ pub(super) fn unlock(
         Some(lock) => format!("Released {}", line(lock, Standing::Live)),
         None => format!("Released {}, whose lock could not be read\n", released.addr),
     });
-    report(context, &lines.collect::<String>(), &document);
+    context.report(&lines.collect::<String>(), &document);
     Ok(Code::Done)
 }
 

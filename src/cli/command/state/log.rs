@@ -125,6 +125,14 @@ fn push(out: &mut String, transaction: &Transaction, interrupted: bool, wanted: 
     if let Some(reason) = &holder.reason {
         out.push_str(&format!("  reason: {reason}\n"));
     }
+    if !transaction.approvals.is_empty() {
+        let names: Vec<&str> = transaction
+            .approvals
+            .iter()
+            .map(|approval| approval.name.as_str())
+            .collect();
+        out.push_str(&format!("  approved: {}\n", names.join(", ")));
+    }
     for line in transaction.error.iter().flat_map(|error| error.lines()) {
         out.push_str(&format!("  error: {line}\n"));
     }

@@ -1,6 +1,5 @@
 //! `pravo state import-tfstate`: takes over what OpenTofu or Terraform has recorded.
 
-use super::report;
 use crate::command::schemas::Schemas;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -59,8 +58,7 @@ pub(super) fn run(
         )?;
     }
     import.warn(context);
-    report(
-        context,
+    context.report(
         &import.text(dry_run, file.data_sources),
         &import.document(dry_run),
     );

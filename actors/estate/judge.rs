@@ -1,0 +1,224 @@
+//! Judges a plan by the policies: as a whole, and again when an apply has learnt unknown values.
+
+use crate::estate::Estate;
+use crate::node::stored::secrets_of;
+use crate::run::{Class, RunError};
+use crate::secrets::Secrets;
+use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
+use pravo_state::policy::{Approved, Demand, Rule};
+use pravo_state::{Data, Diagnostic};
+use serde_json::Value;
+use std::collections::HashMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// How many conflicts a refusal lists.
+const MOST_LINES: usize = 10;
+
+/// How many characters of each it shows.
+const MOST_CHARACTERS: usize = 300;
+
+/// The rules and the plan that they judge.
+#[derive(Debug)]
+pub struct Judge {
+    /// The approvals that the apply has.
+    pub approved: Approved,
+    rules: Vec<(String, Rule)>,
+    /// The document without its changes.
+    frame: Value,
+    /// The place of each change, by address.
+    places: HashMap<String, usize>,
+    known: Mutex<Known>,
+}
+
+/// The changes of the document with the values known so far, and the secrets among these.
+#[derive(Debug)]
+struct Known {
+    changes: Value,
+    secrets: Secrets,
+}
+
+/// The findings of all rules.
+#[derive(Debug, Default)]
+pub struct Verdict {
+    /// The number of rules that let the plan pass.
+    pub satisfied: usize,
+    /// An error for each other rule.
+    pub refusals: Vec<Diagnostic>,
+    /// Warnings about rules that may check less than they seem to.
+    pub warnings: Vec<String>,
+    /// The approvals that rules ask for.
+    pub demands: Vec<Demand>,
+}
+
+impl Judge {
+    pub(crate) fn new(estate: &Estate, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
+        let mut secrets = Secrets::default();
+        for change in &plan.changes {
+            secrets.join(&secrets_in(change, change.after.as_deref()));
+        }
+        for output in plan.outputs.values().filter(|output| output.sensitive) {
+            output
+                .before
+                .iter()
+                .chain(&output.after)
+                .for_each(|value| secrets.all(value));
+        }
+        let mut frame = document(&as_judged(estate, plan), Shown::WithSkipped);
+        let changes = frame["changes"].take();
+        let addrs = changes
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|entry| entry["addr"].as_str().unwrap_or_default().to_owned());
+        Self {
+            approved: Approved::default(),
+            rules,
+            frame,
+            places: addrs.zip(0..).collect(),
+            known: Mutex::new(Known { changes, secrets }),
+        }
+    }
+
+    /// Judges the plan by every rule.
+    pub fn verdict(&self) -> Verdict {
+        self.verdict_of(self.rules.iter(), &self.known())
+    }
+
+    /// Judges the plan again with the object that a change is about to make.
+    pub(crate) fn admit(&self, change: &Change, after: &Data) -> Result<(), RunError> {
+        let (mut known, value) = (self.known(), document::value(after));
+        let entry = &mut known.changes[self.places[change.address.as_str()]];
+        if entry["after"] == value {
+            return Ok(());
+        }
+        entry["after"] = value;
+        let alone = self.document(vec![entry.clone()].into());
+        known.secrets.join(&secrets_in(change, Some(after)));
+        // The whole plan for each change costs the square of its size. It is spent on rules that
+        // let unknown values pass by name, and on those that object to this change alone.
+        let concerned = self.rules.iter().filter(|(_, rule)| {
+            let is_content = || {
+                pravo_spec::judge(&rule.source, &alone)
+                    .is_ok_and(|found| self.lack(found.demand).is_none())
+            };
+            rule.source.contains("$unknown") || !is_content()
+        });
+        let Verdict {
+            mut refusals,
+            demands,
+            ..
+        } = self.verdict_of(concerned, &known);
+        refusals.extend(self.lack(Demand::strongest(demands)).map(Diagnostic::error));
+        match refusals.is_empty() {
+            true => Ok(()),
+            false => Err(RunError {
+                class: Class::Refused,
+                diagnostics: refusals,
+            }),
+        }
+    }
+
+    fn lack(&self, demand: Option<Demand>) -> Option<String> {
+        self.approved.lack(&demand?)
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn document(&self, changes: Value) -> Value {
+        let mut document = self.frame.clone();
+        document["changes"] = changes;
+        document
+    }
+
+    fn verdict_of<'a>(
+        &self,
+        rules: impl Iterator<Item = &'a (String, Rule)>,
+        known: &Known,
+    ) -> Verdict {
+        let (mut verdict, mut whole) = (Verdict::default(), None);
+        for (name, rule) in rules {
+            match pravo_spec::judge(
+                &rule.source,
+                whole.get_or_insert_with(|| self.document(known.changes.clone())),
+            ) {
+                Ok(found) => {
+                    verdict.satisfied += 1;
+                    verdict.demands.extend(found.demand.map(|demand| Demand {
+                        by: vec![name.clone()],
+                        ..demand
+                    }));
+                    verdict.warnings.extend(found.unmatched.map(|path| {
+                        format!(
+                            "policy {name} checks nothing at {}, as the plan has no such field; \
+                         mark it with ! if it must be there, or with ? if it need not",
+                            known.secrets.mask(&path)
+                        )
+                    }));
+                }
+                Err(lines) => verdict
+                    .refusals
+                    .push(refusal(name, rule, &lines, &known.secrets)),
+            }
+        }
+        verdict
+    }
+}
+
+/// The plan with an entry for each declared node, and the counts of the changes that are left.
+fn as_judged(estate: &Estate, plan: &Plan) -> Plan {
+    let nodes = estate.nodes.iter().map(|node| &node.decl);
+    let mut summary = Summary {
+        add: 0,
+        change: 0,
+        destroy: 0,
+        replace: 0,
+        read: 0,
+        forget: 0,
+        ..plan.summary.clone()
+    };
+    plan.changes.iter().for_each(|change| summary.count(change));
+    Plan {
+        order: nodes.clone().map(|node| node.address.clone()).collect(),
+        left_alone: Vec::from_iter(nodes.map(|node| LeftAlone {
+            address: node.address.clone(),
+            mode: node.mode,
+            type_name: node.kind.clone(),
+            skipped: true,
+            reasons: Vec::new(),
+        })),
+        summary,
+        ..plan.clone()
+    }
+}
+
+fn secrets_in(change: &Change, after: Option<&Data>) -> Secrets {
+    let objects = [change.before.as_deref(), after].map(|object| object.unwrap_or(&Data::Null));
+    secrets_of(
+        &change.schema,
+        objects,
+        &[&change.sensitive[..], &change.sensitive_before].concat(),
+    )
+}
+
+fn refusal(name: &str, rule: &Rule, lines: &[String], secrets: &Secrets) -> Diagnostic {
+    let mut error = Diagnostic::error(
+        format!("policy {name} refuses the plan: {}", rule.description).trim_end(),
+    );
+    let mut lines = Vec::from_iter(lines);
+    lines.dedup();
+    for line in lines.iter().take(MOST_LINES) {
+        let mut line = secrets.mask(line);
+        if let Some((end, _)) = line.char_indices().nth(MOST_CHARACTERS) {
+            line.replace_range(end.., "…");
+        }
+        error.detail.push_str(&format!("  {line}\n"));
+    }
+    if lines.len() > MOST_LINES {
+        error
+            .detail
+            .push_str(&format!("  and {} more\n", lines.len() - MOST_LINES));
+    }
+    error
+}

@@ -1,0 +1,136 @@
+//! The policies of a run: their changes, their judgement, and the approvals that they ask for.
+
+use super::Run;
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use pravo_actors::{Judge, Terms};
+use pravo_plan::Plan;
+use pravo_state::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// Rules, each with its name for messages.
+pub(crate) type Named = Vec<(String, Rule)>;
+
+/// Loads the rules of `--policy`.
+pub(crate) fn given(context: &Context, paths: &[PathBuf]) -> Result<Named, Failure> {
+    let mut all = Named::new();
+    for path in paths {
+        let shown = path.display();
+        let whole = path
+            .canonicalize()
+            .map_err(|error| format!("--policy {shown}: {error}"))?;
+        let rules =
+            pravo_spec::load_rules(&whole, context.load_options()).map_err(|mut errors| {
+                errors
+                    .0
+                    .iter_mut()
+                    .for_each(|error| error.summary.insert_str(0, &format!("--policy {shown}: ")));
+                errors
+            })?;
+        all.extend(
+            rules
+                .into_iter()
+                .map(|(address, rule)| (format!("{address} of {shown}"), rule)),
+        );
+    }
+    Ok(all)
+}
+
+impl Run {
+    /// The policies that the state records now.
+    pub(crate) fn policies(&self, context: &Context) -> Result<Policies, Failure> {
+        context.wait(self.locker.state().policies())
+    }
+
+    /// Makes a plan that also brings the recorded policies up to the declared ones. A destroy
+    /// leaves them in force.
+    pub(crate) fn plan_with_policies(&self, context: &Context) -> Result<Plan, Failure> {
+        let mut plan = self.plan()?;
+        if !plan.is_destroy() {
+            plan.policies = PolicyChange::between(&self.policies(context)?, self.session().rules());
+            // A policy may stand in a part that only the apply decides.
+            plan.policies
+                .retain(|change| change.after.is_some() || plan.open.is_empty());
+        }
+        Ok(plan)
+    }
+
+    /// Judges a plan by the recorded and the given rules, and prints the count. Returns the
+    /// approvals that it needs.
+    ///
+    /// # Errors
+    /// The refusals.
+    pub(crate) fn judge(
+        &self,
+        context: &Context,
+        plan: &Plan,
+        given: &Named,
+    ) -> Result<(Option<Judge>, Option<Demand>), Failure> {
+        // Without keys there is no admin, and such a rule could never be changed.
+        let changes = plan.policies.iter().filter(|_| self.seal.is_some());
+        let mut demands: Vec<Demand> = changes.filter_map(PolicyChange::demand).collect();
+        let mut rules = Named::new();
+        if plan.is_judged() {
+            let recorded = self.policies(context)?.into_values();
+            rules.extend(recorded.filter_map(|policy| {
+                Some((
+                    format!("{}@{}", policy.addr, policy.version),
+                    policy.in_force()?,
+                ))
+            }));
+            rules.extend_from_slice(given);
+        }
+        let judge = (!rules.is_empty()).then(|| self.session().judge(plan, rules));
+        if let Some(verdict) = judge.as_ref().map(Judge::verdict) {
+            verdict
+                .warnings
+                .iter()
+                .for_each(|warning| context.screen.warn(warning));
+            let (satisfied, refused) = (verdict.satisfied, verdict.refusals.len());
+            if refused > 0 {
+                context.screen.say(&format!(
+                    "Policies: {satisfied} satisfied, {refused} refused.\n"
+                ));
+                return Err(Failure {
+                    code: Code::Refused,
+                    errors: verdict.refusals,
+                });
+            }
+            context
+                .screen
+                .say(&format!("Policies: {satisfied} satisfied.\n"));
+            demands.extend(verdict.demands);
+        }
+        Ok((judge, Demand::strongest(demands)))
+    }
+
+    /// Judges a plan for its apply, which has these approvals.
+    ///
+    /// # Errors
+    /// The refusals, or the approvals that are missing.
+    pub(crate) fn admit(
+        &self,
+        context: &Context,
+        plan: &Plan,
+        given: &Named,
+        approved: Approved,
+    ) -> Result<Terms, Failure> {
+        let approved = match &self.seal {
+            None => Approved::Unsealed,
+            Some(seal) if seal.acting_as(Role::Writer)?.role == Role::Admin => Approved::Admin,
+            Some(_) => approved,
+        };
+        let (mut judge, demand) = self.judge(context, plan, given)?;
+        if let Some(lack) = demand.and_then(|demand| approved.lack(&demand)) {
+            return Err(Failure::of(Code::Refused, lack));
+        }
+        if let Some(judge) = &mut judge {
+            judge.approved = approved;
+        }
+        Ok(Terms {
+            judge: judge.map(Arc::new),
+            ..Terms::default()
+        })
+    }
+}

@@ -1,0 +1,268 @@
+//! The commands below `pravo plan`, on plans that are stored in the state.
+
+mod list;
+mod shelf;
+mod store;
+
+pub(super) use shelf::{Shelf, digits_of};
+pub(super) use store::warn_of_overlaps;
+
+use super::apply::warn;
+use super::plan::as_json;
+use crate::args;
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use crate::render::{self, text::counted};
+use pravo_plan::{Plan, Shown};
+use pravo_state::Address;
+use pravo_state::diagnostic::shell_word;
+use pravo_state::policy::Role;
+use pravo_store::plans::{ClaimKind, Collection, PlanStatus, Summary, Unclaimed};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// Runs one of the commands.
+pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Failure> {
+    let shelf = &Shelf::open(context)?;
+    match command {
+        args::Stored::List { all } => list::run(context, shelf, all),
+        args::Stored::Show { id, redact } => {
+            show(context, shelf, &shelf.find(context, &id)?, redact)
+        }
+        args::Stored::Approve { id } => approve(context, shelf, &shelf.find(context, &id)?),
+        args::Stored::Drop { id } => remove(context, shelf, &shelf.find(context, &id)?),
+        args::Stored::Gc { dry_run } => collect(context, shelf, dry_run),
+    }?;
+    Ok(Code::Done)
+}
+
+fn show(context: &Context, shelf: &Shelf, summary: &Summary, redact: bool) -> Result<(), Failure> {
+    refuse_other_tags(context, summary, "plan show")?;
+    let (author, stored) = (
+        shelf.author(summary)?,
+        context.wait(shelf.locker.judge_plan(summary))?,
+    );
+    let (id, saved) = (&summary.id, shelf.read(context, summary, &stored.progress)?);
+
+    let mut head = format!(
+        "Stored plan {id} by {author}, {} ({})\n",
+        list::ago(context, summary.created),
+        stored.status
+    );
+    for (approval, role) in shelf.approvals(context, summary, &stored.progress) {
+        head.push_str(&format!("  approved: {} ({role})\n", approval.name));
+    }
+    if !matches!(stored.status, PlanStatus::Applied(_)) {
+        match super::run::differences(
+            &context.as_planned(&saved),
+            shelf.state(),
+            &saved.rest().plan,
+        ) {
+            Ok(reasons) => head.extend(
+                reasons
+                    .iter()
+                    .map(|reason| format!("  stale here: {reason}\n")),
+            ),
+            Err(failure) => context.tell_broken(
+                "the plan was not compared with this checkout",
+                &failure.errors,
+            ),
+        }
+    }
+    context.screen.say(&(head + "\n"));
+    quote_warnings(context, &saved.plan);
+    context.screen.result(&match context.global.json {
+        true => as_json(saved.plan, Shown::Planned, redact, Some(id)),
+        false => render::plan::plan(&saved.plan, context.screen.paint),
+    });
+    Ok(())
+}
+
+fn approve(context: &Context, shelf: &Shelf, summary: &Summary) -> Result<(), Failure> {
+    let Some(seal) = &shelf.seal else {
+        return Err(shelf
+            .state()
+            .unfit(
+                "is not sealed, so it has no keys that can approve; see \"pravo protect init \
+             --help\"",
+            )
+            .into());
+    };
+    shelf.author(summary)?;
+    context.wait(shelf.state().plan_bytes(summary))?;
+    let (id, approval, locker) = (
+        &summary.id,
+        seal.approve(summary, context.now())?,
+        shelf.for_writing(context)?.locker,
+    );
+    context.wait(async {
+        locker
+            .approve_plan(summary, &approval)
+            .await
+            .map_err(|why| unclaimed(id, why))
+    })?;
+    if summary.key.as_ref() == Some(&approval.key) {
+        context.screen.warn(
+            "you stored this plan, so your approval counts only where a rule says self: true",
+        );
+    }
+    context.report(
+        &format!("Approved {id} as {}.\n", approval.name),
+        &json!({"id": id, "approved_by": approval.name}),
+    );
+    Ok(())
+}
+
+fn remove(context: &Context, shelf: &Shelf, summary: &Summary) -> Result<(), Failure> {
+    let (id, locker) = (&summary.id, shelf.for_writing(context)?.locker);
+    let (may, who) = match shelf
+        .seal
+        .as_ref()
+        .map(|seal| seal.acting_as(Role::Writer))
+        .transpose()?
+    {
+        Some(own) => (
+            own.role == Role::Admin || summary.key == Some(own.key),
+            "that key or an admin",
+        ),
+        None => (summary.author == locker.holder().who(), "that actor"),
+    };
+    if !may {
+        return Err(Failure::new(format!(
+            "{id} was stored by {}; only {who} can drop it",
+            shelf.author(summary)?
+        )));
+    }
+    context.wait(async {
+        locker
+            .remove_plan(summary, |_| true)
+            .await
+            .map_err(|why| unclaimed(id, why))
+    })?;
+    context.report(&format!("Removed {id}.\n"), &json!({"removed": [id]}));
+    Ok(())
+}
+
+fn collect(context: &Context, shelf: &Shelf, dry_run: bool) -> Result<(), Failure> {
+    let is_read_only = dry_run || shelf.state().meta().is_none();
+    let locker = if is_read_only {
+        shelf.locker.clone()
+    } else {
+        shelf.for_writing(context)?.locker
+    };
+    let (removed, troubles) = context.wait(
+        Collection {
+            dry_run,
+            ..Collection::default()
+        }
+        .run(&locker),
+    )?;
+    for trouble in troubles {
+        context
+            .screen
+            .warn(&format!("a plan is left alone: {trouble}"));
+    }
+    let mut text = format!(
+        "{} {}.\n",
+        if dry_run { "Would remove" } else { "Removed" },
+        counted(removed.len(), "stored plan")
+    );
+    text.extend(
+        removed
+            .iter()
+            .filter(|_| dry_run)
+            .map(|id| format!("  {id}\n")),
+    );
+    context.report(&text, &json!({"removed": removed, "dry_run": dry_run}));
+    Ok(())
+}
+
+/// Prints the warnings of a stored plan with its text, so that they reach whoever reviews that.
+pub(super) fn quote_warnings(context: &Context, plan: &Plan) {
+    if context.global.json {
+        return warn(context, plan);
+    }
+    for warning in &plan.warnings {
+        context.screen.result(&format!(
+            "{} {warning}\n",
+            context.screen.paint.yellow("Warning:")
+        ));
+    }
+}
+
+/// The failure of a command that may not work on a plan.
+pub(super) fn unclaimed(id: &str, why: Unclaimed) -> Failure {
+    match why {
+        Unclaimed::State(error) => error.into(),
+        Unclaimed::Closed(PlanStatus::Expired) => {
+            Failure::of(Code::Stale, format!("{id} has expired; plan again"))
+        }
+        Unclaimed::Closed(status) => Failure::new(format!(
+            "{id} is {status}, so nothing of it is left to apply"
+        )),
+        Unclaimed::Held(claim) => match claim.kind {
+            ClaimKind::Apply => Failure::of(
+                Code::Locked,
+                format!("{id} is being applied by {}", claim.holder()),
+            ),
+            ClaimKind::Remove => Failure::of(
+                Code::Stale,
+                format!("{id} is being removed by {}", claim.holder()),
+            ),
+        },
+    }
+}
+
+/// Tags as flags of a command line.
+pub(super) fn tag_flags(tags: &[String], system: bool) -> BTreeSet<String> {
+    let tags = tags.iter().map(|tag| format!("-t {}", shell_word(tag)));
+    tags.chain(system.then(|| "-T".to_owned())).collect()
+}
+
+/// Those flags in a sentence.
+pub(super) fn listed_tags(flags: &BTreeSet<String>) -> String {
+    match flags.is_empty() {
+        true => "no tags".to_owned(),
+        false => Vec::from_iter(flags.iter().cloned()).join(" "),
+    }
+}
+
+/// The tags choose the state, so a stored plan can't bring its own as a file does.
+pub(super) fn refuse_other_tags(
+    context: &Context,
+    summary: &Summary,
+    verb: &str,
+) -> Result<(), String> {
+    let planned = tag_flags(&summary.tags.values, summary.tags.system);
+    if planned == tag_flags(&context.global.tags, context.global.inject_vars) {
+        return Ok(());
+    }
+    Err(format!(
+        "{} was made with {}; run: {}",
+        summary.id,
+        listed_tags(&planned),
+        command(summary, verb)
+    ))
+}
+
+fn command(summary: &Summary, verb: &str) -> String {
+    let flags: String = tag_flags(&summary.tags.values, summary.tags.system)
+        .into_iter()
+        .map(|flag| flag + " ")
+        .collect();
+    format!("pravo {flags}{verb} {}", summary.id)
+}
+
+/// The command that applies a plan, in its root.
+pub(super) fn apply_command(summary: &Summary) -> String {
+    command(summary, "apply")
+}
+
+/// The command that applies some of its changes.
+pub(super) fn only_command(summary: &Summary, addrs: &[Address]) -> String {
+    format!(
+        "{} --only {}",
+        apply_command(summary),
+        shell_word(&Vec::from_iter(addrs.iter().map(Address::as_str)).join(","))
+    )
+}

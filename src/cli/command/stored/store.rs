@@ -1,0 +1,165 @@
+//! `pravo plan --store`, and the warning of a new plan about stored ones.
+
+use super::{Shelf, apply_command, list};
+use crate::context::Context;
+use crate::exit::Failure;
+use pravo_plan::saved::Saved;
+use pravo_plan::{Action, Plan};
+use pravo_state::diagnostic::few;
+use pravo_state::{Address, Holder, Time, hash};
+use pravo_store::Locker;
+use pravo_store::plans::{self, Collection, Counts, Entry, Summary, Tags};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+const DEFAULT_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
+
+/// How many old plans are removed on the way.
+const MOST_COLLECTED: usize = 5;
+
+impl Shelf {
+    /// Stores a plan that has changes, and returns its id.
+    pub(crate) fn store(
+        &self,
+        context: &Context,
+        saved: &Saved,
+        ttl: Option<Duration>,
+    ) -> Result<Option<String>, Failure> {
+        if !saved.plan.has_work() {
+            context
+                .screen
+                .say("\nThe plan has no changes, so it was not stored.\n");
+            return Ok(None);
+        }
+        let bytes = saved
+            .to_bytes()
+            .map_err(|error| format!("the plan cannot be stored: {error}"))?;
+        let ttl = ttl.unwrap_or(DEFAULT_TTL);
+        let mut summary = summary(
+            &saved.plan,
+            hash::sha256_hex(&bytes),
+            self.locker.holder(),
+            context.now(),
+            ttl,
+        );
+        if let Some(seal) = &self.seal {
+            seal.sign_plan(&mut summary);
+        }
+        context.wait(
+            self.state()
+                .store_plan(&summary, String::from_utf8_lossy(&bytes).into_owned()),
+        )?;
+        let collection = Collection {
+            dry_run: false,
+            limit: Some(MOST_COLLECTED),
+            spare: Some(&summary.id),
+        };
+        if let Err(failure) = context.wait(collection.run(&self.locker)) {
+            context.tell_broken("no old plan was removed", &failure.errors);
+        }
+        context.screen.say(&format!(
+            "\nStored the plan as {}; unless it is applied it is removed after {}. To apply \
+             exactly these actions, run:\n  {}\n",
+            summary.id,
+            list::in_words(ttl, u64::div_ceil),
+            apply_command(&summary)
+        ));
+        Ok(Some(summary.id))
+    }
+}
+
+fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duration) -> Summary {
+    let header = plan.header.clone();
+    let changes = plan.changes.iter().map(|change| Entry {
+        addr: change.address.clone(),
+        action: match change.action {
+            Action::NoOp if change.is_change() => "delete-deposed".to_owned(),
+            action => action.as_str().to_owned(),
+        },
+        expects: plan
+            .expects
+            .get(&change.address)
+            .cloned()
+            .unwrap_or_default(),
+        needs: plan.changes_needed_by(&change.address),
+    });
+    Summary {
+        format: Summary::FORMAT,
+        id: plans::id_of(&digest),
+        digest,
+        author: holder.who().to_owned(),
+        user: holder.user.clone(),
+        host: holder.host.name().to_owned(),
+        actor: header.actor,
+        reason: header.reason,
+        command: header.command,
+        created: now,
+        expires: now + ttl,
+        lineage: header.lineage,
+        tags: Tags {
+            values: header.tags,
+            system: header.inject_vars,
+        },
+        mode: header.mode.as_str().to_owned(),
+        summary: Counts {
+            add: plan.summary.add,
+            change: plan.summary.change,
+            destroy: plan.summary.destroy,
+        },
+        changes: changes.collect(),
+        reads: plan.reads.clone(),
+        outputs: plan.outputs.keys().cloned().collect(),
+        policies: plan.policies.clone(),
+        key: None,
+        signature: None,
+    }
+}
+
+/// Warns of the open stored plans that change a resource of this plan.
+pub(crate) fn warn_of_overlaps(context: &Context, locker: &Locker, plan: &Plan) {
+    let own: BTreeSet<&Address> = plan
+        .changes
+        .iter()
+        .filter(|change| change.is_change())
+        .map(|change| &change.address)
+        .collect();
+    if own.is_empty() {
+        return;
+    }
+    let look = async {
+        let listing = locker.state().plan_summaries().await?;
+        let mut troubles = Vec::from_iter(listing.unreadable.into_iter().map(|(_, error)| error));
+        for summary in listing
+            .found
+            .iter()
+            .filter(|summary| summary.counted().any(|addr| own.contains(addr)))
+        {
+            let Ok(stored) = locker
+                .judge_plan(summary)
+                .await
+                .map_err(|error| troubles.push(error))
+            else {
+                continue;
+            };
+            let is_shared = |addr: &&Address| {
+                own.contains(addr) && !stored.progress.applied.contains_key(*addr)
+            };
+            let shared: BTreeSet<&Address> = summary.counted().filter(is_shared).collect();
+            if stored.status.is_open() && !shared.is_empty() {
+                context.screen.warn(&format!(
+                    "{} by {} also changes {}",
+                    summary.id,
+                    summary.author,
+                    few(shared, 20)
+                ));
+            }
+        }
+        troubles.pop().map_or(Ok(()), Err)
+    };
+    if let Err(failure) = context.wait(look) {
+        context.tell_broken(
+            "not all stored plans were compared with this one",
+            &failure.errors,
+        );
+    }
+}

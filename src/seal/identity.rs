@@ -1,0 +1,111 @@
+//! The secret keys of a person or job, and signatures.
+
+use crate::{Member, from_base64, random_key, to_base64};
+use age::secrecy::ExposeSecret;
+use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
+use pravo_state::policy::Role;
+use sha2::{Digest, Sha256};
+
+/// The comments of an identity file that hold the name and the signing key. `age` reads the rest.
+const NAME: &str = "# name: ";
+const SIGNING_KEY: &str = "# secret signing key: ";
+
+/// A key that decrypts and a key that signs.
+pub struct Identity {
+    name: String,
+    pub(crate) decrypting: age::pq::Identity,
+    signing: SigningKey,
+}
+
+impl Identity {
+    /// Makes new keys.
+    ///
+    /// # Errors
+    /// A name that a line of the readers file can't hold.
+    pub fn generate(name: &str) -> Result<Self, String> {
+        if name.is_empty()
+            || name.contains(|c: char| c.is_whitespace() || c.is_control() || c == '#')
+        {
+            return Err(format!(
+                "{name:?} is no name for a key; want one word, such as ada or ci-prod"
+            ));
+        }
+        Ok(Self {
+            name: name.to_owned(),
+            decrypting: age::pq::Identity::generate(),
+            signing: SigningKey::from_bytes(&random_key()),
+        })
+    }
+
+    /// Reads the text of an identity file.
+    pub fn parse(text: &str) -> Option<Self> {
+        let lines = || text.lines().map(str::trim);
+        let after = |start: &str| lines().find_map(|line| line.strip_prefix(start));
+        Some(Self {
+            name: after(NAME)?.to_owned(),
+            decrypting: lines().find_map(|line| line.parse().ok())?,
+            signing: SigningKey::from_bytes(&from_base64(after(SIGNING_KEY)?)?),
+        })
+    }
+
+    /// The text of its file, which is a secret.
+    pub fn to_text(&self) -> String {
+        let (signing, decrypting) = (
+            to_base64(self.signing.as_bytes()),
+            self.decrypting.to_string(),
+        );
+        format!(
+            "{NAME}{}\n{SIGNING_KEY}{signing}\n{}\n",
+            self.name,
+            decrypting.expose_secret()
+        )
+    }
+
+    /// Its public keys.
+    pub fn member(&self) -> Member {
+        Member {
+            name: self.name.clone(),
+            recipient: self.decrypting.to_public().to_string(),
+            key: self.key(),
+            role: Role::Reader,
+        }
+    }
+
+    /// The public key that verifies its signatures.
+    pub fn key(&self) -> String {
+        format!("ed25519:{}", to_base64(self.signing.verifying_key()))
+    }
+
+    pub(crate) fn sign(&self, purpose: &str, parts: &[&[u8]]) -> String {
+        to_base64(self.signing.sign(&message(purpose, parts)).to_bytes())
+    }
+}
+
+/// A public key that verifies signatures.
+#[derive(Clone)]
+pub(crate) struct Verifier(VerifyingKey);
+
+impl Verifier {
+    pub(crate) fn parse(key: &str) -> Option<Self> {
+        let key = VerifyingKey::from_bytes(&from_base64(key.strip_prefix("ed25519:")?)?).ok()?;
+        (!key.is_weak()).then_some(Self(key))
+    }
+
+    pub(crate) fn verifies(&self, purpose: &str, parts: &[&[u8]], signature: &str) -> bool {
+        let signature = from_base64(signature).map(|bytes| Signature::from_bytes(&bytes));
+        signature.is_some_and(|signature| {
+            self.0
+                .verify_strict(&message(purpose, parts), &signature)
+                .is_ok()
+        })
+    }
+}
+
+/// The bytes that are signed. The purpose keeps a signature from standing for something else.
+fn message(purpose: &str, parts: &[&[u8]]) -> Vec<u8> {
+    let digest = parts
+        .iter()
+        .fold(Sha256::new(), Digest::chain_update)
+        .finalize();
+    [b"pravo ", purpose.as_bytes(), b" 1\n", &digest].concat()
+}

@@ -1,0 +1,87 @@
+//! Signatures on stored plans: of the key that stored one, and of those that approve it.
+
+use crate::{Member, READERS_FILE, Sealed};
+use pravo_state::Time;
+use pravo_state::policy::{Approval, Role};
+use pravo_store::Error;
+use pravo_store::plans::Summary;
+use serde_json::json;
+
+impl Sealed {
+    /// Signs a plan as its author.
+    pub fn sign_plan(&self, summary: &mut Summary) {
+        let identity = &self.access.identity;
+        summary.signature = Some(identity.sign("plan", &[authored(summary).as_bytes()]));
+        summary.key = Some(identity.key());
+    }
+
+    /// The member who stored a plan. A key outside of the roster would let its holder approve the
+    /// plan as somebody else.
+    ///
+    /// # Errors
+    /// Fails unless a present member has signed it.
+    pub fn author_of(&self, summary: &Summary) -> Result<Member, String> {
+        let signature = summary.signature.as_deref().unwrap_or_default();
+        let author = summary.key.as_ref().and_then(|key| self.member(key));
+        let author =
+            author.filter(|author| author.has_signed("plan", &authored(summary), signature));
+        author.ok_or_else(|| {
+            format!(
+                "{} is not signed by a key in {READERS_FILE}; store the plan again",
+                summary.id
+            )
+        })
+    }
+
+    /// Signs an approval of a plan.
+    ///
+    /// # Errors
+    /// Fails if the identity is no writer.
+    pub fn approve(&self, summary: &Summary, at: Time) -> Result<Approval, Error> {
+        let Member { name, key, .. } = self.acting_as(Role::Writer)?;
+        let signature = self
+            .access
+            .identity
+            .sign("approval", &[approved(summary, at).as_bytes()]);
+        Ok(Approval {
+            name,
+            key,
+            at,
+            signature,
+        })
+    }
+
+    /// The member who gave an approval.
+    ///
+    /// # Errors
+    /// The reason why it does not count.
+    pub fn approver(&self, summary: &Summary, approval: &Approval) -> Result<Member, &'static str> {
+        let member = self
+            .member(&approval.key)
+            .filter(|member| member.role >= Role::Writer);
+        let member = member.ok_or("its key is no writer or admin any more")?;
+        let is_sound = member.has_signed(
+            "approval",
+            &approved(summary, approval.at),
+            &approval.signature,
+        );
+        is_sound
+            .then_some(member)
+            .ok_or("it is no signature of this plan")
+    }
+}
+
+fn authored(summary: &Summary) -> String {
+    json!([
+        summary.lineage,
+        summary.digest,
+        summary.author,
+        summary.created,
+        summary.expires
+    ])
+    .to_string()
+}
+
+fn approved(summary: &Summary, at: Time) -> String {
+    json!([summary.lineage, summary.digest, at]).to_string()
+}

@@ -1,0 +1,283 @@
+//! Seals a state, changes its keys, or unseals it.
+//!
+//! Each first writes a roster that names the work, then rewrites one object after another, then
+//! ends the work in the roster. So the same command goes on after a kill at any point.
+
+use crate::roster::{Keys, Phase, ROSTER, Roster};
+use crate::sealed::{FOLDERS, acting_as, no_roster};
+use crate::{Access, Member, READERS_FILE, Readers, envelope, file, random_key};
+use futures_util::{StreamExt, stream};
+use pravo_state::meta::{FORMAT, SEALED_FORMAT};
+use pravo_state::policy::Role;
+use pravo_state::{LockKind, Meta, Record, Standing};
+use pravo_store::{
+    Ending, Error, Locker, META, OUTPUTS, Purpose, RECORDS, Refusal, State, Written,
+};
+
+/// How many objects are rewritten at once.
+const AT_ONCE: usize = 16;
+
+/// The work to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Work {
+    /// Seals a clear state for the readers file.
+    Init,
+    /// Seals everything with a new key, for the readers file.
+    Rekey,
+    /// Writes everything in the clear.
+    Off,
+}
+
+/// The outcome of the work.
+#[derive(Debug, Default)]
+pub struct Outcome {
+    /// The number of objects that were rewritten.
+    pub rewritten: usize,
+    /// The reason for each object that is still to do.
+    pub left: Vec<Refusal>,
+    /// The members who can't read the state any more.
+    pub removed: Vec<Member>,
+}
+
+/// Does the work on a state, whose objects the locker has as they lie in their place.
+///
+/// # Errors
+/// Fails before anything is written if the identity is no admin or would not stay one.
+pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome, Refusal> {
+    let state = locker.state();
+    let old = Keys::read(state, access).await?;
+    refuse_unfit(state, access, old.as_ref(), work)?;
+    refuse_running(locker, work).await?;
+    let roster = next_roster(state, access, old.as_ref(), work)?;
+    let keys = Keys::write(state, roster, access, old.as_ref().map(|old| &old.version)).await?;
+    write_head(state, Some(&keys)).await?;
+    // A command that takes its locks from now on sees the new head before it changes anything.
+    refuse_running(locker, work).await?;
+
+    let mut outcome = Rewriter {
+        locker,
+        access,
+        keys: &keys,
+        work,
+    }
+    .all()
+    .await?;
+    let Roster {
+        former,
+        members,
+        version,
+        ..
+    } = &keys.roster;
+    outcome.removed = former
+        .0
+        .iter()
+        .filter(|old| members.0.iter().all(|new| new.recipient != old.recipient))
+        .cloned()
+        .collect();
+    if !outcome.left.is_empty() {
+        return Ok(outcome);
+    }
+    if work == Work::Off {
+        write_head(state, None).await?;
+        state.objects().delete(ROSTER, &keys.version).await?;
+    } else {
+        let roster = Roster {
+            version: version + 1,
+            phase: Phase::Sealed,
+            former: Readers::default(),
+            ..keys.roster.clone()
+        };
+        write_head(
+            state,
+            Some(&Keys::write(state, roster, access, Some(&keys.version)).await?),
+        )
+        .await?;
+    }
+    Ok(outcome)
+}
+
+fn refuse_unfit(
+    state: &State,
+    access: &Access,
+    old: Option<&Keys>,
+    work: Work,
+) -> Result<(), Error> {
+    let (own, is_sealed) = (
+        access.identity.member(),
+        state.meta().is_some_and(|meta| meta.sealed),
+    );
+    let member = match old {
+        Some(old) => old.member(&access.readers, &own.key),
+        None if is_sealed => return Err(no_roster(state)),
+        None => access.readers.find(&own.key).cloned(),
+    };
+    acting_as(state, member, Role::Admin)?;
+    if access
+        .readers
+        .find(&own.key)
+        .is_some_and(|listed| listed.recipient != own.recipient)
+    {
+        return Err(state.unfit(format!(
+            "would lock you out: your line in {READERS_FILE} has another recipient than \
+             \"pravo id show\""
+        )));
+    }
+    match (work, old.map(|old| old.roster.phase)) {
+        (Work::Init, Some(Phase::Sealed | Phase::Rekeying)) => {
+            Err(state.unfit("is sealed already; \"pravo protect rekey\" changes its readers"))
+        }
+        (Work::Rekey | Work::Off, None) => Err(state.unfit("is not sealed")),
+        (Work::Rekey, Some(Phase::Sealing | Phase::Unsealing)) => Err(state.unfit(
+            "is sealed in part; finish with \"pravo protect init\" or \"pravo protect off\"",
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// A running apply can follow a new key, but not a change between clear and sealed.
+async fn refuse_running(locker: &Locker, work: Work) -> Result<(), Refusal> {
+    let locks = locker.state().locks().await?.into_iter();
+    let mut live = locks
+        .filter(|lock| lock.kind == LockKind::Lock && locker.standing(lock) != Standing::Stale);
+    match live.next().filter(|_| work != Work::Rekey) {
+        Some(lock) => Err(Refusal::Held {
+            lock: Box::new(lock.value),
+            others: live.count(),
+        }),
+        None => Ok(()),
+    }
+}
+
+fn next_roster(
+    state: &State,
+    access: &Access,
+    old: Option<&Keys>,
+    work: Work,
+) -> Result<Roster, Error> {
+    let phase = match work {
+        Work::Init => Phase::Sealing,
+        Work::Rekey => Phase::Rekeying,
+        Work::Off => Phase::Unsealing,
+    };
+    let (mut epochs, mut former, mut version) = (Vec::new(), Readers::default(), 1);
+    if let Some(Keys {
+        roster,
+        epochs: keys,
+        ..
+    }) = old
+    {
+        version += roster.version;
+        if work == Work::Off || (roster.phase, &roster.members) == (phase, &access.readers) {
+            return Ok(Roster {
+                version,
+                phase,
+                ..roster.clone()
+            });
+        }
+        epochs.clone_from(keys);
+        let earlier = roster.former.0.iter().chain(&roster.members.0);
+        former.0.extend(
+            earlier
+                .filter(|member| !access.readers.0.contains(member))
+                .cloned(),
+        );
+    }
+    epochs.push(random_key());
+    let keys = file::seal(&access.readers, epochs.as_flattened())
+        .map_err(|error| state.unfit(format!("got no key: {error}")))?;
+    Ok(Roster {
+        lineage: state.lineage().unwrap_or_default().to_owned(),
+        version,
+        phase,
+        members: access.readers.clone(),
+        former,
+        keys: String::from_utf8_lossy(&keys).into_owned(),
+    })
+}
+
+/// Marks the head as sealed under a roster, or as clear.
+async fn write_head(state: &State, keys: Option<&Keys>) -> Result<(), Error> {
+    let head = state
+        .objects()
+        .get(META)
+        .await?
+        .ok_or_else(|| state.conflict(META))?;
+    let mut meta = Meta::parse(&head.bytes).map_err(|_| state.conflict(META))?;
+    meta.sealed = keys.is_some();
+    meta.format = if meta.sealed { SEALED_FORMAT } else { FORMAT };
+    meta.rest.remove("roster");
+    meta.rest
+        .extend(keys.map(|keys| ("roster".to_owned(), keys.roster.version.into())));
+    match state
+        .objects()
+        .put(META, meta.to_text().into(), Some(&head.version))
+        .await?
+    {
+        Written::Done(_) => Ok(()),
+        Written::Refused => Err(state.conflict(META)),
+    }
+}
+
+struct Rewriter<'a> {
+    locker: &'a Locker,
+    access: &'a Access,
+    keys: &'a Keys,
+    work: Work,
+}
+
+impl Rewriter<'_> {
+    async fn all(&self) -> Result<Outcome, Error> {
+        let mut names = vec![OUTPUTS.to_owned()];
+        for folder in FOLDERS {
+            names.extend(self.locker.state().keys(folder, ".json").await?);
+        }
+        let mut results = stream::iter(&names)
+            .map(|key| self.one(key))
+            .buffered(AT_ONCE);
+        let mut outcome = Outcome::default();
+        while let Some(result) = results.next().await {
+            match result {
+                Ok(is_rewritten) => outcome.rewritten += usize::from(is_rewritten),
+                Err(why) => outcome.left.push(why),
+            }
+        }
+        Ok(outcome)
+    }
+
+    /// Rewrites an object unless it is as it should be; whether it did.
+    async fn one(&self, key: &str) -> Result<bool, Refusal> {
+        let (state, keys) = (self.locker.state(), self.keys);
+        let broken = |problem| state.broken(key, problem);
+        let wanted = (self.work != Work::Off).then_some(keys.epochs.len());
+        let Some(object) = state
+            .objects()
+            .get(key)
+            .await?
+            .filter(|object| envelope::epoch(&object.bytes) != wanted)
+        else {
+            return Ok(false);
+        };
+        let clear = match (self.work, envelope::epoch(&object.bytes)) {
+            (Work::Init, None) => object.bytes,
+            _ => keys.open(key, &object.bytes).map_err(broken)?,
+        };
+        let bytes = match self.work {
+            Work::Off => clear.clone(),
+            _ => keys
+                .seal(&self.access.identity, key, &clear)
+                .map_err(broken)?,
+        };
+        // Applies go on during a rekey, and write over the very bytes that they have read.
+        let mut held = Vec::new();
+        if self.work == Work::Rekey && key.starts_with(RECORDS) {
+            let addr = Record::parse(&clear).map_err(broken)?.addr;
+            held.push(self.locker.acquire(&addr, &Purpose::default()).await?);
+        }
+        let written = state.objects().put(key, bytes, Some(&object.version)).await;
+        self.locker.release_all(held, Ending::Nothing).await?;
+        match written? {
+            Written::Done(_) => Ok(true),
+            Written::Refused => Err(state.conflict(key).into()),
+        }
+    }
+}

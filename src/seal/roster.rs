@@ -1,0 +1,199 @@
+//! The roster, `access/roster.json`: the members of a state, and its keys wrapped for them.
+
+use crate::identity::Verifier;
+use crate::{Identity, Member, READERS_FILE, Readers, file};
+use pravo_state::policy::Role;
+use pravo_state::{hash, json};
+use pravo_store::{Error, State, Version, Written};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use std::collections::HashMap;
+
+pub(crate) const ROSTER: &str = "access/roster.json";
+
+/// The keys and the trust of a command, all from outside of the state.
+pub struct Access {
+    /// The identity that acts.
+    pub identity: Identity,
+    /// The readers file of the checkout.
+    pub readers: Readers,
+    /// The newest roster that this machine has seen of the state.
+    pub seen: Option<Seen>,
+    /// The file that keeps it, for messages.
+    pub seen_file: String,
+}
+
+/// The marks by which an older or a foreign roster is known.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Seen {
+    version: u64,
+    /// A digest of the first store key, which every later roster holds too.
+    origin: String,
+}
+
+/// The work on the state's objects that has to be finished.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Phase {
+    Sealing,
+    Sealed,
+    Rekeying,
+    Unsealing,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Roster {
+    pub(crate) lineage: String,
+    pub(crate) version: u64,
+    pub(crate) phase: Phase,
+    pub(crate) members: Readers,
+    /// Earlier members, whose signatures count on objects that a rekey has not reached yet.
+    pub(crate) former: Readers,
+    /// A file of `age` with the store keys of all epochs.
+    pub(crate) keys: String,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Signed<'a> {
+    #[serde(borrow)]
+    roster: &'a RawValue,
+    signer: String,
+    signature: String,
+}
+
+/// A roster that was verified, with its store keys.
+pub(crate) struct Keys {
+    pub(crate) roster: Roster,
+    /// The key of each epoch, from epoch 1.
+    pub(crate) epochs: Vec<[u8; 32]>,
+    /// The keys that may sign objects, each with the last epoch in which it may.
+    pub(crate) signers: HashMap<String, (Verifier, usize)>,
+    pub(crate) version: Version,
+}
+
+impl Keys {
+    /// Reads, verifies and unwraps the roster of a state, if it has one.
+    pub(crate) async fn read(state: &State, access: &Access) -> Result<Option<Self>, Error> {
+        let Some(object) = state.objects().get(ROSTER).await? else {
+            return Ok(None);
+        };
+        let roster = verified(&object.bytes, &access.readers)
+            .map_err(|problem| state.broken(ROSTER, problem))?;
+        if state.lineage() != Some(&roster.lineage) {
+            return Err(state.broken(
+                ROSTER,
+                "belongs to another state; put it back from a copy of this one",
+            ));
+        }
+        let keys = Self::unwrap(state, roster, access, object.version)?;
+        let (now, file) = (keys.seen(), &access.seen_file);
+        let problem = match &access.seen {
+            Some(seen) if seen.origin != now.origin => "has other keys than",
+            Some(seen) if seen.version > now.version => "is older than",
+            _ => return Ok(Some(keys)),
+        };
+        Err(state.broken(
+            ROSTER,
+            format!(
+                "{problem} the one that this machine has seen; if an admin replaced the state, \
+             remove {file}"
+            ),
+        ))
+    }
+
+    fn unwrap(
+        state: &State,
+        roster: Roster,
+        access: &Access,
+        version: Version,
+    ) -> Result<Self, Error> {
+        let clear = file::open(&access.identity, roster.keys.as_bytes()).map_err(|problem| {
+            state.unfit(format!(
+                "{problem}; an admin has to put the key into {READERS_FILE} and run \"pravo \
+                 protect rekey\""
+            ))
+        })?;
+        let (epochs @ [_, ..], []) = clear.as_chunks::<32>() else {
+            return Err(state.broken(ROSTER, "holds no whole keys"));
+        };
+        let mut signers = HashMap::new();
+        for (readers, last) in [
+            (&roster.former, epochs.len() - 1),
+            (&roster.members, epochs.len()),
+        ] {
+            let writers = readers
+                .0
+                .iter()
+                .filter(|member| member.role >= Role::Writer);
+            signers.extend(writers.filter_map(|member| {
+                Some((member.key.clone(), (Verifier::parse(&member.key)?, last)))
+            }));
+        }
+        Ok(Self {
+            roster,
+            epochs: epochs.to_vec(),
+            signers,
+            version,
+        })
+    }
+
+    /// Signs and writes a roster, after it has shown that the signer can open it.
+    pub(crate) async fn write(
+        state: &State,
+        roster: Roster,
+        access: &Access,
+        over: Option<&Version>,
+    ) -> Result<Self, Error> {
+        let raw = serde_json::value::to_raw_value(&roster).expect("a roster has names as keys");
+        let keys = Self::unwrap(state, roster, access, Version::new(""))?;
+        let signature = access.identity.sign("roster", &[raw.get().as_bytes()]);
+        let text = json::pretty(&Signed {
+            roster: &raw,
+            signer: access.identity.key(),
+            signature,
+        });
+        match state.objects().put(ROSTER, text.into(), over).await? {
+            Written::Done(version) => Ok(Self { version, ..keys }),
+            Written::Refused => Err(state.conflict(ROSTER)),
+        }
+    }
+
+    pub(crate) fn seen(&self) -> Seen {
+        Seen {
+            version: self.roster.version,
+            origin: hash::sha256_hex(&[b"pravo origin 1\n", &self.epochs[0][..]].concat()),
+        }
+    }
+
+    /// The member with a key, in the weaker of its roles in the roster and in the readers file. So
+    /// an edit of the file takes rights away at once, and gives them only through an admin.
+    pub(crate) fn member(&self, readers: &Readers, key: &str) -> Option<Member> {
+        let member = self.roster.members.find(key)?;
+        Some(Member {
+            role: member.role.min(readers.find(key)?.role),
+            ..member.clone()
+        })
+    }
+}
+
+fn verified(bytes: &[u8], readers: &Readers) -> Result<Roster, String> {
+    let Signed {
+        roster,
+        signer,
+        signature,
+    } = json::parse(bytes)?;
+    let Some(admin) = readers
+        .find(&signer)
+        .filter(|member| member.role == Role::Admin)
+    else {
+        return Err(format!(
+            "is signed by {signer:?}, which is no admin in {READERS_FILE}; update the \
+             checkout. To remove that admin, another one runs \"pravo protect rekey\" before \
+             the line is changed"
+        ));
+    };
+    if !admin.has_signed("roster", roster.get(), &signature) {
+        return Err("has a wrong signature; put it back from a copy of the state".to_owned());
+    }
+    json::parse(roster.get().as_bytes())
+}

@@ -1,0 +1,206 @@
+//! Unifies a rule with the document of a plan.
+
+use crate::SpecErrors;
+use crate::specification::show::sound;
+use crate::view::{Shape, View, evaluating};
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::error::ErrId;
+use pravo_cue::eval::package::PackageSource;
+use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::eval::vertex::VId;
+use pravo_cue::print::{DataStyle, JsonStyle, to_data, write_json};
+use pravo_cue::syntax::parser::{Options, parse_file};
+use pravo_state::policy::{Demand, Role};
+use serde_json::Value;
+use std::sync::Arc;
+
+const UNKNOWN: &str = r#"{"$unknown":true}"#;
+
+/// An unknown value that conflicts with a demand for fields as well.
+const CLOSED_UNKNOWN: &str = r#"{"$unknown":true,[!="$unknown"]:_|_}"#;
+
+/// The findings of a rule that lets a plan pass.
+#[derive(Debug, Default)]
+pub struct Judgement {
+    /// The approvals that it asks for.
+    pub demand: Option<Demand>,
+    /// A field that it sets and the plan lacks. That is no conflict, and often a typing error.
+    pub unmatched: Option<String>,
+}
+
+/// Judges the document of a plan by the source of a rule.
+///
+/// # Errors
+/// A line for each conflict. A rule that can't be decided refuses the plan too.
+pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
+    let explain =
+        |errors| Vec::from_iter(lines(errors).iter().map(|line| explained(line, document)));
+    let fields = document.as_object().into_iter().flatten();
+    let plan: String = fields
+        .map(|(name, value)| format!("{name:?}: {value}\n"))
+        .collect();
+    let plan = plan.replace(UNKNOWN, CLOSED_UNKNOWN);
+    let mut view = evaluate(source, plan.replace('\u{feff}', "\\ufeff")).map_err(explain)?;
+    let root = view.root();
+    validate(&mut view, root).map_err(explain)?;
+    let mut branches = view.alternatives(root);
+    branches.extend(view.composite(root));
+    let mut demands = Vec::new();
+    for branch in &branches {
+        demands.extend(demand(&mut view, *branch)?);
+    }
+    Ok(Judgement {
+        demand: Demand::strongest(demands),
+        unmatched: branches
+            .iter()
+            .find_map(|branch| unmatched(&view, *branch, document, "")),
+    })
+}
+
+/// Refuses a rule that no plan can satisfy, as it is no struct or does not stand alone.
+pub(super) fn check(source: &str) -> Result<(), String> {
+    let checked = evaluate(source, "format: 1".to_owned()).and_then(|mut view| view.evaluate());
+    checked.map_err(|errors| format!("no plan can satisfy it: {}", lines(errors).join("; ")))
+}
+
+fn evaluate(rule: &str, plan: String) -> Result<View, SpecErrors> {
+    let (mut ev, mut files) = (Evaluator::new(Arc::new(StandardLibrary)), Vec::new());
+    for (name, text) in [("rule", rule.to_owned()), ("plan", plan)] {
+        let file = ev
+            .sources
+            .add(name, text)
+            .map_err(|_| SpecErrors::with_detail("", format!("the {name} is too large")))?;
+        let parsed = parse_file(&ev.sources, file, &mut ev.names, &Options::default());
+        files.push(Arc::new(sound(&ev, parsed, "")?));
+    }
+    let package = ev.add_package(PackageSource {
+        id: "_".to_owned(),
+        files,
+        ..PackageSource::default()
+    });
+    let package = package.map_err(|messages| evaluating(&ev, ev.message_reports(&messages), ""))?;
+    let root = ev.root(package);
+    ev.finalize(root);
+    Ok(View::new(ev, package, String::new()))
+}
+
+/// Finds conflicts, missing required fields and references that lead nowhere. Of alternatives that
+/// are left over, one has to be free of all three.
+fn validate(view: &mut View, top: VId) -> Result<(), SpecErrors> {
+    let error = view.ev.validate(
+        top,
+        Config {
+            required: true,
+            incomplete: true,
+            all: true,
+            ..Config::default()
+        },
+    );
+    if error != ErrId::default() {
+        return Err(evaluating(&view.ev, view.ev.reports(error), ""));
+    }
+    let mut open = vec![top];
+    while let Some(v) = open.pop() {
+        let results = view
+            .alternatives(v)
+            .into_iter()
+            .map(|branch| validate(view, branch));
+        results.reduce(Result::or).transpose()?;
+        open.extend(view.children(v));
+    }
+    Ok(())
+}
+
+fn demand(view: &mut View, top: VId) -> Result<Option<Demand>, Vec<String>> {
+    let Some(field) = view.named(top, "approvals") else {
+        return Ok(None);
+    };
+    let data = to_data(
+        &view.ev,
+        Val::bare(Data::Vertex(field)),
+        DataStyle::default(),
+    )
+    .ok();
+    let text = data.map(|data| {
+        write_json(
+            &data,
+            JsonStyle {
+                indent: None,
+                escape_html: false,
+            },
+        )
+    });
+    match text.and_then(|text| serde_json::from_str::<Demand>(&text).ok()) {
+        Some(demand) if demand.role >= Role::Writer => Ok(Some(demand)),
+        _ => Err(vec![
+            r#"approvals: want {min: N, role?: "writer" | "admin", self?: bool}"#.to_owned(),
+        ]),
+    }
+}
+
+/// The path of the first field that the rule has added to the document.
+fn unmatched(view: &View, v: VId, given: &Value, path: &str) -> Option<String> {
+    let is_list = matches!(view.shape(v), Shape::List(_));
+    view.children(v)
+        .into_iter()
+        .enumerate()
+        .find_map(|(index, child)| {
+            let name = if is_list {
+                index.to_string()
+            } else {
+                view.label(view.ev.label(child))
+            };
+            match step(given, &name) {
+                Some(inner) => unmatched(view, child, inner, &format!("{path}{name}.")),
+                None if path.is_empty() && name == "approvals" => None,
+                // A create has no `before`, and a delete no `after`.
+                None if given.get("action").is_some() && ["before", "after"].contains(&&*name) => {
+                    None
+                }
+                None => Some(format!("{path}{name}")),
+            }
+        })
+}
+
+fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
+    value
+        .get(name)
+        .or_else(|| value.get(name.parse::<usize>().ok()?))
+}
+
+/// The messages without their positions, which are in texts that nobody has written.
+fn lines(errors: SpecErrors) -> Vec<String> {
+    let lines = errors
+        .0
+        .iter()
+        .flat_map(|error| error.detail.lines())
+        .filter(|line| !line.starts_with(' '));
+    lines
+        .map(|line| line.trim_end_matches(':').to_owned())
+        .collect()
+}
+
+/// Adds to a message which resource its path means, and whether the value there is unknown.
+fn explained(line: &str, document: &Value) -> String {
+    let Some((path, problem)) = line.split_once(": ") else {
+        return line.to_owned();
+    };
+    let on_path = path.split('.').scan(document, |value, name| {
+        *value = step(value, name.trim_matches('"'))?;
+        Some(*value)
+    });
+    let on_path: Vec<&Value> = on_path.collect();
+    let owner = on_path
+        .get(1)
+        .and_then(|change| change["addr"].as_str())
+        .map(|addr| format!(" ({addr})"));
+    let is_unknown = on_path.iter().any(|value| value.get("$unknown").is_some());
+    let problem = if is_unknown {
+        "the value is known only after apply"
+    } else {
+        problem
+    };
+    format!("{path}{}: {problem}", owner.unwrap_or_default())
+}

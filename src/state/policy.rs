@@ -1,0 +1,140 @@
+//! Rules over plans as the state records them, `policies/A.json`.
+
+mod approvals;
+
+pub use approvals::{Approval, Approved, Demand, Role};
+
+use crate::{Address, Time, TransactionId, hash};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A rule over plans.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rule {
+    /// Its purpose, for people. May be empty.
+    pub description: String,
+    /// CUE that imports standard packages only.
+    pub source: String,
+}
+
+/// The rules of a specification, by address.
+pub type Rules = BTreeMap<Address, Rule>;
+
+/// The record of a policy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Policy {
+    /// Its path in the specification.
+    pub addr: Address,
+    /// The number of times it was written.
+    pub version: u64,
+    /// Its purpose.
+    pub description: String,
+    /// The source of its rule.
+    pub rule: String,
+    /// The SHA-256 of that source.
+    pub digest: String,
+    /// The transaction that wrote it.
+    pub txn: TransactionId,
+    /// The time of that.
+    pub updated_at: Time,
+    /// It judges no more. The record stays so that no version is used twice.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub removed: bool,
+}
+
+/// The records of a state's policies, by address.
+pub type Policies = BTreeMap<Address, Policy>;
+
+impl Policy {
+    /// Its rule, unless it was removed.
+    pub fn in_force(&self) -> Option<Rule> {
+        (!self.removed).then(|| Rule {
+            description: self.description.clone(),
+            source: self.rule.clone(),
+        })
+    }
+}
+
+/// A policy that a plan adds, changes or removes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PolicyChange {
+    /// Its path in the specification.
+    pub addr: Address,
+    /// The version that the plan found; 0 for none.
+    pub version: u64,
+    /// The rule in force.
+    pub before: Option<Rule>,
+    /// The declared rule.
+    pub after: Option<Rule>,
+}
+
+impl PolicyChange {
+    /// The changes that lead from the recorded policies to the declared ones.
+    pub fn between(recorded: &Policies, declared: &Rules) -> Vec<Self> {
+        let addrs: BTreeSet<&Address> = recorded.keys().chain(declared.keys()).collect();
+        let changes = addrs.into_iter().map(|addr| Self {
+            addr: addr.clone(),
+            version: recorded.get(addr).map_or(0, |policy| policy.version),
+            before: recorded.get(addr).and_then(Policy::in_force),
+            after: declared.get(addr).cloned(),
+        });
+        changes
+            .filter(|change| change.before != change.after)
+            .collect()
+    }
+
+    /// `added`, `changed` or `removed`.
+    pub fn action(&self) -> &'static str {
+        match (&self.before, &self.after) {
+            (None, _) => "added",
+            (_, None) => "removed",
+            _ => "changed",
+        }
+    }
+
+    /// Whether the record is already as the change would leave it.
+    pub fn is_done(&self, found: Option<&Policy>) -> bool {
+        found.and_then(Policy::in_force) == self.after
+    }
+
+    /// Says why the change no longer fits the record.
+    pub fn conflict(&self, found: Option<&Policy>) -> Option<String> {
+        let (now, Self { addr, version, .. }) = (found.map_or(0, |policy| policy.version), self);
+        (now != *version && !self.is_done(found)).then(|| {
+            format!("policy {addr} changed in state (version {now}, plan expected {version})")
+        })
+    }
+
+    /// The record that the change leaves.
+    pub fn record(&self, txn: &TransactionId, now: Time) -> Policy {
+        let Rule {
+            description,
+            source,
+        } = self
+            .after
+            .clone()
+            .or(self.before.clone())
+            .unwrap_or_default();
+        Policy {
+            addr: self.addr.clone(),
+            version: self.version + 1,
+            description,
+            digest: hash::sha256_hex(source.as_bytes()),
+            rule: source,
+            txn: txn.clone(),
+            updated_at: now,
+            removed: self.after.is_none(),
+        }
+    }
+
+    /// The approval that the change itself needs: no writer may end a rule that asks for approvals.
+    pub fn demand(&self) -> Option<Demand> {
+        let asks = self.before.as_ref()?.source.contains("approvals");
+        asks.then(|| Demand {
+            min: 1,
+            role: Role::Admin,
+            own: false,
+            by: vec![format!("{}@{}", self.addr, self.version)],
+        })
+    }
+}

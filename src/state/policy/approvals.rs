@@ -1,0 +1,138 @@
+//! The approvals that rules ask for, and those that an apply has.
+
+use crate::Time;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// The rights of a key in a sealed state, from the weakest.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// Opens the state.
+    Reader,
+    /// Also applies and approves.
+    #[default]
+    Writer,
+    /// Also changes the readers, and needs no approval.
+    Admin,
+}
+
+impl fmt::Display for Role {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Reader => "reader",
+            Self::Writer => "writer",
+            Self::Admin => "admin",
+        })
+    }
+}
+
+/// The field `approvals` that a rule adds to a plan.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Demand {
+    /// The number of distinct keys.
+    pub min: usize,
+    /// The weakest role that counts.
+    #[serde(default)]
+    pub role: Role,
+    /// Whether the key that stored the plan counts.
+    #[serde(default, rename = "self")]
+    pub own: bool,
+    /// The policies that ask.
+    #[serde(skip)]
+    pub by: Vec<String>,
+}
+
+impl Demand {
+    /// The demand that satisfies all of these.
+    pub fn strongest(all: impl IntoIterator<Item = Self>) -> Option<Self> {
+        all.into_iter()
+            .filter(|demand| demand.min > 0)
+            .reduce(|one, other| {
+                let mut by = [one.by, other.by].concat();
+                by.dedup();
+                Self {
+                    min: one.min.max(other.min),
+                    role: one.role.max(other.role),
+                    own: one.own && other.own,
+                    by,
+                }
+            })
+    }
+}
+
+impl fmt::Display for Demand {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let whose = match (self.min, self.role) {
+            (1, Role::Admin) => "approval by an admin",
+            (1, _) => "approval by a writer or an admin",
+            (_, Role::Admin) => "approvals by admins",
+            (_, _) => "approvals by writers or admins",
+        };
+        write!(f, "{} {whose} ({})", self.min, self.by.join(", "))
+    }
+}
+
+/// A signature over the digest of a stored plan.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Approval {
+    /// The name of the key at that time.
+    pub name: String,
+    /// The key that signed.
+    pub key: String,
+    /// The time.
+    pub at: Time,
+    /// The signature, in base64.
+    pub signature: String,
+}
+
+/// The approvals that an apply can show.
+#[derive(Clone, Debug, Default)]
+pub enum Approved {
+    /// None, as the state has no keys.
+    #[default]
+    Unsealed,
+    /// An admin applies, who needs none.
+    Admin,
+    /// None, as only a stored plan can hold them.
+    Unstored,
+    /// Those of a stored plan that were verified.
+    Stored {
+        /// The id of the plan.
+        id: String,
+        /// For each distinct key its role, and whether it stored the plan.
+        keys: Vec<(Role, bool)>,
+    },
+}
+
+impl Approved {
+    /// Says what is missing for a demand.
+    pub fn lack(&self, demand: &Demand) -> Option<String> {
+        let (min, by) = (demand.min, demand.by.join(", "));
+        let needs = format!(
+            "this plan needs {min} approval{} ({by})",
+            if min == 1 { "" } else { "s" }
+        );
+        match self {
+            Self::Admin => None,
+            Self::Unsealed => Some(format!(
+                "{needs}, and only a sealed state has keys that can approve; see \"pravo \
+                 protect init --help\""
+            )),
+            Self::Unstored => Some(format!("{needs}; store it with pravo plan --store")),
+            Self::Stored { id, keys } => {
+                let has = keys
+                    .iter()
+                    .filter(|(role, is_author)| *role >= demand.role && (demand.own || !is_author))
+                    .count();
+                let own = if demand.own {
+                    ""
+                } else {
+                    " The key that stored the plan does not count."
+                };
+                (has < min).then(|| format!("the plan {id} needs {demand} and has {has}.{own}"))
+            }
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! Plans that are stored in a state. Each is three objects: the plan and its summary never change,
+//! and its progress changes by compare-and-swap.
+//!
+//! The plan object is written last and deleted first, so a plan that is listed is whole.
+
+mod claims;
+mod collect;
+mod progress;
+mod status;
+mod summary;
+
+pub use claims::Unclaimed;
+pub use collect::Collection;
+pub use progress::{Claim, ClaimKind, Done, Progress};
+pub use status::{PlanStatus, Stored};
+pub use summary::{Counts, Entry, Summary, Tags};
+
+use crate::{Error, Kept, Listing, Object, State, Written};
+use pravo_state::{hash, json};
+use std::collections::BTreeSet;
+
+const PLAN: &str = "plan";
+const SUMMARY: &str = "meta";
+const PROGRESS: &str = "progress";
+
+/// The id of the plan with that digest.
+pub fn id_of(digest: &str) -> String {
+    format!("plan-{}", digest.get(..8).unwrap_or(digest))
+}
+
+fn key(id: &str, part: &str) -> String {
+    format!("plans/{id}.{part}.json")
+}
+
+/// The id and the part in a key, if it is one that pravo gives.
+fn split(key: &str) -> Option<(&str, &str)> {
+    let (id, part) = key
+        .strip_prefix("plans/")?
+        .strip_suffix(".json")?
+        .split_once('.')?;
+    let digits = id.strip_prefix("plan-")?;
+    let is_id = digits.len() == 8
+        && digits
+            .bytes()
+            .all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
+    (is_id && [PLAN, SUMMARY, PROGRESS].contains(&part)).then_some((id, part))
+}
+
+impl State {
+    /// Stores a plan.
+    ///
+    /// # Errors
+    /// Fails if another plan has the same id, or the state can't be written.
+    pub async fn store_plan(&self, summary: &Summary, plan: String) -> Result<(), Error> {
+        self.refuse_if_sealed_since().await?;
+        let id = &summary.id;
+        for (part, text) in [
+            (SUMMARY, json::pretty(summary)),
+            (PROGRESS, "{}\n".to_owned()),
+            (PLAN, plan),
+        ] {
+            if self.put(&key(id, part), text, None).await? == Written::Refused {
+                return Err(self.unfit(format!("has another plan with the id {id}; plan again")));
+            }
+        }
+        Ok(())
+    }
+
+    /// The ids of the stored plans.
+    ///
+    /// # Errors
+    /// A place that can't be read.
+    pub async fn plan_ids(&self) -> Result<BTreeSet<String>, Error> {
+        self.ids_with(&[PLAN]).await
+    }
+
+    async fn ids_with(&self, parts: &[&str]) -> Result<BTreeSet<String>, Error> {
+        let keys = self.keys("plans/", ".json").await?;
+        let found = keys
+            .iter()
+            .filter_map(|key| split(key))
+            .filter(|(_, part)| parts.contains(part));
+        Ok(found.map(|(id, _)| id.to_owned()).collect())
+    }
+
+    /// The summaries of the stored plans, newest first.
+    ///
+    /// # Errors
+    /// A place that can't be read.
+    pub async fn plan_summaries(&self) -> Result<Listing<Summary>, Error> {
+        let keys: Vec<String> = self
+            .plan_ids()
+            .await?
+            .iter()
+            .map(|id| key(id, SUMMARY))
+            .collect();
+        let mut all = self
+            .listing(&keys, |key, object| self.parse_summary(key, &object))
+            .await;
+        all.found
+            .sort_by_key(|summary| std::cmp::Reverse(summary.created));
+        Ok(all)
+    }
+
+    /// The summary of one plan.
+    ///
+    /// # Errors
+    /// Fails if it is gone or can't be read.
+    pub async fn plan_summary(&self, id: &str) -> Result<Summary, Error> {
+        self.parse_summary(&key(id, SUMMARY), &self.plan_part(id, SUMMARY).await?)
+    }
+
+    /// The bytes of a plan.
+    ///
+    /// # Errors
+    /// Fails if they are gone or are not those that were stored.
+    pub async fn plan_bytes(&self, summary: &Summary) -> Result<Vec<u8>, Error> {
+        let object = self.plan_part(&summary.id, PLAN).await?;
+        self.check_digest(summary, &object).map(|()| object.bytes)
+    }
+
+    fn check_digest(&self, summary: &Summary, plan: &Object) -> Result<(), Error> {
+        if hash::sha256_hex(&plan.bytes) == summary.digest {
+            return Ok(());
+        }
+        Err(self.broken(
+            &key(&summary.id, PLAN),
+            "was altered: its digest no longer matches its id",
+        ))
+    }
+
+    async fn plan_part(&self, id: &str, part: &str) -> Result<Object, Error> {
+        let key = key(id, part);
+        let found = self.objects().get(&key).await?;
+        found.ok_or_else(|| self.broken(&key, "is not there; the plan was removed, so plan again"))
+    }
+
+    fn parse_summary(&self, key: &str, object: &Object) -> Result<Summary, Error> {
+        let summary = Summary::parse(&object.bytes).map_err(|problem| self.broken(key, problem))?;
+        if split(key) != Some((&summary.id, SUMMARY)) || id_of(&summary.digest) != summary.id {
+            return Err(self.broken(key, "is the summary of another plan"));
+        }
+        Ok(summary)
+    }
+
+    async fn progress(&self, id: &str) -> Result<Kept<Progress>, Error> {
+        let Object { bytes, version } = self.plan_part(id, PROGRESS).await?;
+        let value =
+            Progress::parse(&bytes).map_err(|problem| self.broken(&key(id, PROGRESS), problem))?;
+        Ok(Kept { value, version })
+    }
+}

@@ -1,0 +1,217 @@
+//! Changes the progress of a stored plan: claims, applied changes and approvals.
+
+use super::{Claim, ClaimKind, Done, PROGRESS, PlanStatus, Progress, Stored, Summary, key};
+use crate::{Error, Locker, Version, Written};
+use pravo_state::policy::Approval;
+use pravo_state::{Address, Revision, TransactionId};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// How often a change starts over when other commands come between.
+const ROUNDS: u32 = 100;
+
+/// The reason why a plan was not claimed.
+#[derive(Debug)]
+pub enum Unclaimed {
+    /// Another command has a claim that excludes this one.
+    Held(Box<Claim>),
+    /// The plan has this status.
+    Closed(PlanStatus),
+    /// The state could not be read or written.
+    State(Error),
+}
+
+impl From<Error> for Unclaimed {
+    fn from(error: Error) -> Self {
+        Self::State(error)
+    }
+}
+
+impl Locker {
+    /// Claims a plan for an apply, so that no collection removes it.
+    ///
+    /// # Errors
+    /// Fails if the plan is applied, has expired or is being removed.
+    pub async fn claim_plan(
+        &self,
+        summary: &Summary,
+        addrs: Vec<Address>,
+    ) -> Result<(Claim, Stored), Unclaimed> {
+        let txn = Some(TransactionId::make(self.outside.as_ref()));
+        let claim = Claim {
+            addrs,
+            txn,
+            ..self.draft_claim(ClaimKind::Apply)
+        };
+        let stored = self
+            .change_judged(summary, |stored| match stored.status {
+                status @ (PlanStatus::Applied(_) | PlanStatus::Expired) => {
+                    Err(Unclaimed::Closed(status))
+                }
+                _ => stored.progress.add(&claim),
+            })
+            .await?;
+        Ok((claim, stored))
+    }
+
+    /// Shows that the command of a claim lives.
+    ///
+    /// # Errors
+    /// A state that can't be written.
+    pub async fn renew_claim(&self, id: &str, claim: &Claim) -> Result<Progress, Error> {
+        self.change_progress(id, |progress| {
+            progress.claims.retain(|other| other.nonce != claim.nonce);
+            progress.claims.push(Claim {
+                renewed_at: self.outside.now(),
+                ..claim.clone()
+            });
+        })
+        .await
+    }
+
+    /// Ends a claim and marks the changes that its apply made, each with the record that it left.
+    ///
+    /// # Errors
+    /// A state that can't be written. The claim then goes stale with its process.
+    pub async fn end_claim(
+        &self,
+        id: &str,
+        claim: &Claim,
+        done: &BTreeMap<Address, Revision>,
+        is_finished: bool,
+    ) -> Result<Progress, Error> {
+        let (at, txn) = (
+            self.outside.now(),
+            claim.txn.clone().unwrap_or_else(TransactionId::unknown),
+        );
+        self.change_progress(id, |progress| {
+            progress.claims.retain(|other| other.nonce != claim.nonce);
+            for (addr, left) in done {
+                progress.applied.insert(
+                    addr.clone(),
+                    Done {
+                        txn: txn.clone(),
+                        at,
+                        left: left.clone(),
+                    },
+                );
+            }
+            progress.finished = progress.finished.or(is_finished.then_some(at));
+        })
+        .await
+    }
+
+    /// Adds an approval, in place of an earlier one of its key.
+    ///
+    /// # Errors
+    /// Fails if nothing of the plan can be applied any more.
+    pub async fn approve_plan(
+        &self,
+        summary: &Summary,
+        approval: &Approval,
+    ) -> Result<Stored, Unclaimed> {
+        self.change_judged(
+            summary,
+            |Stored {
+                 status, progress, ..
+             }| {
+                if !status.is_open() {
+                    return Err(Unclaimed::Closed(*status));
+                }
+                progress.refuse(|other| other.kind == ClaimKind::Remove)?;
+                progress.approvals.retain(|other| other.key != approval.key);
+                progress.approvals.push(approval.clone());
+                Ok(())
+            },
+        )
+        .await
+    }
+
+    pub(super) fn draft_claim(&self, kind: ClaimKind) -> Claim {
+        let (holder, now) = (self.holder().clone(), self.outside.now());
+        Claim {
+            nonce: self.nonce(),
+            kind,
+            pid: holder.pid,
+            pid_start: holder.pid_start,
+            host: holder.host,
+            user: holder.user,
+            actor: holder.actor,
+            command: holder.command,
+            addrs: Vec::new(),
+            txn: None,
+            since: now,
+            renewed_at: now,
+        }
+    }
+
+    /// Changes the progress by the status of the plan, which is judged anew in each round.
+    pub(super) async fn change_judged(
+        &self,
+        summary: &Summary,
+        change: impl Fn(&mut Stored) -> Result<(), Unclaimed>,
+    ) -> Result<Stored, Unclaimed> {
+        for round in 0..ROUNDS {
+            let mut stored = self.judge_plan(summary).await?;
+            change(&mut stored)?;
+            if self
+                .swap(&summary.id, &stored.progress, &stored.version, round)
+                .await?
+            {
+                return Ok(stored);
+            }
+        }
+        Err(self.state().conflict(&key(&summary.id, PROGRESS)).into())
+    }
+
+    async fn change_progress(
+        &self,
+        id: &str,
+        change: impl Fn(&mut Progress),
+    ) -> Result<Progress, Error> {
+        for round in 0..ROUNDS {
+            let mut kept = self.state().progress(id).await?;
+            change(&mut kept.value);
+            if self.swap(id, &kept.value, &kept.version, round).await? {
+                return Ok(kept.value);
+            }
+        }
+        Err(self.state().conflict(&key(id, PROGRESS)))
+    }
+
+    /// Writes the progress over a version; whether it did. The loser of a race pauses.
+    async fn swap(
+        &self,
+        id: &str,
+        progress: &Progress,
+        over: &Version,
+        round: u32,
+    ) -> Result<bool, Error> {
+        let written = self
+            .state()
+            .put(&key(id, PROGRESS), progress.to_text(id), Some(over))
+            .await?;
+        if written == Written::Refused {
+            tokio::time::sleep(self.jittered(Duration::from_millis(5) * round)).await;
+        }
+        Ok(written != Written::Refused)
+    }
+}
+
+impl Progress {
+    /// Adds a claim unless another one excludes it.
+    pub(super) fn add(&mut self, claim: &Claim) -> Result<(), Unclaimed> {
+        // It is there already if the answer to an earlier round was lost.
+        self.claims.retain(|other| other.nonce != claim.nonce);
+        self.refuse(|other| [other.kind, claim.kind].contains(&ClaimKind::Remove))?;
+        self.claims.push(claim.clone());
+        Ok(())
+    }
+
+    fn refuse(&self, excludes: impl Fn(&Claim) -> bool) -> Result<(), Unclaimed> {
+        let other = self.claims.iter().find(|other| excludes(other));
+        other.map_or(Ok(()), |other| {
+            Err(Unclaimed::Held(Box::new(other.clone())))
+        })
+    }
+}

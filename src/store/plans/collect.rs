@@ -1,0 +1,163 @@
+//! Removes stored plans that nobody needs.
+
+use super::{
+    ClaimKind, PLAN, PROGRESS, PlanStatus, Progress, SUMMARY, Stored, Summary, Unclaimed, key,
+};
+use crate::{Error, Locker};
+use std::time::Duration;
+
+/// How long an applied plan is kept.
+const KEEP_APPLIED: Duration = Duration::from_secs(24 * 3600);
+
+/// How long a stale or damaged plan is kept.
+const GRACE: Duration = Duration::from_secs(3600);
+
+/// One run of the collection.
+#[derive(Debug, Default)]
+pub struct Collection<'a> {
+    /// Finds the plans to remove and changes nothing.
+    pub dry_run: bool,
+    /// The most plans to remove.
+    pub limit: Option<usize>,
+    /// The id of a plan that stays in any case.
+    pub spare: Option<&'a str>,
+}
+
+impl Collection<'_> {
+    /// Returns the ids of the removed plans, and why others had to be left alone.
+    ///
+    /// # Errors
+    /// A place that can't be listed.
+    pub async fn run(&self, locker: &Locker) -> Result<(Vec<String>, Vec<Error>), Error> {
+        let (mut removed, mut troubles) = (Vec::new(), Vec::new());
+        let whole = locker.state().plan_ids().await?;
+        for id in locker.state().ids_with(&[PLAN, SUMMARY, PROGRESS]).await? {
+            if self.spare == Some(&id) || self.limit == Some(removed.len()) {
+                continue;
+            }
+            let outcome = match whole.contains(&id) {
+                true => self.collect(locker, &id).await,
+                false => self
+                    .clear_rest(locker, &id)
+                    .await
+                    .map(|()| false)
+                    .map_err(Into::into),
+            };
+            match outcome {
+                Ok(true) => removed.push(id),
+                Err(Unclaimed::State(error)) => troubles.push(error),
+                Ok(false) | Err(Unclaimed::Held(_) | Unclaimed::Closed(_)) => {}
+            }
+        }
+        Ok((removed, troubles))
+    }
+
+    async fn collect(&self, locker: &Locker, id: &str) -> Result<bool, Unclaimed> {
+        let (summary, now) = (locker.state().plan_summary(id).await?, locker.outside.now());
+        if !self.dry_run && now.since(summary.created) > GRACE {
+            mend_progress(locker, id).await?;
+        }
+        let is_due = |stored: &Stored| match stored.status {
+            PlanStatus::Applied(at) => now.since(at) >= KEEP_APPLIED,
+            PlanStatus::Stale(_) => stored
+                .progress
+                .stale_since
+                .is_some_and(|since| now.since(since) >= GRACE),
+            status => status == PlanStatus::Expired,
+        };
+        let mark = |stored: &Stored| {
+            matches!(stored.status, PlanStatus::Stale(_))
+                .then(|| stored.progress.stale_since.unwrap_or(now))
+        };
+        let stored = locker.judge_plan(&summary).await?;
+        if self.dry_run || !stored.progress.claims.is_empty() {
+            return Ok(is_due(&stored) && stored.progress.claims.is_empty());
+        }
+        if is_due(&stored) {
+            return locker.remove_plan(&summary, is_due).await.map(|()| true);
+        }
+        if mark(&stored) != stored.progress.stale_since {
+            locker
+                .change_judged(&summary, |stored| {
+                    stored.progress.stale_since = mark(stored);
+                    Ok(())
+                })
+                .await?;
+        }
+        Ok(false)
+    }
+
+    /// Removes what a killed command left of a plan that it was storing or removing.
+    async fn clear_rest(&self, locker: &Locker, id: &str) -> Result<(), Error> {
+        let (state, name) = (locker.state(), key(id, SUMMARY));
+        let summary = state.objects().get(&name).await?;
+        let summary = summary
+            .map(|object| state.parse_summary(&name, &object))
+            .transpose()?;
+        let is_young =
+            summary.is_some_and(|summary| locker.outside.now().since(summary.created) <= GRACE);
+        if self.dry_run || is_young || state.objects().get(&key(id, PLAN)).await?.is_some() {
+            return Ok(());
+        }
+        delete_rest(locker, id).await
+    }
+}
+
+impl Locker {
+    /// Claims a plan and removes it, if a condition holds at the moment of the claim.
+    ///
+    /// # Errors
+    /// Fails if the plan is in use, or if its object is not what its name says.
+    pub async fn remove_plan(
+        &self,
+        summary: &Summary,
+        condition: impl Fn(&Stored) -> bool,
+    ) -> Result<(), Unclaimed> {
+        let (state, id, claim) = (
+            self.state(),
+            &summary.id,
+            self.draft_claim(ClaimKind::Remove),
+        );
+        let plan = state.plan_part(id, PLAN).await?;
+        state.check_digest(summary, &plan)?;
+        self.change_judged(summary, |stored| match condition(stored) {
+            true => stored.progress.add(&claim),
+            false => Err(Unclaimed::Closed(stored.status)),
+        })
+        .await?;
+        if !state.delete(&key(id, PLAN), &plan.version).await? {
+            return Err(state.conflict(&key(id, PLAN)).into());
+        }
+        Ok(delete_rest(self, id).await?)
+    }
+}
+
+/// Deletes summary and progress. One that changes in between is left to the next collection.
+async fn delete_rest(locker: &Locker, id: &str) -> Result<(), Error> {
+    for key in [key(id, SUMMARY), key(id, PROGRESS)] {
+        if let Some(object) = locker.state().objects().get(&key).await? {
+            locker.state().delete(&key, &object.version).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Empties a progress that is missing or can't be parsed. Revisions keep a change from being
+/// applied twice all the same.
+async fn mend_progress(locker: &Locker, id: &str) -> Result<(), Error> {
+    let (state, key) = (locker.state(), key(id, PROGRESS));
+    let found = state.objects().get(&key).await?;
+    if found
+        .as_ref()
+        .is_none_or(|object| Progress::parse(&object.bytes).is_err())
+    {
+        state
+            .put(
+                &key,
+                "{}\n".to_owned(),
+                found.as_ref().map(|object| &object.version),
+            )
+            .await?;
+    }
+    Ok(())
+}

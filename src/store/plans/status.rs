@@ -1,0 +1,243 @@
+//! Judges a stored plan by the state, change by change.
+
+use super::{Claim, Done, Entry, Progress, Summary};
+use crate::{Error, Locker, Records, Version};
+use pravo_state::holder::standing;
+use pravo_state::{Address, Fit, Record, Revision, Standing, Time, TransactionId};
+use std::collections::{BTreeSet, HashMap};
+use std::fmt;
+
+/// The status of a stored plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PlanStatus {
+    /// All of it can be applied.
+    Pending,
+    /// A part is applied, and the rest can be.
+    Partial,
+    /// Some changes conflict with the state, and others can be applied.
+    PartlyStale,
+    /// Nothing of it can be applied, for this reason.
+    Stale(&'static str),
+    /// All of it was applied at this time.
+    Applied(Time),
+    /// Its time to live ended first.
+    Expired,
+}
+
+impl PlanStatus {
+    /// Whether something of the plan can still be applied.
+    pub fn is_open(self) -> bool {
+        matches!(self, Self::Pending | Self::Partial | Self::PartlyStale)
+    }
+}
+
+impl fmt::Display for PlanStatus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Pending => "pending",
+            Self::Partial => "partial",
+            Self::PartlyStale => "partly-stale",
+            Self::Stale(_) => "stale",
+            Self::Applied(_) => "applied",
+            Self::Expired => "expired",
+        })
+    }
+}
+
+/// A stored plan as it stands now.
+#[derive(Clone, Debug)]
+pub struct Stored {
+    /// Its status.
+    pub status: PlanStatus,
+    /// Its progress. The claims of dead commands are replaced by what those have applied.
+    pub progress: Progress,
+    /// The changes that can't be applied any more.
+    pub conflicts: Vec<Address>,
+    /// The changes that still can.
+    pub live: Vec<Address>,
+    pub(super) version: Version,
+}
+
+impl Locker {
+    /// Compares a stored plan with the state.
+    ///
+    /// # Errors
+    /// Fails if its progress or one of its records can't be read.
+    pub async fn judge_plan(&self, summary: &Summary) -> Result<Stored, Error> {
+        let (state, now) = (self.state(), self.outside.now());
+        let kept = state.progress(&summary.id).await?;
+        let mut plan = Stored {
+            status: PlanStatus::Pending,
+            progress: kept.value,
+            conflicts: Vec::new(),
+            live: Vec::new(),
+            version: kept.version,
+        };
+        let dead: Vec<Claim> = plan
+            .progress
+            .claims
+            .extract_if(.., |claim| self.is_dead(claim))
+            .collect();
+        if let Some(at) = plan.progress.finished {
+            return Ok(Stored {
+                status: PlanStatus::Applied(at),
+                ..plan
+            });
+        }
+        let addrs = summary
+            .changes
+            .iter()
+            .map(|entry| &entry.addr)
+            .chain(summary.reads.keys());
+        let records = state.some_records(&Vec::from_iter(addrs.cloned())).await?;
+        for claim in &dead {
+            plan.take_over(claim, summary, &records);
+        }
+        plan.split(summary, &records);
+        let last = plan.progress.applied.values().map(|done| done.at).max();
+        plan.status = match last.filter(|_| summary.ends_with(&plan.progress)) {
+            Some(at) => PlanStatus::Applied(at),
+            None if now >= summary.expires => PlanStatus::Expired,
+            None => match self.why_all_is_stale(summary, &records).await? {
+                Some(reason) => PlanStatus::Stale(reason),
+                None => plan.by_changes(),
+            },
+        };
+        if !plan.status.is_open() {
+            plan.live.clear();
+        }
+        Ok(plan)
+    }
+
+    fn is_dead(&self, claim: &Claim) -> bool {
+        let liveness = self
+            .processes
+            .liveness(&claim.host, claim.pid, claim.pid_start.as_deref());
+        standing(Some(claim.renewed_at), liveness, self.outside.now()) == Standing::Stale
+    }
+
+    async fn why_all_is_stale(
+        &self,
+        summary: &Summary,
+        records: &Records,
+    ) -> Result<Option<&'static str>, Error> {
+        if self.state().lineage() != Some(&summary.lineage) {
+            return Ok(Some("another lineage"));
+        }
+        if summary
+            .reads
+            .iter()
+            .any(|(addr, expected)| has_moved(records, addr, expected))
+        {
+            return Ok(Some("a record moved"));
+        }
+        if summary.policies.is_empty() {
+            return Ok(None);
+        }
+        let policies = self.state().policies().await?;
+        let mut conflicts = summary
+            .policies
+            .iter()
+            .filter_map(|change| change.conflict(policies.get(&change.addr)));
+        Ok(conflicts.next().map(|_| "a policy changed"))
+    }
+}
+
+impl Stored {
+    /// Marks the changes that a killed apply had finished.
+    fn take_over(&mut self, claim: &Claim, summary: &Summary, records: &Records) {
+        let Some(txn) = &claim.txn else { return };
+        let claimed = BTreeSet::from_iter(&claim.addrs);
+        for entry in summary
+            .changes
+            .iter()
+            .filter(|entry| claimed.contains(&entry.addr))
+        {
+            let record = records.get(&entry.addr).map(|kept| &kept.value);
+            if is_made_by(entry, record, txn) {
+                let done = Done {
+                    txn: txn.clone(),
+                    at: claim.renewed_at,
+                    left: record.map(Record::at).unwrap_or_default(),
+                };
+                self.progress
+                    .applied
+                    .entry(entry.addr.clone())
+                    .or_insert(done);
+            }
+        }
+    }
+
+    /// Sorts the changes that are not applied into conflicts and live ones.
+    fn split(&mut self, summary: &Summary, records: &Records) {
+        let Progress {
+            applied, claims, ..
+        } = &self.progress;
+        let (mut needed_by, mut open) = (HashMap::<&Address, Vec<&Address>>::new(), Vec::new());
+        for entry in &summary.changes {
+            for need in entry
+                .needs
+                .iter()
+                .filter(|_| !applied.contains_key(&entry.addr))
+            {
+                needed_by.entry(need).or_default().push(&entry.addr);
+            }
+            let expected = applied
+                .get(&entry.addr)
+                .map_or(&entry.expects, |done| &done.left);
+            // An apply that still runs marks its changes when it ends.
+            let record = records.get(&entry.addr).map(|kept| &kept.value);
+            let is_at_work = claims
+                .iter()
+                .filter_map(|claim| claim.txn.as_ref())
+                .any(|txn| is_made_by(entry, record, txn));
+            if has_moved(records, &entry.addr, expected) && !is_at_work {
+                open.push(&entry.addr);
+            }
+        }
+        let mut moved = BTreeSet::new();
+        while let Some(addr) = open.pop() {
+            moved.insert(addr);
+            open.extend(needed_by.remove(addr).unwrap_or_default());
+        }
+        let is_left = |addr: &&Address| !applied.contains_key(*addr);
+        self.live = summary
+            .counted()
+            .filter(is_left)
+            .filter(|addr| !moved.contains(addr))
+            .cloned()
+            .collect();
+        self.conflicts = moved.into_iter().filter(is_left).cloned().collect();
+    }
+
+    fn by_changes(&self) -> PlanStatus {
+        match (self.conflicts.is_empty(), self.live.is_empty()) {
+            (false, true) => PlanStatus::Stale("a record moved"),
+            (false, false) => PlanStatus::PartlyStale,
+            (true, _) if self.progress.applied.is_empty() => PlanStatus::Pending,
+            (true, _) => PlanStatus::Partial,
+        }
+    }
+}
+
+fn has_moved(records: &Records, addr: &Address, expected: &Revision) -> bool {
+    records
+        .get(addr)
+        .map(|kept| kept.at())
+        .unwrap_or_default()
+        .fit(expected)
+        != Fit::Same
+}
+
+/// Whether the record shows that a transaction brought the change to a good end.
+fn is_made_by(entry: &Entry, record: Option<&Record>, txn: &TransactionId) -> bool {
+    if matches!(entry.action.as_str(), "delete" | "forget") {
+        return record.is_none();
+    }
+    record.is_some_and(|record| {
+        let is_sound = !record.config_hash.is_empty()
+            && record.refreshed_at.is_some()
+            && record.deposed.is_empty();
+        is_sound && record.txn.as_ref() == Some(txn)
+    })
+}

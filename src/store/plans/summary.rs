@@ -1,0 +1,122 @@
+//! The summary of a stored plan, `plans/ID.meta.json`: all that a listing needs.
+
+use pravo_state::policy::PolicyChange;
+use pravo_state::{Address, Revision, Time, json};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The summary of a stored plan.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Summary {
+    /// The form of this object.
+    pub format: u64,
+    /// `plan-` and the first eight digits of the digest.
+    pub id: String,
+    /// The SHA-256 of the plan object.
+    pub digest: String,
+    /// The actor, else the user. Nobody verifies it.
+    pub author: String,
+    /// The user of the operating system.
+    pub user: String,
+    /// The name of the machine.
+    pub host: String,
+    /// The value of `--actor`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// The value of `--reason`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The command line.
+    pub command: String,
+    /// The time it was stored.
+    pub created: Time,
+    /// The end of its time to live.
+    pub expires: Time,
+    /// The lineage of the state.
+    pub lineage: String,
+    /// The tags that it was made with.
+    pub tags: Tags,
+    /// `apply` or `destroy`.
+    pub mode: String,
+    /// The counts of its closing line.
+    pub summary: Counts,
+    /// The nodes that it writes.
+    pub changes: Vec<Entry>,
+    /// The records that it only reads.
+    pub reads: BTreeMap<Address, Revision>,
+    /// The names of the outputs that it changes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outputs: Vec<String>,
+    /// The policies that it changes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub policies: Vec<PolicyChange>,
+    /// In a sealed state: the key that stored it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// The signature of that key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
+}
+
+/// The values of `-t` and `-T`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Tags {
+    /// Each `-t`.
+    #[serde(rename = "t")]
+    pub values: Vec<String>,
+    /// Whether `-T` was given.
+    #[serde(rename = "T")]
+    pub system: bool,
+}
+
+/// The numbers of objects. A replacement adds one and destroys one.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Counts {
+    /// Objects to add.
+    pub add: usize,
+    /// Objects to change.
+    pub change: usize,
+    /// Objects to destroy.
+    pub destroy: usize,
+}
+
+/// A node that the plan writes.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Entry {
+    /// The node.
+    pub addr: Address,
+    /// The action, as in the plan document.
+    pub action: String,
+    /// The record that the plan was made from.
+    pub expects: Revision,
+    /// The other entries that have to be applied with it.
+    pub needs: Vec<Address>,
+}
+
+impl Summary {
+    /// The form that this release writes.
+    pub const FORMAT: u64 = 1;
+
+    pub(super) fn parse(bytes: &[u8]) -> Result<Self, String> {
+        match json::Fields::parse(bytes)?.take("format")? {
+            Self::FORMAT => json::parse(bytes),
+            other => Err(format!("was written by a newer pravo (format {other})")),
+        }
+    }
+
+    /// Whether the plan holds nothing but the changes that are marked as applied.
+    pub fn ends_with(&self, progress: &super::Progress) -> bool {
+        let mut changes = self.changes.iter();
+        self.outputs.is_empty()
+            && self.policies.is_empty()
+            && changes.all(|entry| progress.applied.contains_key(&entry.addr))
+    }
+
+    /// The entries that people count as changes. The others only write a record.
+    pub fn counted(&self) -> impl Iterator<Item = &Address> {
+        self.changes
+            .iter()
+            .filter(|entry| entry.action != "no-op")
+            .map(|entry| &entry.addr)
+    }
+}

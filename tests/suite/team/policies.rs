@@ -1,0 +1,262 @@
+//! Policies: their versions in the state, and their judgement at plan and at apply.
+
+use super::{APPLY, CAREFUL, assert_unlocked, status, store};
+use crate::plans::{edit, fresh, standing};
+use crate::world::has;
+use serde_json::json;
+
+fn policy(rule: &str) -> String {
+    format!("p: pravo.#Policy & {{description: \"Be good.\", rule: {{{rule}}}}};")
+}
+
+/// Rules, the exit code of a plan that creates `a` and `b`, and a part of what it prints.
+const RULES: [(&str, i32, &str); 21] = [
+    (
+        "changes: [...{after: b_group: close({})}]",
+        5,
+        "after.b_group.made (a)",
+    ),
+    (
+        "changes: [...{after: b_group: #Empty}]",
+        5,
+        "after.b_group.made (a)",
+    ),
+    (
+        "summary: add: <=limit",
+        5,
+        "summary.add: invalid value 2 (out of bound <=1)",
+    ),
+    ("summary: add: <=(limit+1)", 0, "Policies: 1 satisfied."),
+    (
+        "changes: [...{after: size: <5}]",
+        5,
+        "changes.1.after.size (b): invalid value 7",
+    ),
+    (
+        "changes: [...{after: #Small}]",
+        5,
+        "changes.1.after.size (b)",
+    ),
+    ("changes: [...{name: =~env.value}]", 5, "changes.1.name (b)"),
+    (
+        "changes: [...{after: tags: owner!: string}]",
+        5,
+        "after.tags.owner (a): field is required",
+    ),
+    (
+        "changes: [...{after: tags: owner: string}]",
+        0,
+        "nothing at changes.0.after.tags.owner",
+    ),
+    (
+        "changes: [...{after: id: string}]",
+        5,
+        "after.id (a): the value is known only after apply",
+    ),
+    (
+        "changes: [...{after: id: {x: 1}}]",
+        5,
+        "known only after apply",
+    ),
+    (
+        "changes: [...{after: token: null | \"x\"}]",
+        5,
+        "(sensitive)",
+    ),
+    ("changes: [...{after: null}]", 5, "changes.0.after (a)"),
+    (
+        "changes: [...({action: \"delete\"} | {after: tags: owner!: _})]",
+        5,
+        "is required",
+    ),
+    (
+        "changes: [...({gone!: _} | {after: tags: owner!: _})]",
+        5,
+        "is required",
+    ),
+    (
+        "changes: [...({action: \"create\"} | {after: tags: owner!: _})]",
+        0,
+        "1 satisfied",
+    ),
+    (
+        "changes: [...], _n: len([for c in changes if c.name != \"\" {c}]) & <2",
+        5,
+        "_n: invalid",
+    ),
+    (
+        "changes: [...], _n: len([for c in changes if c.nmae != \"\" {c}]) & <9",
+        5,
+        "nmae",
+    ),
+    (
+        "summary: destory: 0",
+        0,
+        "checks nothing at summary.destory",
+    ),
+    ("approvals: minimum: 1", 5, "approvals: want {min: N"),
+    (
+        "{} | {approvals: min: 2}",
+        0,
+        "needs 2 approvals by writers or admins",
+    ),
+];
+
+#[test]
+fn a_rule_judges_alone_and_names_path_and_value() {
+    let helpers = "#Empty: {}; limit: 1; #Small: {size: <5, ...}; env: pravo.#Env & {name: \"N\", \
+         default: \"a\"};";
+    let (estate, mut faults) = (fresh(""), Vec::new());
+    for (version, (rule, code, wanted)) in (1..).zip(RULES) {
+        edit(&estate, &(policy(rule) + helpers));
+        estate.apply();
+        // Neither the rule nor its helpers are in the specification any more.
+        edit(
+            &estate,
+            "a: T & {size: 1, tags: {}, token: \"hush-hush\"}; b: T & {size: 7, tags: {}}",
+        );
+        let (ended, told) = super::ended(estate.start("plan"));
+        let told = &told[told.find("Graph:").unwrap()..];
+        let is_named = told.contains(&format!(
+            "Error: policy p@{version} refuses the plan: Be good."
+        ));
+        if ended != code
+            || !told.contains(wanted)
+            || told.contains("hush")
+            || is_named != (code == 5)
+        {
+            faults.push(format!("{rule}: {ended}\n{told}"));
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+#[test]
+fn a_refusal_leaves_nothing_behind_and_the_rule_can_be_changed_alone() {
+    let strict = policy("summary: {add: 0, destroy: 0}");
+    let estate = standing(&format!("{strict}a: T"));
+    edit(&estate, "a: T; b: T");
+    for line in [
+        APPLY,
+        "plan --store -out p --reserve 1h",
+        "destroy -auto-approve -refresh=false",
+    ] {
+        has(&estate.ends(5, line), "Policies: 0 satisfied, 1 refused.");
+    }
+    assert_unlocked(&estate);
+    assert_eq!(estate.json("state log").as_array().unwrap().len(), 1);
+    assert!(!estate.world.dir.join("p").exists() && estate.json("plan list")["plans"] == json!([]));
+    edit(&estate, "a: T");
+    estate.ends(2, "plan -detailed-exitcode");
+    assert_eq!(estate.json("plan")["policies"]["removed"], json!(["p"]));
+    estate.apply();
+    edit(&estate, &format!("{strict}a: T; b: T"));
+    estate.apply();
+    has(&estate.ends(5, "plan -destroy"), "p@3");
+    estate.world.write("pravo.state/policies/p.json", "{");
+    has(
+        &estate.ends(1, "plan -destroy"),
+        "policies/p.json is damaged",
+    );
+}
+
+#[test]
+fn the_rules_at_the_time_of_the_apply_judge_all_that_is_left() {
+    let estate = fresh("a: T; b: T");
+    let id = store(&estate, "");
+    edit(&estate, &policy("summary: add: <3"));
+    let other = store(&estate, "");
+    edit(&estate, &policy("summary: add: <2"));
+    estate.apply();
+    assert_eq!(status(&estate, &other), "stale");
+    edit(&estate, &policy("summary: add: <3"));
+    has(
+        &estate.ends(3, &format!("apply {other}")),
+        "policy p changed in state",
+    );
+    edit(&estate, "a: T; b: T");
+    estate.ends(5, &format!("apply {id} --only a"));
+    has(
+        &estate.world.read(&super::part(&id, "progress")),
+        "\"claims\": []",
+    );
+}
+
+#[test]
+fn a_value_that_was_unknown_is_judged_before_its_node_is_changed() {
+    for rule in [
+        r#"changes: [...{after: note: null | "fine" | {$unknown: true}}]"#,
+        r#"changes: [...{after: {note: _, if note == "made-a" {size: 1}}}]"#,
+        r#"changes: [...], for c in changes if c.after.note == "made-a" {approvals: min: 1}"#,
+    ] {
+        let estate = standing(&policy(rule));
+        edit(&estate, &(policy(rule) + "a: T; b: T & {note: a.id}"));
+        estate.ends(0, "plan");
+        has(&estate.ends(5, APPLY), "p@1");
+        assert_eq!(estate.deeds(), ["create a"]);
+        assert_unlocked(&estate);
+    }
+}
+
+#[test]
+fn policies_of_a_file_or_a_directory_judge_too() {
+    let (estate, rule) = (fresh("a: T"), policy("summary: add: 0").replace(';', "\n"));
+    let text = format!("import \"pravo.dev/pravo\"\n{rule}");
+    estate.world.write("_bare.cue", &text);
+    estate.world.write(
+        "rules/one.cue",
+        format!("\u{feff}package rules\n{text}").replace('\n', "\r\n"),
+    );
+    estate.world.write("none/none.cue", "package none\n");
+    estate.ends(0, "plan -out p");
+    for path in ["_bare.cue", "rules", "rules/one.cue"] {
+        for line in ["plan", APPLY, "apply p"] {
+            has(
+                &estate.ends(5, &format!("{line} --policy {path}")),
+                &format!("policy p of {path} refuses"),
+            );
+        }
+    }
+    has(
+        &estate.ends(6, "plan --policy none"),
+        "--policy none: declares no policy",
+    );
+    has(
+        &estate.ends(1, "plan --policy gone.cue"),
+        "--policy gone.cue",
+    );
+}
+
+#[test]
+fn a_rule_that_can_never_work_is_an_error_of_the_specification() {
+    let estate = fresh("");
+    for (short, wanted) in [
+        (policy("actor: a.id") + "a: T", "it reads a, a resource"),
+        (
+            policy("actor: s.value") + "s: pravo.#SecretEnv & {name: \"HOME\"}",
+            "it reads s",
+        ),
+        (
+            "p: pravo.#Policy & {rule: true}".to_owned(),
+            "no plan can satisfy it",
+        ),
+        ("p: pravo.#Policy".to_owned(), "p.rule: field is required"),
+    ] {
+        edit(&estate, &short);
+        has(&estate.ends(6, "validate"), wanted);
+    }
+}
+
+#[test]
+fn a_state_without_keys_has_no_approvals() {
+    let estate = standing(&format!("{CAREFUL}a: T"));
+    let id = store(&estate, "-destroy");
+    has(
+        &estate.ends(1, &format!("plan approve {id}")),
+        "is not sealed",
+    );
+    has(
+        &estate.ends(5, &format!("apply {id}")),
+        "only a sealed state",
+    );
+}
