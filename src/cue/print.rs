@@ -26,7 +26,7 @@ mod tests;
 pub use crate::builtin::{JsonStyle, write_json};
 pub use data::{DataError, DataStyle, NotData, to_data};
 pub use order::Around;
-pub use printer::{Profile, print_value, value_tree};
+pub use printer::{Profile, print_open, print_value, value_tree};
 pub use report::{Report, ReportStyle, position_text, sort_reports, write_brief, write_reports};
 pub use toml::write_toml;
 pub use yaml::write_yaml;

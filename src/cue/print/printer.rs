@@ -111,7 +111,33 @@ pub fn print_value(
     profile: &Profile,
     style: Style,
 ) -> Result<String, ErrId> {
-    let mut tree = value_tree(ev, v, profile)?;
+    let tree = value_tree(ev, v, profile)?;
+    Ok(text(ev, tree, profile, style))
+}
+
+/// Prints the source of a value as if no definition were around it. Definitions that it refers to
+/// stay closed.
+///
+/// # Errors
+/// A value of too many parts.
+pub fn print_open(
+    ev: &mut Evaluator,
+    v: VId,
+    profile: &Profile,
+    style: Style,
+) -> Result<String, ErrId> {
+    let mut printer = Printer::new(ev, profile);
+    printer.names.root = Some(v);
+    printer.start(v);
+    let (x, head) = (printer.merged_vertex(v), printer.head(v));
+    if printer.is_full {
+        return Err(printer.ev.over_limit());
+    }
+    let tree = printer.into_file(x, head);
+    Ok(text(ev, tree, profile, style))
+}
+
+fn text(ev: &mut Evaluator, mut tree: Tree, profile: &Profile, style: Style) -> String {
     if style.simplify {
         simplify_labels(&mut tree, &mut ev.names);
     }
@@ -142,11 +168,11 @@ pub fn print_value(
     if text.starts_with('\n') && !own_line && !profile.source {
         text.remove(0);
     }
-    Ok(if text.is_empty() {
+    if text.is_empty() {
         "\n".to_owned()
     } else {
         text
-    })
+    }
 }
 
 /// Lets an expression that is printed alone begin without white space. A label that it begins with

@@ -11,8 +11,7 @@ use crate::discover::{Found, Kind};
 use crate::graph::Graph;
 use crate::view::View;
 use pravo_cue::eval::label::Label;
-use pravo_cue::eval::value::{Data, Val};
-use pravo_cue::print::{Profile, print_value};
+use pravo_cue::print::{Profile, print_open};
 use pravo_cue::syntax::format::Style;
 use pravo_load::{Disk, decode};
 use pravo_state::policy::{Rule, Rules};
@@ -59,11 +58,10 @@ pub(super) fn declared(
             simplify: true,
             spaces: false,
         };
-        let source = print_value(&mut view.ev, Val::bare(Data::Vertex(rule)), &profile, style)
-            .map_err(|error| view.errors(error))?;
-        // The printer closes whatever stands in a definition, as `rule` does. Plans have more
-        // fields.
-        let source = source.replacen("_#def\n_#def: ", "", 1).trim().to_owned();
+        // `#Policy` closes the rule, and plans have more fields than it names.
+        let source =
+            print_open(&mut view.ev, rule, &profile, style).map_err(|error| view.errors(error))?;
+        let source = source.trim().to_owned();
         judge::check(&source).map_err(|problem| wrong(&problem))?;
         let description = text_of(view, v, &["description"]).unwrap_or_default();
         rules.insert(

@@ -10,7 +10,14 @@ fn policy(rule: &str) -> String {
 }
 
 /// Rules, the exit code of a plan that creates `a` and `b`, and a part of what it prints.
-const RULES: [(&str, i32, &str); 21] = [
+const RULES: [(&str, i32, &str); 24] = [
+    ("summary: #Empty", 5, "summary.add: field not allowed"),
+    (
+        "summary: {#Empty, add: 2}",
+        5,
+        "summary.calls: field not allowed",
+    ),
+    ("summary: {#Empty, ...}", 0, "1 satisfied"),
     (
         "changes: [...{after: b_group: close({})}]",
         5,

@@ -19,7 +19,7 @@ use std::sync::Arc;
 const UNKNOWN: &str = r#"{"$unknown":true}"#;
 
 /// An unknown value that conflicts with a demand for fields as well.
-const CLOSED_UNKNOWN: &str = r#"{"$unknown":true,[!="$unknown"]:_|_}"#;
+const CLOSED_UNKNOWN: &str = r#"__close({"$unknown":true})"#;
 
 /// The findings of a rule that lets a plan pass.
 #[derive(Debug, Default)]
@@ -37,13 +37,9 @@ pub struct Judgement {
 pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
     let explain =
         |errors| Vec::from_iter(lines(errors).iter().map(|line| explained(line, document)));
-    let fields = document.as_object().into_iter().flatten();
-    let plan: String = fields
-        .map(|(name, value)| format!("{name:?}: {value}\n"))
-        .collect();
-    let plan = plan.replace(UNKNOWN, CLOSED_UNKNOWN);
-    let mut view = evaluate(source, plan.replace('\u{feff}', "\\ufeff")).map_err(explain)?;
-    let root = view.root();
+    let plan = document.to_string().replace(UNKNOWN, CLOSED_UNKNOWN);
+    let (mut view, root) =
+        evaluate(source, &plan.replace('\u{feff}', "\\ufeff")).map_err(explain)?;
     validate(&mut view, root).map_err(explain)?;
     let mut branches = view.alternatives(root);
     branches.extend(view.composite(root));
@@ -61,13 +57,23 @@ pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
 
 /// Refuses a rule that no plan can satisfy, as it is no struct or does not stand alone.
 pub(super) fn check(source: &str) -> Result<(), String> {
-    let checked = evaluate(source, "format: 1".to_owned()).and_then(|mut view| view.evaluate());
+    let checked = evaluate(source, "{format: 1}").and_then(|(mut view, _)| view.evaluate());
     checked.map_err(|errors| format!("no plan can satisfy it: {}", lines(errors).join("; ")))
 }
 
-fn evaluate(rule: &str, plan: String) -> Result<View, SpecErrors> {
+/// Unifies both at a field. At the top of a file the rule would be embedded, which opens the
+/// structs that it closes.
+fn evaluate(rule: &str, plan: &str) -> Result<(View, VId), SpecErrors> {
+    let (imports, rule) = rule
+        .split_once("\n\n")
+        .filter(|_| rule.starts_with("import "))
+        .unwrap_or(("", rule));
+    let (rule, plan) = (
+        format!("{imports}\n\"plan\": {{\n{rule}\n}}"),
+        format!("\"plan\": {plan}"),
+    );
     let (mut ev, mut files) = (Evaluator::new(Arc::new(StandardLibrary)), Vec::new());
-    for (name, text) in [("rule", rule.to_owned()), ("plan", plan)] {
+    for (name, text) in [("rule", rule), ("plan", plan)] {
         let file = ev
             .sources
             .add(name, text)
@@ -83,7 +89,11 @@ fn evaluate(rule: &str, plan: String) -> Result<View, SpecErrors> {
     let package = package.map_err(|messages| evaluating(&ev, ev.message_reports(&messages), ""))?;
     let root = ev.root(package);
     ev.finalize(root);
-    Ok(View::new(ev, package, String::new()))
+    let mut view = View::new(ev, package, String::new());
+    let field = view
+        .named(root, "plan")
+        .ok_or_else(|| SpecErrors::with_detail("", "the rule is damaged"))?;
+    Ok((view, field))
 }
 
 /// Finds conflicts, missing required fields and references that lead nowhere. Of alternatives that
@@ -178,7 +188,12 @@ fn lines(errors: SpecErrors) -> Vec<String> {
         .flat_map(|error| error.detail.lines())
         .filter(|line| !line.starts_with(' '));
     lines
-        .map(|line| line.trim_end_matches(':').to_owned())
+        .map(|line| {
+            line.strip_prefix("plan.")
+                .unwrap_or(line)
+                .trim_end_matches(':')
+                .to_owned()
+        })
         .collect()
 }
 
