@@ -81,7 +81,7 @@ fn traffic(dir: &Path, size: usize) -> Result<()> {
     }
     for copy in ["clear", "sealed"] {
         fs::create_dir_all(dir.join(copy).join(".pravo/access"))?;
-        fs::write(dir.join(copy).join("main.cue"), "package estate\n")?;
+        fs::write(dir.join(copy).join("main.cue"), "package copy\n")?;
         run(dir, &format!("state pull {copy}/pravo.state"))?;
     }
     Ok(())

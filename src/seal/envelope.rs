@@ -1,5 +1,6 @@
 //! One sealed object: encrypted with the store key, bound to its place, and signed.
 
+use crate::identity::Proof;
 use crate::roster::Keys;
 use crate::{Identity, from_base64, to_base64};
 use chacha20poly1305::aead::{Aead, Generate, KeyInit, Payload};
@@ -37,6 +38,10 @@ pub(crate) fn epoch(bytes: &[u8]) -> Option<usize> {
     Some(json::parse::<Envelope>(bytes).ok()?.seal?.epoch)
 }
 
+fn altered() -> String {
+    format!("does not match its signature: it was altered or comes from another place; {PUT_BACK}")
+}
+
 impl Keys {
     pub(crate) fn seal(
         &self,
@@ -66,8 +71,30 @@ impl Keys {
         Ok(json::pretty(&envelope).into_bytes())
     }
 
-    /// Verifies an object and then decrypts it.
+    /// Decrypts and verifies an object.
     pub(crate) fn open(&self, key: &str, bytes: &[u8]) -> Result<Vec<u8>, String> {
+        let (clear, proof) = self.decrypt(key, bytes)?;
+        proof.holds().then_some(clear).ok_or_else(altered)
+    }
+
+    /// Opens many objects in place. Changes none and returns false if one does not open.
+    pub(crate) fn open_many(&self, objects: Vec<(&str, &mut Vec<u8>)>) -> bool {
+        let decrypted: Result<Vec<_>, _> = objects
+            .iter()
+            .map(|(key, bytes)| self.decrypt(key, bytes))
+            .collect();
+        match decrypted {
+            Ok(all) if Proof::all_hold(all.iter().map(|(_, proof)| proof)) => {
+                for ((_, bytes), (clear, _)) in objects.into_iter().zip(all) {
+                    *bytes = clear;
+                }
+                true
+            }
+            _ => false,
+        }
+    }
+
+    fn decrypt(&self, key: &str, bytes: &[u8]) -> Result<(Vec<u8>, Proof), String> {
         let envelope: Envelope = json::parse(bytes)?;
         let seal = envelope
             .seal
@@ -87,19 +114,13 @@ impl Keys {
             let (nonce, data): ([u8; 24], Vec<u8>) =
                 (from_base64(&seal.nonce)?, from_base64(&seal.data)?);
             let aad = &self.associated(key, &envelope, seal.epoch, &seal.signer);
-            signer
-                .verifies("object", &[aad, &nonce, &data], &seal.signature)
-                .then_some(())?;
-            self.cipher(seal.epoch)
-                .decrypt(&nonce.into(), Payload { msg: &data, aad })
-                .ok()
+            let proof = signer.proof("object", &[aad, &nonce, &data], &seal.signature)?;
+            let clear = self
+                .cipher(seal.epoch)
+                .decrypt(&nonce.into(), Payload { msg: &data, aad });
+            Some((clear.ok()?, proof))
         };
-        open().ok_or_else(|| {
-            format!(
-                "does not match its signature: it was altered or comes from another place; \
-             {PUT_BACK}"
-            )
-        })
+        open().ok_or_else(altered)
     }
 
     fn cipher(&self, epoch: usize) -> XChaCha20Poly1305 {

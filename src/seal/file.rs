@@ -29,7 +29,9 @@ pub(crate) fn seal(readers: &Readers, clear: &[u8]) -> io::Result<Vec<u8>> {
 /// The rest of a sentence that begins with the file's name.
 pub fn open(identity: &Identity, sealed: &[u8]) -> Result<Vec<u8>, String> {
     let decrypt = || -> Result<Vec<u8>, age::DecryptError> {
-        let (decryptor, mut clear) = (age::Decryptor::new(ArmoredReader::new(sealed))?, Vec::new());
+        // The unbuffered form parses the header again after every few bytes.
+        let decryptor = age::Decryptor::new_buffered(ArmoredReader::new(sealed))?;
+        let mut clear = Vec::new();
         decryptor
             .decrypt(std::iter::once(&identity.decrypting as &dyn age::Identity))?
             .read_to_end(&mut clear)?;

@@ -92,12 +92,39 @@ impl Verifier {
     }
 
     pub(crate) fn verifies(&self, purpose: &str, parts: &[&[u8]], signature: &str) -> bool {
-        let signature = from_base64(signature).map(|bytes| Signature::from_bytes(&bytes));
-        signature.is_some_and(|signature| {
-            self.0
-                .verify_strict(&message(purpose, parts), &signature)
-                .is_ok()
+        self.proof(purpose, parts, signature)
+            .is_some_and(|proof| proof.holds())
+    }
+
+    pub(crate) fn proof(&self, purpose: &str, parts: &[&[u8]], signature: &str) -> Option<Proof> {
+        Some(Proof {
+            key: self.0,
+            message: message(purpose, parts),
+            signature: Signature::from_bytes(&from_base64(signature)?),
         })
+    }
+}
+
+/// A signature that is not verified yet, with its key and message.
+pub(crate) struct Proof {
+    key: VerifyingKey,
+    message: Vec<u8>,
+    signature: Signature,
+}
+
+impl Proof {
+    pub(crate) fn holds(&self) -> bool {
+        self.key
+            .verify_strict(&self.message, &self.signature)
+            .is_ok()
+    }
+
+    /// Verifies many at once, in less than half the time.
+    pub(crate) fn all_hold<'a>(proofs: impl Iterator<Item = &'a Self>) -> bool {
+        let (messages, signatures, keys): (Vec<_>, Vec<_>, Vec<_>) = proofs
+            .map(|proof| (&proof.message[..], proof.signature, proof.key))
+            .collect();
+        ed25519_dalek::verify_batch(&messages, &signatures, &keys).is_ok()
     }
 }
 

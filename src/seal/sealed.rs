@@ -116,31 +116,31 @@ impl Sealed {
             .map_err(|problem| self.stored.broken(key, problem))
     }
 
-    /// Opens objects on several threads. One that fails may be of a newer roster.
+    /// Opens objects on several threads. A piece that fails is opened one by one, with the newest
+    /// roster.
     async fn open_all(&self, objects: Folder) -> Result<Folder, Error> {
         let (mut objects, mut pieces) = (objects.into_iter(), Vec::new());
         while objects.len() > 0 {
-            let (piece, keys): (Folder, _) = (objects.by_ref().take(PIECE).collect(), self.keys());
+            let (mut piece, keys): (Folder, _) =
+                (objects.by_ref().take(PIECE).collect(), self.keys());
             pieces.push(tokio::task::spawn_blocking(move || {
-                Vec::from_iter(
-                    piece.into_iter().map(|(key, mut object)| {
-                        (open(&keys, &key, &mut object).is_ok(), key, object)
-                    }),
-                )
+                (keys.open_many(sealed_in(&mut piece).collect()), piece)
             }));
         }
         let mut all = Folder::new();
         for piece in pieces {
-            let piece = piece
+            let (is_open, mut piece) = piece
                 .await
                 .map_err(|stopped| self.stored.unfit(format!("was not opened: {stopped}")))?;
-            for (is_open, key, mut object) in piece {
-                if !is_open {
-                    open(&*self.newest_keys().await?, &key, &mut object)
-                        .map_err(|problem| self.stored.broken(&key, problem))?;
+            if !is_open {
+                let keys = self.newest_keys().await?;
+                for (key, bytes) in sealed_in(&mut piece) {
+                    *bytes = keys
+                        .open(key, bytes)
+                        .map_err(|problem| self.stored.broken(key, problem))?;
                 }
-                all.push((key, object));
             }
+            all.extend(piece);
         }
         Ok(all)
     }
@@ -152,11 +152,11 @@ fn is_sealed(key: &str) -> bool {
     key == OUTPUTS || name.is_some_and(|name| name.ends_with(".json") && !name.starts_with('.'))
 }
 
-fn open(keys: &Keys, key: &str, object: &mut Object) -> Result<(), String> {
-    if is_sealed(key) {
-        object.bytes = keys.open(key, &object.bytes)?;
-    }
-    Ok(())
+fn sealed_in(objects: &mut Folder) -> impl Iterator<Item = (&str, &mut Vec<u8>)> {
+    objects
+        .iter_mut()
+        .filter(|(key, _)| is_sealed(key))
+        .map(|(key, object)| (key.as_str(), &mut object.bytes))
 }
 
 async fn usable_keys(stored: &State, access: &Access) -> Result<Arc<Keys>, Error> {

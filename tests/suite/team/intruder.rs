@@ -15,8 +15,13 @@ fn a_record_that_is_moved_altered_or_planted_is_refused() {
         estate.world.read(A),
         estate.world.read("pravo.state/resources/b.json"),
     );
+    let signature = |text: &str| text[text.find("\"signature\"").unwrap()..].to_owned();
     for (text, wanted) in [
         (other.clone(), "does not match its signature"),
+        (
+            own.replace(&signature(&own), &signature(&other)),
+            "a.json does not match its signature",
+        ),
         (
             other.replace("\"b\"", "\"a\""),
             "does not match its signature",
