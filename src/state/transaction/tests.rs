@@ -28,7 +28,7 @@ const ENDED: &str = r#"{
   ],
   "actor": "ci",
   "reason": "example",
-  "approvals": []
+  "witnesses": []
 }
 "#;
 

@@ -187,7 +187,25 @@ fn is_same_provider(recorded: &str, declared: &str) -> bool {
             .find_map(|host| source.strip_prefix(host))
             .unwrap_or(source)
     }
-    // Old files have the name alone.
-    short(recorded).eq_ignore_ascii_case(short(declared))
-        || declared.rsplit('/').next() == Some(recorded)
+    // Old files have the name alone, or "-" for the namespace.
+    let recorded = short(recorded);
+    recorded.eq_ignore_ascii_case(short(declared))
+        || declared.rsplit('/').next() == Some(recorded.trim_start_matches("-/"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{PUBLIC_HOSTS, is_same_provider};
+
+    #[test]
+    fn knows_a_provider_by_each_form_of_its_name() {
+        for host in PUBLIC_HOSTS.iter().chain(&[""]) {
+            let is_null = |name| is_same_provider(&format!("{host}{name}"), "hashicorp/null");
+            assert_eq!(["HashiCorp/null", "-/null", "null"].map(is_null), [true; 3]);
+            assert_eq!(
+                ["other/null", "-/time", "a.example/hashicorp/null"].map(is_null),
+                [false; 3]
+            );
+        }
+    }
 }
