@@ -15,6 +15,9 @@ impl Time {
     /// The start of 1970.
     pub const EPOCH: Self = Self(jiff::Timestamp::UNIX_EPOCH);
 
+    /// The last moment whose text can be read again, late in the year 9999.
+    const LAST: Self = Self(jiff::Timestamp::constant(253_402_207_200, 0));
+
     /// The moment that many milliseconds after the start of 1970; nothing when it is beyond the
     /// year 9999.
     pub fn from_unix_ms(milliseconds: i64) -> Option<Self> {
@@ -49,7 +52,10 @@ impl std::ops::Add<Duration> for Time {
 
     /// The moment that much later, at most the end of the year 9999.
     fn add(self, span: Duration) -> Self {
-        Self(self.0.saturating_add(span).unwrap_or(jiff::Timestamp::MAX))
+        self.0
+            .checked_add(span)
+            .map_or(Self::LAST, Self)
+            .min(Self::LAST)
     }
 }
 
@@ -60,7 +66,7 @@ impl From<std::time::SystemTime> for Time {
             Err(before) => -i64::try_from(before.duration().as_millis()).unwrap_or(i64::MAX),
         };
         let limit = jiff::Timestamp::MAX.as_millisecond();
-        Self::from_unix_ms(milliseconds.clamp(-limit, limit)).unwrap_or(Self(jiff::Timestamp::MAX))
+        Self::from_unix_ms(milliseconds.clamp(-limit, limit)).unwrap_or(Self::LAST)
     }
 }
 

@@ -99,3 +99,11 @@ proptest! {
         prop_assert_eq!(Time::parse(&time.to_string()).unwrap(), time);
     }
 }
+
+#[test]
+fn the_text_of_any_later_moment_can_be_read() {
+    for bits in 0..64 {
+        let later = Time::EPOCH + Duration::from_secs(u64::MAX >> bits);
+        assert_eq!(Time::parse(&later.to_string()), Ok(later));
+    }
+}
