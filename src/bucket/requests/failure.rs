@@ -88,6 +88,7 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E>> for Failure {
         let mut failure = Self::unreachable(&error);
         if causes(&error).any(|cause| cause.contains("credential")) {
             let why = failure.text.lines().next().unwrap_or_default();
+            let why = why.split_once(". ").map_or(why, |(sentence, _)| sentence);
             failure.text = format!(
                 "no credentials ({why}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
                  a profile"
