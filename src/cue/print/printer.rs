@@ -130,10 +130,7 @@ pub fn print_open(
     printer.names.root = Some(v);
     printer.start(v);
     let (x, head) = (printer.merged_vertex(v), printer.head(v));
-    if printer.is_full {
-        return Err(printer.ev.over_limit());
-    }
-    let tree = printer.into_file(x, head);
+    let tree = printer.into_file(x, head)?;
     Ok(text(ev, tree, profile, style))
 }
 
@@ -222,10 +219,7 @@ pub fn value_tree(ev: &mut Evaluator, v: Val, profile: &Profile) -> Result<Tree,
         Data::Vertex(x) if profile.source => (printer.definition(x), printer.head(x)),
         _ => (printer.plain(v), printer.wanted_clause()),
     };
-    if printer.is_full {
-        return Err(printer.ev.over_limit());
-    }
-    Ok(printer.into_file(x, head))
+    printer.into_file(x, head)
 }
 
 /// A member of the struct that is being printed.
@@ -478,7 +472,10 @@ impl<'a> Printer<'a> {
         Some(clause)
     }
 
-    pub(super) fn into_file(mut self, x: ExprId, clause: Option<DeclId>) -> Tree {
+    pub(super) fn into_file(mut self, x: ExprId, clause: Option<DeclId>) -> Result<Tree, ErrId> {
+        if self.is_full {
+            return Err(self.ev.over_limit());
+        }
         let mut decls: Vec<DeclId> = clause.into_iter().collect();
         self.complete_pivot();
         let mut own = match self.out.tree.expr(x) {
@@ -495,7 +492,7 @@ impl<'a> Printer<'a> {
         decls.append(&mut own);
         self.out.tree.decls = self.out.decls(&decls);
         self.uncover_predeclared();
-        self.out.tree
+        Ok(self.out.tree)
     }
 
     /// Predeclared functions whose names fields or lets have as well get their long names.
