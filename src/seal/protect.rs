@@ -9,7 +9,7 @@ use crate::{Access, Member, READERS_FILE, Readers, envelope, file, random_key};
 use futures_util::{StreamExt, stream};
 use pravo_state::meta::{FORMAT, SEALED_FORMAT};
 use pravo_state::policy::Role;
-use pravo_state::{LockKind, Meta, Record, Standing};
+use pravo_state::{LockKind, Meta, Record};
 use pravo_store::{
     Ending, Error, Locker, META, OUTPUTS, Purpose, RECORDS, Refusal, State, Written,
 };
@@ -136,16 +136,9 @@ fn refuse_unfit(
 
 /// A running apply can follow a new key, but not a change between clear and sealed.
 async fn refuse_running(locker: &Locker, work: Work) -> Result<(), Refusal> {
-    let locks = locker.state().locks().await?.into_iter();
-    let mut live = locks
-        .filter(|lock| lock.kind == LockKind::Lock && locker.standing(lock) != Standing::Stale);
-    match live.next().filter(|_| work != Work::Rekey) {
-        Some(lock) => Err(Refusal::Held {
-            lock: Box::new(lock.value),
-            others: live.count(),
-        }),
-        None => Ok(()),
-    }
+    locker
+        .refuse_if_held(|lock| work != Work::Rekey && lock.kind == LockKind::Lock)
+        .await
 }
 
 fn next_roster(

@@ -6,7 +6,7 @@ use crate::{
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_state::diagnostic::few;
-use pravo_state::{Address, Fit, Record, Standing};
+use pravo_state::{Address, Fit, Record};
 use std::collections::BTreeMap;
 
 /// The folders that a copy has. Locks and stored plans belong to the place they were made in.
@@ -149,15 +149,7 @@ impl Locker {
                 "has records that {from} lacks or has in an older form: {names}"
             ));
         }
-        let locks = state.locks().await?.into_iter();
-        let mut live = locks.filter(|lock| self.standing(lock) != Standing::Stale);
-        match live.next() {
-            Some(lock) => Err(Refusal::Held {
-                lock: Box::new(lock.value),
-                others: live.count(),
-            }),
-            None => Ok(()),
-        }
+        self.refuse_if_held(|_| true).await
     }
 }
 

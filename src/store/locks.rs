@@ -218,6 +218,22 @@ impl Locker {
         lock.standing(self.liveness(&lock.holder), self.outside.now())
     }
 
+    /// Refuses work on the whole state while somebody holds a lock that hinders it.
+    ///
+    /// # Errors
+    /// Names the first such lock, or one that can't be read.
+    pub async fn refuse_if_held(&self, hinders: impl Fn(&Lock) -> bool) -> Result<(), Refusal> {
+        let locks = self.state.locks().await?.into_iter();
+        let mut live = locks.filter(|lock| hinders(lock) && self.standing(lock) != Standing::Stale);
+        match live.next() {
+            Some(lock) => Err(Refusal::Held {
+                lock: Box::new(lock.value),
+                others: live.count(),
+            }),
+            None => Ok(()),
+        }
+    }
+
     /// Whether the process of a holder runs.
     pub fn liveness(&self, holder: &Holder) -> Liveness {
         let Holder {

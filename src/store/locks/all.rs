@@ -207,9 +207,7 @@ impl Locker {
                 held.version = version;
                 Ok(())
             }
-            Written::Refused => Err(Refusal::State(Error::Conflict {
-                file: self.state.shown(&key),
-            })),
+            Written::Refused => Err(Refusal::State(self.state.conflict(&key))),
         }
     }
 }

@@ -55,9 +55,7 @@ impl Locker {
         if self.drop_lock(&found).await? {
             return Ok(Unlocked::Released(Released::from(found.value)));
         }
-        Err(Error::Conflict {
-            file: self.state.shown(&lock_key(addr)),
-        })
+        Err(self.state.conflict(&lock_key(addr)))
     }
 
     /// Releases all stale locks, those that can't be read, and expired reservations.
@@ -116,9 +114,7 @@ impl Locker {
             return Ok(Unlocked::Free);
         };
         if !self.state.delete(&key, &object.version).await? {
-            return Err(Error::Conflict {
-                file: self.state.shown(&key),
-            });
+            return Err(self.state.conflict(&key));
         }
         Ok(Unlocked::Released(Released {
             addr: addr.clone(),

@@ -52,9 +52,7 @@ impl State {
                     version,
                 },
             }),
-            Written::Refused => Err(Error::Conflict {
-                file: self.shown(&key),
-            }),
+            Written::Refused => Err(self.conflict(&key)),
         }
     }
 
@@ -136,9 +134,7 @@ impl OpenTransaction {
                 self.kept.version = version;
                 Ok(())
             }
-            Written::Refused => Err(Error::Conflict {
-                file: self.state.shown(&key),
-            }),
+            Written::Refused => Err(self.state.conflict(&key)),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::render::text::counted;
 use pravo_state::policy::Role;
 use pravo_state::{Standing, StateLocation};
 use pravo_store::{Copied, Overwrite, State};
@@ -113,17 +114,12 @@ fn tell(
         ));
     }
     let Copied { written, removed } = copied;
-    let (from, records) = (
-        source.place(),
-        if *written == 1 { "record" } else { "records" },
-    );
+    let (from, records) = (source.place(), counted(*written, "record"));
     let mut text: String = removed
         .iter()
         .map(|key| format!("Removed {target}/{key}, which {from} does not have\n"))
         .collect();
-    text.push_str(&format!(
-        "Copied {from} to {target}: {written} {records} written.\n"
-    ));
+    text.push_str(&format!("Copied {from} to {target}: {records} written.\n"));
     context.report(
         &text,
         &json!({"from": from, "to": target.to_string(), "written": written, "removed": removed}),
