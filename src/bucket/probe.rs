@@ -14,11 +14,11 @@ const GOOD_FOR: u64 = 3_600_000;
 /// The ways in which usable stores differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Support {
-    /// It takes tags in quotes, as HTTP has them. Older releases of Ceph do not.
+    /// Whether the store takes ETags in quotes. Older releases of Ceph do not.
     pub quoted: bool,
-    /// It deletes an object only if that exists and has the given tag.
+    /// Whether the store deletes only an object that exists and has the given ETag.
     pub conditional_deletes: bool,
-    /// It refuses `If-Match` on a missing object and does not create one.
+    /// Whether the store refuses `If-Match` on a missing object instead of creating it.
     pub refuses_missing: bool,
 }
 
@@ -98,7 +98,7 @@ impl Store {
         let refuses_missing = self.put(key, b"5", Some(second), quoted).await?.is_none();
         Ok(Support {
             quoted,
-            // Where a late renewal would make a deleted lock again, locks must never be deleted.
+            // Needs both, or a late renewal would create a deleted lock again.
             conditional_deletes: conditional_deletes && refuses_missing,
             refuses_missing,
         })

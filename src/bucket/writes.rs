@@ -3,8 +3,8 @@
 //! Each write carries a nonce. After a refusal the object is read back: with that nonce the write
 //! is done, and if the condition still holds it is sent again.
 //!
-//! Where a store ignores the condition on deletes, an object is deleted by writing [`FREE`] over
-//! it. Every reader takes such an object for absent.
+//! Some stores ignore the condition on deletes. A delete there writes [`FREE`] over the object,
+//! which every reader treats as absent.
 
 use crate::requests::{Deleted, Found, IfMatch, Listed, Tag};
 use crate::{Store, lock};

@@ -37,7 +37,7 @@ pub struct Policy {
     pub txn: TransactionId,
     /// The time of that.
     pub updated_at: Time,
-    /// It judges no more. The record stays so that no version is used twice.
+    /// Whether the policy was removed. The record stays so that no version is used twice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub removed: bool,
 }

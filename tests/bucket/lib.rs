@@ -44,15 +44,15 @@ pub enum Quirk {
 pub enum Fault {
     /// The request is not carried out, and gets this status and code.
     Refuse(u16, &'static str),
-    /// It is carried out, and answered with 500.
+    /// The request is carried out, and answered with 500.
     FailAfter,
-    /// It is carried out, and the connection is closed.
+    /// The request is carried out, and the connection is closed.
     LoseAnswer,
-    /// It is not carried out, and the connection is closed.
+    /// The request is not carried out, and the connection is closed.
     Reset,
     /// The last bytes of the answer come late.
     SlowBody,
-    /// They never come.
+    /// The last bytes of the answer never come.
     CutBody,
     /// A listing shows what the one before it showed.
     StaleListing,

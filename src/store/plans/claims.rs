@@ -201,7 +201,7 @@ impl Locker {
 impl Progress {
     /// Adds a claim unless another one excludes it.
     pub(super) fn add(&mut self, claim: &Claim) -> Result<(), Unclaimed> {
-        // It is there already if the answer to an earlier round was lost.
+        // Removes this claim first: an earlier round may have written it and lost the answer.
         self.claims.retain(|other| other.nonce != claim.nonce);
         self.refuse(|other| [other.kind, claim.kind].contains(&ClaimKind::Remove))?;
         self.claims.push(claim.clone());

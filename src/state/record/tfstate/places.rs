@@ -105,7 +105,7 @@ pub fn places<'a>(
         open.into_iter()
             .map(|(name, _)| (name, Err(LeftOut::Undeclared))),
     );
-    // These took part in the pairing, so that no namesake got their resources.
+    // Leaves out unfit instances only now, so that no namesake is paired with their resources.
     let unfit = file
         .instances
         .iter()
