@@ -169,7 +169,7 @@ pub(crate) fn age(age: &pravo_spec::Age) -> Age {
         pravo_spec::Age::Always => Age::Always,
         pravo_spec::Age::Never => Age::Never,
         pravo_spec::Age::Every(seconds, text) => {
-            Age::Every(std::time::Duration::from_secs(*seconds), text.clone())
+            Age::Every(std::time::Duration::from_secs(*seconds), text.into())
         }
     }
 }
@@ -189,11 +189,11 @@ impl Estate {
         let secrets = spec.open_secrets()?;
         let default_age = age(&spec.settings().refresh);
         let mut nodes = Vec::new();
-        for decl in spec.nodes() {
+        for (decl, dependencies) in spec.nodes().into_iter().zip(spec.all_dependencies()) {
             let typed = find_type(&decl, &installed, &types)?;
             let own = decl.refresh.as_ref().map(age);
             nodes.push(Declared {
-                dependencies: spec.dependencies(&decl.address),
+                dependencies,
                 ignored: decl.lifecycle.ignored(&typed.schema.block),
                 typed,
                 own_age: own.is_some(),
@@ -311,7 +311,7 @@ fn find_type(
     types: &Types,
 ) -> Result<Arc<Typed>, RunError> {
     let plugin = installed
-        .get(&decl.source)
+        .get(decl.source.as_str())
         .ok_or_else(|| not_installed(&decl.source))?;
     types
         .get(decl.mode, &decl.source, &decl.kind)

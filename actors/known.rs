@@ -1,51 +1,73 @@
 //! The records as a run knows them: as they were loaded, and what the run wrote since.
 
+use crate::estate::Estate;
 use pravo_state::{Address, Record};
 use pravo_store::{Kept, Records};
 use std::sync::Arc;
 
-/// Records by address. Cloning is cheap; a clone does not see later changes.
-#[derive(Clone, Default)]
+/// Records by address, and by the place of their node. Cloning is cheap; a clone does not see
+/// later changes.
+#[derive(Clone)]
 pub(crate) struct Known {
-    loaded: Arc<Records>,
-    newer: Arc<Records>,
+    estate: Arc<Estate>,
+    declared: Arc<Vec<Option<Arc<Kept<Record>>>>>,
+    undeclared: Arc<Records>,
 }
 
 impl Known {
-    pub(crate) fn new(records: Records) -> Self {
+    pub(crate) fn new(estate: &Arc<Estate>, records: Records) -> Self {
+        let (mut declared, mut undeclared) = (vec![None; estate.nodes.len()], Records::new());
+        for (address, kept) in records {
+            match estate.place(&address) {
+                Some(place) => declared[place] = Some(kept),
+                None => drop(undeclared.insert(address, kept)),
+            }
+        }
         Self {
-            loaded: Arc::new(records),
-            newer: Arc::default(),
+            estate: Arc::clone(estate),
+            declared: Arc::new(declared),
+            undeclared: Arc::new(undeclared),
         }
     }
 
     pub(crate) fn get(&self, address: &Address) -> Option<&Kept<Record>> {
-        let kept = self.newer.get(address).or_else(|| self.loaded.get(address));
-        kept.map(Arc::as_ref)
+        match self.estate.place(address) {
+            Some(place) => self.at(place),
+            None => self.undeclared.get(address).map(Arc::as_ref),
+        }
+    }
+
+    /// The record of a declared node.
+    pub(crate) fn at(&self, place: usize) -> Option<&Kept<Record>> {
+        self.declared[place].as_deref()
     }
 
     /// Takes a record as it is now.
     pub(crate) fn put(&mut self, kept: Kept<Record>) {
-        let records = match self.loaded.contains_key(&kept.addr) {
-            true => &mut self.newer,
-            false => &mut self.loaded,
-        };
-        Arc::make_mut(records).insert(kept.addr.clone(), Arc::new(kept));
+        let kept = Arc::new(kept);
+        match self.estate.place(&kept.addr) {
+            Some(place) => Arc::make_mut(&mut self.declared)[place] = Some(kept),
+            None => drop(Arc::make_mut(&mut self.undeclared).insert(kept.addr.clone(), kept)),
+        }
+    }
+
+    /// The records without a node, by address.
+    pub(crate) fn undeclared(&self) -> impl Iterator<Item = &Kept<Record>> {
+        self.undeclared.values().map(Arc::as_ref)
+    }
+
+    /// All records with the places of their nodes: in the order of the specification, then the
+    /// undeclared ones.
+    pub(crate) fn placed(&self) -> impl Iterator<Item = (Option<usize>, &Kept<Record>)> {
+        let declared =
+            (0..self.declared.len()).filter_map(|place| Some((Some(place), self.at(place)?)));
+        declared.chain(self.undeclared().map(|kept| (None, kept)))
     }
 
     /// All records, by address.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Kept<Record>> {
-        self.all_shared().map(Arc::as_ref)
-    }
-
-    /// As [`Known::iter`], for those who keep them.
-    pub(crate) fn all_shared(&self) -> impl Iterator<Item = &Arc<Kept<Record>>> {
-        self.loaded
-            .iter()
-            .map(|(address, kept)| self.newer.get(address).unwrap_or(kept))
-    }
-
-    pub(crate) fn len(&self) -> usize {
-        self.loaded.len()
+    pub(crate) fn sorted(&self) -> impl Iterator<Item = &Kept<Record>> {
+        let mut all: Vec<_> = self.placed().map(|(_, kept)| kept).collect();
+        all.sort_by_key(|kept| &kept.value.addr);
+        all.into_iter()
     }
 }

@@ -47,6 +47,14 @@ pub trait Specified: Send + 'static {
     /// The nodes that a node, or a provider instance, depends on directly, sorted.
     fn dependencies(&self, address: &Address) -> Vec<Address>;
 
+    /// The dependencies of each node, in the order of the specification.
+    fn all_dependencies(&self) -> Vec<Vec<Address>> {
+        self.nodes()
+            .iter()
+            .map(|node| self.dependencies(&node.address))
+            .collect()
+    }
+
     /// Which attributes the edges read.
     fn attribute_reads(&self) -> AttributeReads;
 
@@ -195,6 +203,12 @@ impl Specified for Remembered {
 
     fn dependencies(&self, address: &Address) -> Vec<Address> {
         Self::dependencies(self, address)
+    }
+
+    fn all_dependencies(&self) -> Vec<Vec<Address>> {
+        (0..Self::nodes(self).len())
+            .map(|place| self.dependencies_at(place))
+            .collect()
     }
 
     fn attribute_reads(&self) -> AttributeReads {

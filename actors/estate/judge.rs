@@ -184,7 +184,7 @@ fn as_judged(estate: &Estate, plan: &Plan) -> Plan {
         left_alone: Vec::from_iter(nodes.map(|node| LeftAlone {
             address: node.address.clone(),
             mode: node.mode,
-            type_name: node.kind.clone(),
+            type_name: node.kind.to_string(),
             skipped: true,
             reasons: Vec::new(),
         })),

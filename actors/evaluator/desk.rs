@@ -18,7 +18,7 @@ use pravo_spec::saved::Proof;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, Type, hash};
 
-use pravo_store::Kept;
+use pravo_store::Records;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 pub(crate) use transients::Errand;
@@ -178,8 +178,7 @@ pub(crate) struct Desk {
     spec: Box<dyn Specified>,
     estate: Arc<Estate>,
     input: WalkInput,
-    /// The records of `input`, by place.
-    records: Vec<Option<Arc<Kept<Record>>>>,
+
     books: Vec<Book>,
     ranks: Vec<usize>,
 
@@ -205,9 +204,8 @@ impl Desk {
             hidden,
             passing: vec![Passing::Asleep; estate.transients.list.len()],
             spec,
+            input: WalkInput::of(Known::new(&estate, Records::new()), Time::EPOCH),
             estate,
-            input: WalkInput::of(Known::default(), Time::EPOCH),
-            records: vec![None; ranks.len()],
             books: vec![Book::default(); ranks.len()],
             ranks,
             providers: HashMap::new(),
@@ -227,12 +225,6 @@ impl Desk {
     }
 
     fn take_input(&mut self, input: WalkInput) {
-        self.records.fill(None);
-        for kept in input.records.all_shared() {
-            if let Some(place) = self.estate.place(&kept.addr) {
-                self.records[place] = Some(Arc::clone(kept));
-            }
-        }
         self.input = input;
         self.secrets = None;
         self.providers.clear();
@@ -279,7 +271,7 @@ impl Desk {
     }
 
     fn record(&self, place: usize) -> Option<&Record> {
-        self.records[place].as_ref().map(|kept| &kept.value)
+        self.input.records.at(place).map(|kept| &kept.value)
     }
 
     /// The values of a node as its readers see them; nothing while there are none.

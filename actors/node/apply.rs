@@ -14,7 +14,7 @@ use crate::transaction::Transaction;
 use crate::world::World;
 use actix::{Addr, MailboxError};
 use pravo_plan::{Action, Change, Frozen, Order, Triggers};
-use pravo_state::{Address, Diagnostic, Record, TransactionId};
+use pravo_state::{Address, Diagnostic, Record, Revision, TransactionId};
 use pravo_store::Kept;
 use std::sync::Arc;
 use tokio::sync::SemaphorePermit;
@@ -97,6 +97,8 @@ pub(crate) struct Report {
     pub(crate) settled: bool,
     /// The revision of an object that was destroyed to be replaced.
     pub(crate) ended_at: Option<u64>,
+    /// The revision that the last write left; nothing if there was none.
+    pub(crate) written: Option<Revision>,
     /// The log says what was done.
     pub(crate) logged: bool,
     /// The record as the first part left it, where there is a second one that needs it.
@@ -117,6 +119,7 @@ impl Report {
             keep_lock: false,
             settled: false,
             ended_at: None,
+            written: None,
             logged: false,
             kept: None,
             warnings: Vec::new(),
@@ -132,6 +135,7 @@ impl Report {
         if !matches!(self.ended, Ended::Failed(_)) {
             self.ended = second.ended;
         }
+        self.written = second.written.or(self.written.take());
         self.added |= second.added;
         self.cleared += second.cleared;
         self.touched |= second.touched;

@@ -43,7 +43,7 @@ impl Writer<'_> {
         let mut record = Record::new(decl.address.clone(), decl.mode, decl.kind.clone());
         record.provider = decl.source.clone();
         record.provider_key = decl.provider_key.clone();
-        record.provider_version = self.estate.version(&decl.source).to_owned();
+        record.provider_version = self.estate.version(&decl.source).into();
         record.schema_version = node.typed.schema.version;
         record.attributes = Attributes::from_data(&object.data, &node.typed.kind)?;
         record.private = Opaque::new(object.private.clone());

@@ -102,7 +102,7 @@ pub(super) async fn apply_plan(
 
 /// Gives the evaluator the values that it had when a saved plan was made.
 async fn restore(world: &World, plan: &Plan) -> Result<(), RunError> {
-    let records = Known::new(world.records().await?.records);
+    let records = Known::new(&world.estate, world.records().await?.records);
     world
         .evaluate(Load(WalkInput::of(records, world.outside.now())))
         .await?;
@@ -207,10 +207,7 @@ impl Carry<'_> {
             fail(&mut applied, error);
         }
         if self.is_saved {
-            match self.done().await {
-                Ok(done) => applied.done = done,
-                Err(error) => fail(&mut applied, error),
-            }
+            applied.done = self.done();
         }
         let status = if applied.error.is_none() {
             Status::Applied
@@ -497,23 +494,17 @@ impl Carry<'_> {
         Ok(())
     }
 
-    /// The nodes whose changes are made, with their records. Asked while the locks are held.
-    async fn done(&self) -> Result<BTreeMap<Address, Revision>, RunError> {
-        let done = self
-            .jobs
-            .iter()
-            .filter(|job| job.report.as_ref().is_some_and(Report::is_done));
-        let done: Vec<Address> = done.map(|job| job.address.clone()).collect();
-        let records = self.world.state.some_records(&done).await?;
-        let revision = |address: &Address| {
-            records
-                .get(address)
-                .map_or_else(Revision::none, |kept| kept.at())
+    /// The nodes whose changes are made, with their records.
+    fn done(&self) -> BTreeMap<Address, Revision> {
+        let done = |job: &Job| {
+            let report = job.report.as_ref().filter(|report| report.is_done())?;
+            let revision = report
+                .written
+                .as_ref()
+                .or_else(|| self.plan.expects.get(&job.address))?;
+            Some((job.address.clone(), revision.clone()))
         };
-        Ok(done
-            .iter()
-            .map(|address| (address.clone(), revision(address)))
-            .collect())
+        self.jobs.iter().filter_map(done).collect()
     }
 
     /// The nodes whose changes did not come to a good end, or wait for a later apply.

@@ -9,7 +9,7 @@ use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Frozen, ReadKind, Reason};
 use pravo_spec::OpenContainer;
 use pravo_state::{Address, Data, Lock, Mode, Outputs, Time};
-use pravo_store::{Kept, Records};
+use pravo_store::Kept;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -39,13 +39,13 @@ pub(super) struct Findings {
 impl Findings {
     pub(super) fn new(
         now: Time,
-        records: Records,
+        records: Known,
         locks: Vec<Kept<Lock>>,
         outputs: Option<Outputs>,
     ) -> Self {
         Self {
             now,
-            records: Known::new(records),
+            records,
             locks,
             outputs,
             reads: HashMap::new(),
@@ -80,8 +80,7 @@ impl Findings {
     /// decides it are held.
     pub(super) fn undeclared(&mut self, estate: &Estate) -> Vec<Address> {
         let open = self.open(estate);
-        let records = self.records.iter();
-        let undeclared = records.filter(|kept| estate.place(&kept.addr).is_none());
+        let undeclared = self.records.undeclared();
         let (held, gone): (Vec<_>, Vec<_>) =
             undeclared.partition(|kept| open::is_in(&open, kept.addr.as_str()));
         let gone = gone.into_iter().map(|kept| kept.addr.clone()).collect();

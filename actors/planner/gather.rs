@@ -2,6 +2,7 @@
 
 mod announce;
 mod needs;
+mod recorded;
 mod renamed;
 mod sensitive;
 mod summary;
@@ -19,7 +20,6 @@ use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
 use crate::world::World;
 use actix::Addr;
-use pravo_plan::order::Graph;
 use pravo_plan::outputs::output_changes;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{
@@ -28,6 +28,7 @@ use pravo_plan::{
 };
 use pravo_state::{Address, Outputs, Record, Revision, json};
 use pravo_store::Refusal;
+use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -37,50 +38,48 @@ pub(super) async fn gather(
     input: &Options,
     transaction: &Addr<Transaction>,
 ) -> Result<Plan, RunError> {
-    let estate = Arc::clone(&world.estate);
-    for address in announce::stopped_creates(world, findings) {
-        if transaction.send(ClearLock(address)).await.is_err() {
-            return Err(RunError::failed("the transaction ended"));
-        }
-    }
+    let estate = &*world.estate;
+    clear_left_locks(world, findings, transaction).await?;
     if input.refresh == Refresh::Nothing {
         announce::unread(world, findings);
     }
     let open = match input.destroy {
         true => Vec::new(),
-        false => findings.open(&estate),
+        false => findings.open(estate),
     };
     let mut outputs = outputs(world, findings, input.destroy).await?;
     outputs
         .retain(|name, change| change.action != OutputAction::Delete || !open::is_in(&open, name));
-    let (mut changes, frozen, graph) = changes(&estate, findings);
+    let (mut changes, frozen, blast_radius) = changes(estate, findings);
     sensitive::mark(world, findings, &mut changes).await?;
     if !input.drift {
         refuse_reserved(world, findings, &changes)?;
     }
-    let renamed = renamed::note(&estate, findings, &mut changes, &frozen);
-    let mut summary = summary::count(&estate, (findings, &graph), &changes, input);
+    let renamed = renamed::note(estate, findings, &mut changes, &frozen);
+    let mut summary = summary::count(estate, findings, &changes, input);
+    summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = world.errands.counts();
-    let (expects, reads) = expectations(&estate, findings, &changes);
+    let (expects, reads) = expectations(estate, findings, &changes);
     let lists_all = (input.explain || input.full) && !input.destroy;
     let left_alone = match lists_all {
-        true => left_alone(&estate, findings, &expects),
+        true => left_alone(estate, findings, &expects),
         false => Vec::new(),
     };
-    let is_named = |address: &&Address| {
-        lists_all
-            || !input.destroy && (expects.contains_key(*address) || reads.contains_key(*address))
+    let order = match (lists_all, input.destroy) {
+        (true, _) => estate
+            .nodes
+            .iter()
+            .map(|n| n.decl.address.clone())
+            .collect(),
+        (_, true) => Vec::new(),
+        _ => as_declared(estate, expects.keys().chain(reads.keys())),
     };
-    let declared = estate.nodes.iter().map(|node| &node.decl.address);
-    let order = declared.filter(is_named).cloned().collect();
-    let stopped = findings
-        .locks
-        .iter()
-        .filter_map(|lock| world.locker.trace(lock));
+    let locks = findings.locks.iter();
+    let stopped = locks.filter_map(|lock| world.locker.trace(lock));
     let open: Vec<String> = open.into_iter().map(open::announce).collect();
     let mut warnings = open.clone();
-    warnings.extend(announce::nothing_declared(&estate, &changes, input));
+    warnings.extend(announce::nothing_declared(estate, &changes, input));
     warnings.extend(renamed.into_iter().filter(|_| !input.drift));
     warnings.extend(announce::left_behind(&changes));
     warnings.extend(announce::warnings(findings));
@@ -103,15 +102,41 @@ pub(super) async fn gather(
         stopped: stopped.cloned().collect(),
     };
     if input.save {
-        plan.needs = needs::find(&estate, &findings.records, &plan);
+        plan.needs = needs::find(estate, &findings.records, &plan);
     }
     Ok(plan)
 }
 
-type Changes = (Vec<Change>, BTreeMap<Address, Frozen>, Graph);
+async fn clear_left_locks(
+    world: &World,
+    findings: &mut Findings,
+    transaction: &Addr<Transaction>,
+) -> Result<(), RunError> {
+    for address in announce::stopped_creates(world, findings) {
+        if transaction.send(ClearLock(address)).await.is_err() {
+            return Err(RunError::failed("the transaction ended"));
+        }
+    }
+    Ok(())
+}
 
-/// The entries of the plan, with the edges that the state records.
+/// The declared nodes among these, in the order of the specification.
+fn as_declared<'a>(estate: &Estate, nodes: impl Iterator<Item = &'a Address>) -> Vec<Address> {
+    let mut places: Vec<usize> = nodes.filter_map(|node| estate.place(node)).collect();
+    places.sort_unstable();
+    places
+        .iter()
+        .map(|at| estate.graph.address(*at).clone())
+        .collect()
+}
+
+type Changes = (Vec<Change>, BTreeMap<Address, Frozen>, usize);
+
+/// The entries of the plan, and their blast radius.
 fn changes(estate: &Estate, findings: &mut Findings) -> Changes {
+    if findings.entries.is_empty() && findings.gone.is_empty() {
+        return Changes::default();
+    }
     let mut frozen = BTreeMap::new();
     let mut changes = Vec::with_capacity(findings.entries.len() + findings.gone.len());
     let mut entries = Vec::from_iter(std::mem::take(&mut findings.entries));
@@ -125,15 +150,14 @@ fn changes(estate: &Estate, findings: &mut Findings) -> Changes {
             &mut frozen,
         ));
     }
-    let graph = match changes.is_empty() && findings.gone.is_empty() {
-        true => Graph::default(),
-        false => recorded_graph(findings),
-    };
+    let edges = RecordedEdges::new(estate, &findings.records);
     for (address, entry) in std::mem::take(&mut findings.gone) {
-        let known = (&*findings, &graph);
+        let known = (&*findings, &edges);
         changes.push(gone_change(estate, known, address, entry, &mut frozen));
     }
-    (changes, frozen, graph)
+    let changed = changes.iter().filter(|change| change.is_change());
+    let blast_radius = edges.blast_radius(changed.map(|change| &change.address));
+    (changes, frozen, blast_radius)
 }
 
 fn header(world: &World, findings: &Findings, input: &Options) -> Header {
@@ -163,15 +187,17 @@ fn providers(world: &World, findings: &Findings, changes: &[Change]) -> Vec<Plan
         .iter()
         .filter(|change| change.action == Action::Delete);
     let records = removed.filter_map(|change| findings.records.get(&change.address));
-    let mut sources: BTreeMap<_, _> = records.map(|r| (&r.provider_key, &r.provider)).collect();
+    let mut sources: BTreeMap<_, _> = records.map(|r| (&*r.provider_key, &*r.provider)).collect();
     let keys = changes
         .iter()
         .map(|change| &change.provider)
         .chain(started.keys());
-    sources.extend(keys.filter_map(|key| Some((key, &estate.instances.get(key)?.decl.source))));
-    let provider = |(key, source): (&String, &String)| PlanProvider {
-        key: key.clone(),
-        source: source.clone(),
+    sources.extend(
+        keys.filter_map(|key| Some((key.as_str(), &*estate.instances.get(key)?.decl.source))),
+    );
+    let provider = |(key, source): (&str, &str)| PlanProvider {
+        key: key.to_owned(),
+        source: source.to_owned(),
         version: estate.version(source).to_owned(),
     };
     sources.into_iter().map(provider).collect()
@@ -236,9 +262,9 @@ pub(super) fn declared_change(
     frozen.insert(address.clone(), entry.frozen);
     Change {
         mode: node.decl.mode,
-        type_name: node.decl.kind.clone(),
+        type_name: node.decl.kind.to_string(),
         action: entry.action,
-        provider: node.decl.provider_key.clone(),
+        provider: node.decl.provider_key.to_string(),
         reasons: entry.reasons,
         requires_replace: entry.requires_replace,
         before: entry.before,
@@ -296,28 +322,25 @@ fn order(estate: &Estate, findings: &Findings, (address, action): (&Address, Act
 
 fn gone_change(
     estate: &Estate,
-    (findings, graph): (&Findings, &Graph),
+    (findings, edges): (&Findings, &RecordedEdges<'_>),
     address: Address,
     entry: Entry,
     frozen: &mut BTreeMap<Address, Frozen>,
 ) -> Change {
     let record = findings.records.get(&address).map(|kept| &kept.value);
     let typed = record.and_then(|record| estate.type_of(record));
-    let downstream = graph
-        .place(&address)
-        .map_or(&[][..], |place| graph.downstream(place));
-    let mut dependents: Vec<Address> = downstream
-        .iter()
-        .map(|down| graph.address(*down).clone())
-        .collect();
+    let mut dependents: Vec<Address> = edges.dependents(&address).cloned().collect();
     dependents.sort();
+    dependents.dedup();
     frozen.insert(address.clone(), entry.frozen);
     Change {
         mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
-        type_name: record.map(|record| record.kind.clone()).unwrap_or_default(),
+        type_name: record
+            .map(|record| record.kind.to_string())
+            .unwrap_or_default(),
         action: entry.action,
         provider: record
-            .map(|record| record.provider_key.clone())
+            .map(|record| record.provider_key.to_string())
             .unwrap_or_default(),
         reasons: entry.reasons,
         requires_replace: Vec::new(),
@@ -389,7 +412,7 @@ fn left_alone(
         left.push(LeftAlone {
             address: address.clone(),
             mode: node.decl.mode,
-            type_name: node.decl.kind.clone(),
+            type_name: node.decl.kind.to_string(),
             skipped: !reasons.contains(&Reason::Full),
             reasons,
         });
@@ -438,14 +461,4 @@ fn expectations(estate: &Estate, findings: &Findings, changes: &[Change]) -> Exp
         .map(|address| (address.clone(), revision(address)))
         .collect();
     (expects, reads)
-}
-
-/// The edges that the state records.
-fn recorded_graph(findings: &Findings) -> Graph {
-    Graph::new(
-        findings
-            .records
-            .iter()
-            .map(|r| (r.addr.clone(), r.dependencies.iter())),
-    )
 }

@@ -38,18 +38,21 @@ pub(crate) async fn instance_of(
     record: &Record,
 ) -> Result<ProviderNow, Option<RunError>> {
     let key = record.provider_key.clone();
-    let declared = world.estate.instances.get(&key);
+    let declared = world.estate.instances.get(key.as_str());
     if declared.is_some_and(|instance| instance.decl.source == record.provider) {
         let ready = world.run_errands(Reader::Instance(&key)).await;
         ready.map_err(Some)?;
-        let asked = world.evaluator.send(ConfigureForRecorded(key)).await;
+        let asked = world
+            .evaluator
+            .send(ConfigureForRecorded(key.to_string()))
+            .await;
         return match asked {
             Ok(Ok(now)) => Ok(now),
             Ok(Err(errors)) => Err(Some(errors.into())),
             Err(_) => Err(Some(RunError::failed("the evaluator ended"))),
         };
     }
-    let Some(plugin) = world.estate.installed.get(&record.provider) else {
+    let Some(plugin) = world.estate.installed.get(record.provider.as_str()) else {
         return Err(None);
     };
     let block = &plugin.schema.provider.block;
@@ -60,7 +63,7 @@ pub(crate) async fn instance_of(
         return Err(None);
     }
     Ok(ProviderNow {
-        key,
+        key: key.to_string(),
         config: Arc::new(empty_value(block)),
         digest: None,
         asleep: false,
@@ -208,8 +211,8 @@ fn work(
         address: kept.addr.clone(),
         place: None,
         mode: kept.mode,
-        kind: kept.kind.clone(),
-        source: kept.provider.clone(),
+        kind: kept.kind.to_string(),
+        source: kept.provider.to_string(),
         typed,
         age,
         record: Some(kept.clone()),

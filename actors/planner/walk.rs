@@ -14,6 +14,7 @@ use super::{Inbox, gather, removed};
 use crate::estate::transients::Reader;
 use crate::evaluator::desk::WalkInput;
 use crate::evaluator::{Configure, Load};
+use crate::known::Known;
 use crate::node::plan::{Planned, Ticket, not_ready};
 use crate::node::turn::Finding;
 use crate::provider::Ready;
@@ -110,7 +111,12 @@ impl<'a> Walk<'a> {
             answers: HashMap::new(),
             errors: Vec::new(),
             messages: 0,
-            findings: Findings::new(world.outside.now(), records, locks, outputs),
+            findings: Findings::new(
+                world.outside.now(),
+                Known::new(&world.estate, records),
+                locks,
+                outputs,
+            ),
         })
     }
 
@@ -190,7 +196,7 @@ impl<'a> Walk<'a> {
         let address = &self.world.estate.nodes[place].decl.address;
         Ticket {
             place,
-            record: self.findings.records.get(address).cloned(),
+            record: self.findings.records.at(place).cloned(),
             earlier: self.findings.reads.get(address).cloned(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
@@ -248,7 +254,7 @@ impl<'a> Walk<'a> {
     async fn removed(&mut self) -> Result<(), RunError> {
         let (all, records) = (self.options.destroy, self.findings.records.clone());
         let gone = match all {
-            true => records.iter().map(|kept| kept.addr.clone()).collect(),
+            true => records.sorted().map(|kept| kept.addr.clone()).collect(),
             false => self.findings.undeclared(&self.world.estate),
         };
         let left = self.left_locks();

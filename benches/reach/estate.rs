@@ -126,7 +126,7 @@ impl Specified for Estate {
             mode: Mode::Managed,
             kind: KIND.into(),
             source: SOURCE.into(),
-            provider_key: String::new(),
+            provider_key: Default::default(),
             refresh: None,
             lifecycle: Lifecycle::default(),
             imports: false,

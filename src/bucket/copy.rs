@@ -5,15 +5,12 @@
 
 use crate::requests::Listed;
 use crate::{Store, lock};
-use chacha20poly1305::aead::{Aead, Generate, KeyInit};
-use chacha20poly1305::{XChaCha20Poly1305, XNonce};
+use pravo_store::cache::{Key, write_file};
 use pravo_store::{Error, Folder, META, Object, RECORDS, Version};
-use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::io::{self, Write};
-use std::os::unix::fs::DirBuilderExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// The tag and the text of each record, by key.
 type Entries = BTreeMap<String, (String, String)>;
@@ -21,7 +18,7 @@ type Entries = BTreeMap<String, (String, String)>;
 #[derive(Default)]
 pub(crate) struct LocalCopy {
     file: Option<PathBuf>,
-    cipher: Option<XChaCha20Poly1305>,
+    key: Option<Key>,
     /// The head was written by another program, which gave it no nonce.
     lacks_nonce: bool,
     /// Nothing until the records are first listed.
@@ -39,9 +36,7 @@ impl LocalCopy {
 
     /// Takes the key from the nonce of the head.
     pub(crate) fn unlock(&mut self, nonce: Option<&str>) {
-        let key = nonce
-            .map(|nonce| <[u8; 32]>::from(Sha256::digest(format!("pravo local copy 1 {nonce}"))));
-        self.cipher = key.map(|key| XChaCha20Poly1305::new(&key.into()));
+        self.key = nonce.map(|nonce| Key::new(format!("pravo local copy 2 {nonce}")));
         self.lacks_nonce = nonce.is_none();
     }
 
@@ -82,29 +77,19 @@ impl LocalCopy {
 
     /// Reads the file. One that is damaged or has another key counts as empty.
     fn read(&self) -> Option<Entries> {
-        let bytes = fs::read(self.file.as_ref()?).ok()?;
-        let (nonce, sealed) = bytes.split_first_chunk::<24>()?;
-        let clear = self
-            .cipher
+        self.key
             .as_ref()?
-            .decrypt(&XNonce::from(*nonce), sealed)
-            .ok()?;
-        postcard::from_bytes(&clear).ok()
+            .decrypt(&mut fs::read(self.file.as_ref()?).ok()?)
     }
 
     pub(crate) fn save(&mut self) -> io::Result<()> {
         let is_changed = std::mem::take(&mut self.is_changed);
-        let (Some(file), Some(cipher), Some(entries), true) =
-            (&self.file, &self.cipher, &self.entries, is_changed)
+        let (Some(file), Some(key), Some(entries), true) =
+            (&self.file, &self.key, &self.entries, is_changed)
         else {
             return Ok(());
         };
-        let clear = postcard::to_allocvec(entries).map_err(io::Error::other)?;
-        let nonce = XNonce::generate();
-        let sealed = cipher
-            .encrypt(&nonce, &clear[..])
-            .map_err(io::Error::other)?;
-        write_file(file, &[&nonce[..], &sealed].concat())
+        write_file(file, |file| file.write_all(&key.encrypt(entries)?))
     }
 }
 
@@ -135,17 +120,4 @@ impl Store {
         }
         Ok(())
     }
-}
-
-/// Writes a file of the cache, whole and for its owner alone.
-pub(crate) fn write_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let folder = path.parent().unwrap_or(Path::new("."));
-    DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(folder)?;
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
-    file.write_all(bytes)?;
-    file.persist(path)?;
-    Ok(())
 }

@@ -1,10 +1,11 @@
 //! Finds which conditions a store keeps, before pravo first writes to it.
 
 use crate::Store;
-use crate::copy::write_file;
 use crate::requests::{Deleted, IfMatch, Tag};
 use pravo_store::Error;
+use pravo_store::cache::write_file;
 use serde::{Deserialize, Serialize};
+use std::io::Write;
 use std::path::PathBuf;
 use uuid::Uuid;
 
@@ -56,7 +57,7 @@ impl Store {
         let found = found.and_then(|support| cleared.map(|_| support));
         let result = (self.options.outside.now().unix_ms(), found.as_ref().ok());
         if let (Some(file), Ok(bytes)) = (self.support_file(), postcard::to_allocvec(&result))
-            && let Err(error) = write_file(&file, &bytes)
+            && let Err(error) = write_file(&file, |file| file.write_all(&bytes))
         {
             tracing::debug!(%error, "the next command probes the store again");
         }

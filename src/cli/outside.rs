@@ -40,6 +40,11 @@ impl Outside for Machine {
     }
 }
 
+/// The time on this machine's clock, also after pravo has taken that of a bucket.
+pub(crate) fn own_time() -> Time {
+    SystemTime::now().into()
+}
+
 /// Does work while another thread calls `tick` after each interval.
 pub(crate) fn with_ticks<T>(
     every: Duration,

@@ -7,7 +7,7 @@ pub use refresh::{Refresh, UnknownRefresh};
 use crate::{Reason, Triggers};
 use pravo_state::record::Mode;
 use pravo_state::time::brief_span;
-use pravo_state::{Address, Lock, Promises, Record, Time};
+use pravo_state::{Address, Lock, Name, Promises, Record, Time};
 use std::time::Duration;
 
 /// How old a record may be before a plan that looks at it reads it from its provider.
@@ -18,7 +18,7 @@ pub enum Age {
     /// Never too old.
     Never,
     /// Too old once its age is greater than that; the text as it was written.
-    Every(Duration, String),
+    Every(Duration, Name),
 }
 
 impl Age {

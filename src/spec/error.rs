@@ -8,7 +8,7 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Position {
     /// The file as errors name it, relative to the root: `./web.cue`.
-    pub file: String,
+    pub file: pravo_state::Name,
     /// Counted from 1.
     pub line: usize,
     /// Counted from 1, in bytes, as the `cue` command counts.

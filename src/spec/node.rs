@@ -5,7 +5,7 @@ mod reads;
 pub use reads::AttributeReads;
 
 use crate::{Age, Lifecycle, Position};
-use pravo_state::{Address, Data, Mode};
+use pravo_state::{Address, Data, Mode, Name};
 use serde::{Deserialize, Serialize};
 
 /// A resource or data source that the specification declares.
@@ -16,11 +16,11 @@ pub struct NodeDecl {
     /// Resource or data source.
     pub mode: Mode,
     /// The type of the provider that builds it: its `$type`.
-    pub kind: String,
+    pub kind: Name,
     /// The provider's source address with host: its `$source`.
-    pub source: String,
+    pub source: Name,
     /// The key of the provider instance that builds it, as in [`ProviderDecl::key`].
-    pub provider_key: String,
+    pub provider_key: Name,
     /// `$lifecycle.refresh`, where it is set.
     pub refresh: Option<Age>,
     /// The other fields of `$lifecycle`.

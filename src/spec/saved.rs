@@ -20,7 +20,7 @@ use pravo_state::Address;
 use pravo_state::policy::Rules;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A digest, made of an evaluation's inputs and its outcome: the same inputs have the same outcome.
@@ -100,7 +100,7 @@ pub struct Remembered {
     seen: Option<Seen>,
     outline: Option<Outline>,
     specification: Option<Specification>,
-    numbers: HashMap<Address, usize>,
+
     proofs: Proofs,
     /// Something was proved that is not saved.
     news: bool,
@@ -121,8 +121,6 @@ impl Remembered {
         let mut this = Self::empty(options, cache);
         match saved.filter(|saved| holds(saved, &this.options)) {
             Some((seen, outline, proofs)) => {
-                let nodes = outline.nodes.iter().enumerate();
-                this.numbers = nodes.map(|(i, n)| (n.address.clone(), i)).collect();
                 this.seen = Some(seen);
                 this.outline = Some(outline);
                 this.proofs = proofs;
@@ -148,7 +146,7 @@ impl Remembered {
             seen: None,
             outline: None,
             specification: None,
-            numbers: HashMap::new(),
+
             proofs: Proofs::default(),
             news: false,
             has_secrets: false,
@@ -295,13 +293,27 @@ impl Remembered {
         let Some(outline) = &self.outline else {
             return Vec::new();
         };
-        if let Some(number) = self.numbers.get(address) {
-            let places = outline.dependencies[*number].iter();
-            let nodes = places.filter_map(|place| outline.nodes.get(*place as usize));
-            return nodes.map(|node| node.address.clone()).collect();
+        if let Some(at) = outline.providers.iter().position(|p| p.address == *address) {
+            return outline.provider_dependencies[at].clone();
         }
-        let provider = outline.providers.iter().position(|p| p.address == *address);
-        provider.map_or_else(Vec::new, |i| outline.provider_dependencies[i].clone())
+        let place = outline
+            .nodes
+            .iter()
+            .position(|node| node.address == *address);
+        place.map_or_else(Vec::new, |place| self.dependencies_at(place))
+    }
+
+    /// As [`Remembered::dependencies`], for the node at a place in [`Remembered::nodes`].
+    pub fn dependencies_at(&self, place: usize) -> Vec<Address> {
+        let saved = |outline: &Outline| {
+            let places = outline.dependencies[place].iter();
+            places
+                .map(|above| outline.nodes[*above as usize].address.clone())
+                .collect()
+        };
+        self.either(saved, |fresh| {
+            fresh.dependencies(&fresh.nodes()[place].address).to_vec()
+        })
     }
 
     fn either<'a, T>(

@@ -382,7 +382,7 @@ impl View {
         let text = position_text(pos, &self.ev.sources, style);
         let file = text.rsplitn(3, ':').nth(2)?.to_owned();
         Some(Position {
-            file,
+            file: file.into(),
             line: location.line as usize,
             column: location.column as usize,
         })

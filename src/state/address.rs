@@ -1,7 +1,7 @@
 //! The name of a node: its path in the specification, and the text form of that path.
 
+use crate::Name;
 use std::fmt;
-use std::sync::Arc;
 
 /// One step of a path: a field's label or a list index.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -17,7 +17,7 @@ pub enum Step {
 /// Its text form is CUE's: labels that are not identifiers are quoted (`hosts."a-b"`), list
 /// elements stand in brackets. Equality, order and hash are those of the text form.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Address(Arc<str>);
+pub struct Address(Name);
 
 impl Address {
     /// Whether it is this path, or lies below it.
@@ -46,6 +46,11 @@ impl Address {
         }
         let steps = parse_steps(text).ok_or_else(|| format!("{text:?} is not an address"))?;
         Ok(Self::from_steps(&steps))
+    }
+
+    /// Takes back a text that [`Address::as_str`] gave.
+    pub(crate) fn restored(text: &str) -> Self {
+        Self(text.into())
     }
 
     /// The text form.
@@ -91,7 +96,7 @@ impl serde::Serialize for Address {
 
 impl<'de> serde::Deserialize<'de> for Address {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = <String as serde::Deserialize>::deserialize(deserializer)?;
+        let text = <Name as serde::Deserialize>::deserialize(deserializer)?;
         Self::parse(&text).map_err(serde::de::Error::custom)
     }
 }

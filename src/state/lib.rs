@@ -52,3 +52,6 @@ pub use schema::{
 };
 pub use time::Time;
 pub use transaction::{Action, Status, Touched, Transaction, TransactionKind};
+
+/// A short text that many nodes repeat, such as the name of a type. Cloning it allocates nothing.
+pub type Name = smol_str::SmolStr;

@@ -1,12 +1,14 @@
 //! What is known of one resource or data source.
 
 mod attributes;
+mod packed;
 pub mod tfstate;
 
 pub use attributes::{Attributes, Opaque};
+pub use packed::Packed;
 
 use crate::json::{Fields, Writer};
-use crate::{Address, Time, TransactionId};
+use crate::{Address, Name, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -119,7 +121,7 @@ pub struct Deposed {
     /// The schema version of the attributes.
     pub schema_version: i64,
     /// The key of the provider instance that has it; empty where it is the one of the record.
-    pub provider_key: String,
+    pub provider_key: Name,
     /// The transaction that replaced it.
     pub txn: TransactionId,
 }
@@ -132,15 +134,15 @@ pub struct Record {
     /// Resource or data source.
     pub mode: Mode,
     /// The provider's type, such as `local_file`.
-    pub kind: String,
+    pub kind: Name,
     /// The last step of the path; an index as digits.
-    pub name: String,
+    pub name: Name,
     /// The source of the provider, with its host.
-    pub provider: String,
+    pub provider: Name,
     /// The key of the provider instance.
-    pub provider_key: String,
+    pub provider_key: Name,
     /// The version of the provider that wrote the record.
-    pub provider_version: String,
+    pub provider_version: Name,
     /// The schema version of the type.
     pub schema_version: i64,
     /// The attributes as the provider returned them.
@@ -197,22 +199,27 @@ pub struct Record {
     /// The configured values by path, where the provider stored others.
     pub configured: Option<Attributes>,
     /// Fields of a newer pravo; they survive a rewrite.
-    pub rest: Map<String, Value>,
+    pub rest: Option<Box<Map<String, Value>>>,
 }
 
 impl Record {
     /// A record of an object about to be known: names filled in from the address, nothing else.
-    pub fn new(addr: Address, mode: Mode, kind: impl Into<String>) -> Self {
+    pub fn new(addr: Address, mode: Mode, kind: impl Into<Name>) -> Self {
+        let name = addr.name().into();
+        Self::bare(addr, mode, kind.into(), name, Attributes::default())
+    }
+
+    fn bare(addr: Address, mode: Mode, kind: Name, name: Name, attributes: Attributes) -> Self {
         Self {
-            name: addr.name(),
+            name,
             addr,
             mode,
-            kind: kind.into(),
-            provider: String::new(),
-            provider_key: String::new(),
-            provider_version: String::new(),
+            kind,
+            provider: Name::default(),
+            provider_key: Name::default(),
+            provider_version: Name::default(),
             schema_version: 0,
-            attributes: Attributes::default(),
+            attributes,
             private: None,
             dependencies: Vec::new(),
             config_hash: String::new(),
@@ -237,7 +244,7 @@ impl Record {
             identity_schema_version: None,
             sensitive: Vec::new(),
             configured: None,
-            rest: Map::new(),
+            rest: None,
         }
     }
 
@@ -326,7 +333,9 @@ impl Record {
             .put_some("updated_at", self.updated_at.as_ref())
             .put_some("txn", self.txn.as_ref());
         self.put_extras(&mut out);
-        out.put_rest(&self.rest);
+        if let Some(rest) = &self.rest {
+            out.put_rest(rest);
+        }
         out.text()
     }
 
@@ -387,14 +396,17 @@ impl Record {
             "data" => Mode::Data,
             other => return Err(format!("has the unknown mode {other:?}")),
         };
-        let addr = Address::parse(&fields.take::<String>("addr")?)?;
-        let mut record = Self::new(addr, mode, fields.take::<String>("type")?);
-        record.name = fields.take("name")?;
-        record.provider = fields.take("provider")?;
+        let addr = Address::parse(&fields.take::<Name>("addr")?)?;
+        let (kind, name, provider) = (
+            fields.take("type")?,
+            fields.take("name")?,
+            fields.take("provider")?,
+        );
+        let mut record = Self::bare(addr, mode, kind, name, fields.take("attributes")?);
+        record.provider = provider;
         record.provider_key = fields.optional("provider_key")?.unwrap_or_default();
         record.provider_version = fields.optional("provider_version")?.unwrap_or_default();
         record.schema_version = fields.optional("schema_version")?.unwrap_or_default();
-        record.attributes = fields.take("attributes")?;
         record.private = fields.optional("private")?;
         record.dependencies = parse_addresses(fields.optional("dependencies")?)?;
         record.config_hash = fields.optional("config_hash")?.unwrap_or_default();
@@ -408,7 +420,9 @@ impl Record {
         record.updated_at = fields.optional("updated_at")?;
         record.txn = fields.optional("txn")?;
         record.read_extras(&mut fields)?;
-        record.rest = fields.rest();
+        record.rest = Some(fields.rest())
+            .filter(|rest| !rest.is_empty())
+            .map(Box::new);
         if record.revision == 0 {
             return Err("has the revision 0".to_owned());
         }
@@ -466,7 +480,7 @@ impl Deposed {
     }
 }
 
-fn parse_addresses(texts: Option<Vec<String>>) -> Result<Vec<Address>, String> {
+fn parse_addresses(texts: Option<Vec<Name>>) -> Result<Vec<Address>, String> {
     let texts = texts.unwrap_or_default();
     texts.iter().map(|text| Address::parse(text)).collect()
 }

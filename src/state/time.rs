@@ -9,26 +9,26 @@ use std::time::Duration;
 ///
 /// The clock is read in one place of the program; everything else takes `now` as a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Time(jiff::Timestamp);
+pub struct Time(i64);
 
 impl Time {
     /// The start of 1970.
-    pub const EPOCH: Self = Self(jiff::Timestamp::UNIX_EPOCH);
+    pub const EPOCH: Self = Self(0);
 
     /// The last moment whose text can be read again, late in the year 9999.
-    const LAST: Self = Self(jiff::Timestamp::constant(253_402_207_200, 0));
+    const LAST: Self = Self(253_402_207_200_000);
 
     /// The moment that many milliseconds after the start of 1970; nothing when it is beyond the
     /// year 9999.
     pub fn from_unix_ms(milliseconds: i64) -> Option<Self> {
         jiff::Timestamp::from_millisecond(milliseconds)
-            .ok()
-            .map(Self)
+            .is_ok()
+            .then_some(Self(milliseconds))
     }
 
     /// Milliseconds since the start of 1970.
     pub fn unix_ms(self) -> i64 {
-        self.0.as_millisecond()
+        self.0
     }
 
     /// Reads an RFC 3339 text with any offset; what is finer than milliseconds is cut off.
@@ -52,10 +52,8 @@ impl std::ops::Add<Duration> for Time {
 
     /// The moment that much later, at most the end of the year 9999.
     fn add(self, span: Duration) -> Self {
-        self.0
-            .checked_add(span)
-            .map_or(Self::LAST, Self)
-            .min(Self::LAST)
+        let span = i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
+        Self(self.0.saturating_add(span)).min(Self::LAST)
     }
 }
 
@@ -72,10 +70,11 @@ impl From<std::time::SystemTime> for Time {
 
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.unix_ms() % 1000 == 0 {
-            write!(f, "{:.0}", self.0)
+        let time = jiff::Timestamp::from_millisecond(self.0).map_err(|_| fmt::Error)?;
+        if self.0 % 1000 == 0 {
+            write!(f, "{time:.0}")
         } else {
-            write!(f, "{:.3}", self.0)
+            write!(f, "{time:.3}")
         }
     }
 }

@@ -7,13 +7,16 @@
 //! it.
 
 mod blocking;
+mod index;
 mod owner;
 mod swap;
 mod sync;
 #[cfg(test)]
 mod tests;
 
-use crate::{Answer, Error, Lasting, Object, Objects, Version, Written};
+pub use index::IndexOptions;
+
+use crate::{Answer, Error, Indexed, Lasting, Object, Objects, Version, Written};
 use blocking::Root;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -25,6 +28,17 @@ impl DirObjects {
     /// The directory at a path, which need not exist, and how people are shown it.
     pub fn new(path: impl Into<PathBuf>, shown: impl Into<String>) -> Self {
         Self(Arc::new(Root::new(path.into(), shown.into())))
+    }
+
+    /// As [`DirObjects::new`], with an index of the records in a cache folder.
+    pub fn with_index(
+        path: impl Into<PathBuf>,
+        shown: impl Into<String>,
+        options: IndexOptions,
+    ) -> Self {
+        let mut root = Root::new(path.into(), shown.into());
+        root.index = Some(options);
+        Self(Arc::new(root))
     }
 
     /// Runs file work off the caller's thread.
@@ -81,6 +95,10 @@ impl Objects for DirObjects {
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
         let prefix = prefix.to_owned();
         Box::pin(self.run(move |root| root.list(&prefix)))
+    }
+
+    fn indexed(&self) -> Answer<'_, Option<Indexed>> {
+        Box::pin(self.run(index::records))
     }
 
     fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {

@@ -300,7 +300,7 @@ impl Edit {
         let version = state.put_record(&leaving, Some(&from.version)).await?;
         let mut moved = Record {
             addr: to.clone(),
-            name: to.name(),
+            name: to.name().into(),
             ..self.next(from)
         };
         follow(&mut moved.dependencies, places);

@@ -10,6 +10,7 @@
 //! - [`recovery`]: what a failing place did not take, in a file.
 //! - [`Processes`]: whether the process behind a lock still runs.
 
+pub mod cache;
 pub mod conformance;
 mod copy;
 mod dir;
@@ -26,14 +27,14 @@ mod state;
 mod testing;
 
 pub use copy::{Copied, Overwrite};
-pub use dir::DirObjects;
+pub use dir::{DirObjects, IndexOptions};
 pub use error::Error;
 pub use locks::{
     CONFIRM_WITHIN, Ending, HeldLock, Inherit, LockLost, Locker, Purpose, RENEW_EVERY, Refusal,
     Released, Unlocked,
 };
 pub use memory::{Fault, MemoryObjects};
-pub use objects::{Answer, Folder, Lasting, Object, Objects, Version, Written};
+pub use objects::{Answer, Folder, Indexed, Lasting, Object, Objects, Version, Written};
 pub use process::{Processes, SystemProcesses};
 pub use state::{Kept, Listing, META, OUTPUTS, OpenTransaction, RECORDS, Records, State};
 

@@ -1,16 +1,16 @@
 //! A place that keeps objects by key: what a directory and a bucket have in common.
 
-use crate::Error;
+use crate::{Error, Records};
+use pravo_state::Name;
 use std::fmt;
 use std::pin::Pin;
-use std::sync::Arc;
 
 /// The answer of a place, when it comes.
 pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
 
 /// Which bytes of an object are meant: an entity tag, or a digest of the bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Version(Arc<str>);
+pub struct Version(Name);
 
 impl Version {
     /// A version by the text its place gives it.
@@ -47,6 +47,14 @@ impl fmt::Debug for Object {
 
 /// The objects of a folder with their keys, sorted.
 pub type Folder = Vec<(String, Object)>;
+
+/// The records of a place, as far as its index could give them.
+pub struct Indexed {
+    /// The records that are whole.
+    pub records: Records,
+    /// The keys of all others, sorted. They have to be read one by one.
+    pub others: Vec<String>,
+}
 
 /// How long the bytes of a write have to last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,6 +140,11 @@ pub trait Objects: Send + Sync + 'static {
     /// Fails if they can't be encrypted.
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
         Ok(bytes)
+    }
+
+    /// All records, if the place keeps an index of them.
+    fn indexed(&self) -> Answer<'_, Option<Indexed>> {
+        Box::pin(async { Ok(None) })
     }
 
     /// All objects of a folder by key, if the place can read them at less cost than one by one.

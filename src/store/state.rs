@@ -293,7 +293,7 @@ pub(crate) async fn keys(
     Ok(keys)
 }
 
-fn is_own(key: &str, folder: &str, ending: &str) -> bool {
+pub(crate) fn is_own(key: &str, folder: &str, ending: &str) -> bool {
     key.ends_with(ending) && !key[folder.len()..].starts_with('.')
 }
 

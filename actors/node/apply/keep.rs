@@ -186,6 +186,10 @@ impl Run<'_> {
             Write::Put(_, None) => Revision::none(),
             _ => self.recorded().map_or_else(Revision::none, Record::at),
         };
+        let written = match &write {
+            Write::Put(record, _) => record.at(),
+            Write::Remove(..) => Revision::none(),
+        };
         self.permit = None;
         self.report.touched = true;
         self.report.logged |= touched.is_some();
@@ -210,6 +214,7 @@ impl Run<'_> {
                     version,
                 });
                 self.report.kept = kept.map(Box::new);
+                self.report.written = Some(written);
                 Ok(version)
             }
             Ok(Err(error)) => {

@@ -52,7 +52,7 @@ pub(super) fn unread(world: &World, findings: &mut Findings) {
         .filter(|lock| world.locker.trace(lock).is_some())
         .map(|lock| (&lock.addr, &lock.value))
         .collect();
-    for record in findings.records.iter() {
+    for (_, record) in findings.records.placed() {
         if let Some(doubt) = reach::doubt(record, left.get(&record.addr).copied()) {
             let text = format!("{} was not read, although {doubt}", record.addr);
             let all = findings.warnings.entry(record.addr.clone()).or_default();

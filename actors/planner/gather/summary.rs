@@ -4,14 +4,13 @@ use crate::estate::Estate;
 use crate::planner::findings::Findings;
 use crate::session::Options;
 use pravo_plan::drift::Found;
-use pravo_plan::order::Graph;
+
 use pravo_plan::{Change, Refresh, Summary};
-use pravo_state::{Address, Mode};
-use std::collections::BTreeSet;
+use pravo_state::Mode;
 
 pub(super) fn count(
     estate: &Estate,
-    (findings, graph): (&Findings, &Graph),
+    findings: &Findings,
     changes: &[Change],
     input: &Options,
 ) -> Summary {
@@ -25,8 +24,7 @@ pub(super) fn count(
     }
     let mut undeclared = 0;
 
-    for record in findings.records.iter() {
-        let place = estate.place(&record.addr);
+    for (place, record) in findings.records.placed() {
         undeclared += usize::from(place.is_none());
         let managed = record.mode == Mode::Managed;
         summary.resources += usize::from(managed);
@@ -50,7 +48,7 @@ pub(super) fn count(
         }
     }
     summary.total = match input.destroy {
-        true => findings.records.len(),
+        true => findings.records.placed().count(),
         false => estate.nodes.len() + undeclared,
     };
     summary.planned = match input.full {
@@ -58,25 +56,5 @@ pub(super) fn count(
         false => changes.len(),
     };
     summary.skipped = summary.total.saturating_sub(summary.planned);
-    summary.blast_radius = blast_radius(graph, changes);
     summary
-}
-
-/// The changed nodes and every node that depends on them by the recorded edges.
-fn blast_radius(graph: &Graph, changes: &[Change]) -> usize {
-    let changed: BTreeSet<&Address> = changes
-        .iter()
-        .filter(|c| c.is_change())
-        .map(|c| &c.address)
-        .collect();
-    if changed.is_empty() {
-        return 0;
-    }
-    let reached = graph.reachable(changed.iter().filter_map(|address| graph.place(address)));
-    let recorded = reached.iter().filter(|reached| **reached).count();
-    let new = changed
-        .iter()
-        .filter(|address| graph.place(address).is_none())
-        .count();
-    recorded + new
 }

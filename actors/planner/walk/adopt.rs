@@ -85,7 +85,7 @@ impl Walk<'_> {
             read: None,
             import: Some(asked.id.clone()),
             write: asked.write,
-            provider: self.world.evaluate(Configure(key)).await??,
+            provider: self.world.evaluate(Configure(key.to_string())).await??,
         };
         let work = self
             .ticket(place)

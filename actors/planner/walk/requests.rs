@@ -31,7 +31,7 @@ impl Walk<'_> {
         let patience = self.options.lock_timeout;
         let moved = self.transaction.send(Move { moves, patience }).await;
         moved.map_err(|_| RunError::failed("the transaction ended"))??;
-        self.findings.records = Known::new(self.world.state.records().await?);
+        self.findings.records = Known::new(&self.world.estate, self.world.state.records().await?);
         self.findings.locks = self.world.state.locks().await?;
         Ok(())
     }

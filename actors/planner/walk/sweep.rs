@@ -49,7 +49,7 @@ impl Walk<'_> {
         gather::stopped_creates(self.world, &mut self.findings);
         let records = self.findings.records.clone();
         let mut due: Vec<_> = records
-            .iter()
+            .sorted()
             .filter(|kept| kept.mode == Mode::Managed)
             .collect();
         let total = due.len();
@@ -69,7 +69,7 @@ impl Walk<'_> {
         }
         self.hear_records(Crew::is_idle).await?;
         self.finish()?;
-        let records = self.findings.records.iter();
+        let records = self.findings.records.sorted();
         let marked = records.filter(|kept| kept.is_marked() && self.findings.is_read(&kept.addr));
         let changed = marked.map(|kept| Drifted {
             address: kept.addr.clone(),
@@ -105,8 +105,8 @@ impl Walk<'_> {
             address: address.clone(),
             place: estate.place(address),
             mode: kept.mode,
-            kind: kept.kind.clone(),
-            source: kept.provider.clone(),
+            kind: kept.kind.to_string(),
+            source: kept.provider.to_string(),
             typed: removed::usable_type(self.world, kept, &provider)?,
             age: estate.age_of(address).clone(),
             record: Some(kept.clone()),

@@ -162,7 +162,7 @@ impl Walk<'_> {
         self.world.run_errands(Reader::Instance(key)).await.ok()?;
         let provider = self
             .world
-            .evaluate(Configure(key.clone()))
+            .evaluate(Configure(key.to_string()))
             .await
             .ok()?
             .ok()?;

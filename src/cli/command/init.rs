@@ -238,8 +238,8 @@ impl Work<'_> {
         let recorded = records
             .into_values()
             .map(|record| record.value.provider.clone());
-        for source in recorded.collect::<BTreeSet<String>>() {
-            if constraints.contains_key(&source) {
+        for source in recorded.collect::<BTreeSet<_>>() {
+            if constraints.contains_key(source.as_str()) {
                 continue;
             }
             if let Err(error) = self.installer.install(&source, "") {
@@ -247,7 +247,7 @@ impl Work<'_> {
                     "the state holds resources of a provider that is not there: {error}"
                 ));
             }
-            constraints.insert(source, String::new());
+            constraints.insert(source.to_string(), String::new());
         }
         Ok(self.installer.keep(&constraints)?)
     }

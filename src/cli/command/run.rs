@@ -308,7 +308,9 @@ fn why_stale(
 fn sources(specification: &Remembered, records: &Records) -> BTreeMap<String, bool> {
     let mut recorded = BTreeSet::new();
     recorded.extend(records.values().map(|record| &record.provider));
-    let recorded = recorded.into_iter().map(|source| (source.clone(), false));
+    let recorded = recorded
+        .into_iter()
+        .map(|source| (source.to_string(), false));
     let mut sources: BTreeMap<String, bool> = recorded.collect();
     sources.extend(
         specification

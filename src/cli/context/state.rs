@@ -6,7 +6,7 @@ use crate::outside::{self, Machine};
 use pravo_bucket::{Bucket, Options, Traffic};
 use pravo_state::time::brief_span;
 use pravo_state::{BucketLocation, StateLocation};
-use pravo_store::{DirObjects, Locker, Objects, State};
+use pravo_store::{DirObjects, IndexOptions, Locker, Objects, State};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -22,8 +22,19 @@ impl Context {
     /// The objects at a place, as they lie there.
     pub(crate) fn objects(&self, place: &StateLocation) -> Result<Arc<dyn Objects>, Failure> {
         Ok(match place {
-            StateLocation::Local(path) => directory(path),
+            StateLocation::Local(path) => match self.index() {
+                Some(index) => Arc::new(DirObjects::with_index(path, place.to_string(), index)),
+                None => directory(path),
+            },
             StateLocation::Bucket(bucket) => self.bucket(bucket)?,
+        })
+    }
+
+    fn index(&self) -> Option<IndexOptions> {
+        Some(IndexOptions {
+            folder: self.start.join(outside::cache_dir()?).join("indexes"),
+            build: outside::stamp()?,
+            now: outside::own_time(),
         })
     }
 

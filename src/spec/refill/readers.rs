@@ -1,7 +1,8 @@
 //! Which units read what: the index from a path to the units that refer to it.
 
 use super::{ArcType, Graph, Label, Path, View};
-use std::collections::{BTreeSet, HashMap};
+use rustc_hash::{FxHashMap, FxHashSet};
+use std::collections::BTreeSet;
 
 /// A part of the specification that can be evaluated again alone.
 struct Unit {
@@ -11,7 +12,7 @@ struct Unit {
 /// All units, and who refers to which path.
 pub(super) struct Readers {
     units: Vec<Unit>,
-    children: HashMap<(usize, Label), usize>,
+    children: FxHashMap<(usize, Label), usize>,
     places: Vec<Place>,
 }
 
@@ -27,7 +28,7 @@ impl Readers {
     pub(super) fn new(view: &mut View, graph: &Graph<Label>) -> Self {
         let mut readers = Self {
             units: Vec::new(),
-            children: HashMap::new(),
+            children: FxHashMap::default(),
             places: vec![Place::default()],
         };
         let root = view.root();
@@ -75,12 +76,12 @@ impl Readers {
     /// that is the whole package.
     pub(super) fn stale(&self, view: &mut View, changed: &[Path]) -> Option<BTreeSet<Path>> {
         let mut stale: BTreeSet<Path> = changed.iter().cloned().collect();
-        let mut seen = vec![false; self.units.len()];
+        let mut seen = FxHashSet::default();
         let mut queue: Vec<Path> = stale.iter().cloned().collect();
         let mut reached: Vec<&Path> = changed.iter().collect();
         while let Some(path) = queue.pop() {
             for reader in self.readers(&path) {
-                if std::mem::replace(&mut seen[reader], true) {
+                if !seen.insert(reader) {
                     continue;
                 }
                 let unit = &self.units[reader];

@@ -454,9 +454,9 @@ fn node(
     let node = NodeDecl {
         address: address.clone(),
         mode,
-        kind,
-        source,
-        provider_key,
+        kind: kind.into(),
+        source: source.into(),
+        provider_key: provider_key.into(),
         refresh,
         lifecycle,
         imports,

@@ -72,12 +72,12 @@ fn schema_of(spec: &Specification, address: &Address) -> Schema {
             _ => Schema::default(),
         };
     };
-    let provider = &schemas()[&node.source];
+    let provider = &schemas()[node.source.as_str()];
     let types = match node.mode {
         Mode::Managed => &provider.resources,
         Mode::Data => &provider.data_sources,
     };
-    types[&node.kind].clone()
+    types[node.kind.as_str()].clone()
 }
 
 fn show_transients(spec: &Specification) -> String {

@@ -9,12 +9,12 @@ use crate::lifecycle::{self, IMPORT};
 use crate::view::Path;
 use crate::{Mode, OutputValue, SpecErrors, Transient};
 use pravo_cue::eval::label::Label;
-use pravo_state::{Address, Block, Data, Schema};
+use pravo_state::{Address, Block, Data, Name, Schema};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 /// The schemas of the types that were seen, by mode, source and type.
-pub(super) type Schemas = HashMap<(Mode, String, String), Arc<Block>>;
+pub(super) type Schemas = HashMap<(Mode, Name, Name), Arc<Block>>;
 
 /// How many bodies are kept for the fill that follows.
 const KEPT_BODIES: usize = 1024;
@@ -330,7 +330,7 @@ impl Specification {
             .or_insert_with(|| Arc::new(schema.block.clone()));
     }
 
-    fn type_of(&self, number: usize) -> (Mode, String, String) {
+    fn type_of(&self, number: usize) -> (Mode, Name, Name) {
         let node = &self.nodes[number];
         (node.mode, node.source.clone(), node.kind.clone())
     }

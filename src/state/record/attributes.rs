@@ -38,6 +38,11 @@ impl Attributes {
         Self::check(raw.get())
     }
 
+    /// Takes back a text that [`Attributes::text`] gave.
+    pub(super) fn restored(text: &str) -> Self {
+        Self(text.into())
+    }
+
     fn check(text: &str) -> Result<Self, String> {
         if !text.starts_with('{') {
             return Err("is not an object".to_owned());

@@ -64,7 +64,10 @@ fn the_text_is_canonical_and_unknown_fields_survive() {
     assert_eq!(record.at().count, 7);
     assert!(record.tainted && record.forget && !record.prevent_destroy);
     assert_eq!(record.private.as_ref().unwrap().bytes(), [0, 1, 2]);
-    assert_eq!(record.rest["newer"]["b"][0].to_string(), "2.5");
+    assert_eq!(
+        record.rest.as_ref().unwrap()["newer"]["b"][0].to_string(),
+        "2.5"
+    );
 }
 
 #[test]

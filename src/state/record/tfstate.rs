@@ -182,13 +182,13 @@ impl Resource {
                 attributes: attributes(old)?,
                 private: old.private.clone(),
                 schema_version: old.schema_version,
-                provider_key: String::new(),
+                provider_key: crate::Name::default(),
                 txn: TransactionId::unknown(),
             })
         });
         let sensitive = object.sensitive_attributes.iter().flatten();
         Ok(Record {
-            provider: source(object.provider.as_ref().unwrap_or(&self.provider)).to_owned(),
+            provider: source(object.provider.as_ref().unwrap_or(&self.provider)).into(),
             schema_version: object.schema_version,
             attributes: attributes(object)?,
             private: object.private.clone(),

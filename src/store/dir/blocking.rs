@@ -2,9 +2,12 @@
 
 use super::swap::{self, Swap, is_leftover};
 use super::sync::{self, Folders};
-use super::{lock, owner};
-use crate::{Error, Lasting, Object, Version, Written};
-use pravo_state::hash::sha256_hex;
+use super::{IndexOptions, index, lock, owner};
+use crate::{Error, Lasting, META, Object, Version, Written};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use pravo_state::Name;
+use sha2::{Digest, Sha256};
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -29,6 +32,7 @@ pub(super) struct Root {
     /// The file system does not sync folders, which was noted.
     folders_unsynced: AtomicBool,
     folders: Folders,
+    pub(super) index: Option<IndexOptions>,
     #[cfg(test)]
     pub(super) probe: Option<Probe>,
 }
@@ -42,6 +46,7 @@ impl Root {
             leftovers: Mutex::default(),
             folders_unsynced: AtomicBool::new(false),
             folders: Folders::default(),
+            index: None,
             #[cfg(test)]
             probe: None,
         }
@@ -86,13 +91,14 @@ impl Root {
         let left = std::mem::take(&mut *lock(&self.leftovers));
         left.iter().for_each(|path| self.clean(path));
         for folder in ["", "locks/", "txn/"] {
-            self.list(folder)?;
+            self.names(folder)?;
         }
+        index::make_secret(self);
         Ok(())
     }
 
     pub(super) fn get(&self, key: &str) -> Result<Option<Object>, Error> {
-        match read(&self.path_of(key)) {
+        match File::open(self.path_of(key)).and_then(read) {
             Ok(bytes) => Ok(Some(Object {
                 version: version_of(&bytes),
                 bytes,
@@ -144,6 +150,9 @@ impl Root {
             })
         });
         let done = done.map_err(|error| self.unwritten(key, error))?;
+        if key == META {
+            index::make_secret(self);
+        }
         self.written(key, bytes, done, lasting)
     }
 
@@ -203,7 +212,7 @@ impl Root {
     ) -> Result<bool, Error> {
         let target = self.path_of(key);
         let done = swap::under(self, &target, |swap| {
-            match read(&target) {
+            match File::open(&target).and_then(read) {
                 Ok(bytes) if version_of(&bytes) == *version => work(swap)?,
                 Ok(_) => return Ok(false),
                 Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
@@ -218,10 +227,21 @@ impl Root {
         }
     }
 
-    /// The keys that start with a text. A root that was prepared for writing is cleaned as it is
-    /// read.
+    /// The keys that start with a text, sorted.
     pub(super) fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
         let folder = prefix.rfind('/').map_or("", |at| &prefix[..=at]);
+        let keys = self
+            .names(folder)?
+            .into_iter()
+            .map(|name| [folder, &name].concat());
+        let mut keys: Vec<String> = keys.filter(|key| key.starts_with(prefix)).collect();
+        keys.sort_unstable();
+        Ok(keys)
+    }
+
+    /// The names of the objects in a folder. A root that was prepared for writing is cleaned as it
+    /// is read.
+    pub(super) fn names(&self, folder: &str) -> Result<Vec<Name>, Error> {
         let failed = |source| self.failed("list", folder, source);
         let path = self.path.join(folder);
         let entries = match fs::read_dir(&path) {
@@ -232,7 +252,7 @@ impl Root {
             }
             Err(error) => return Err(failed(error)),
         };
-        let mut keys = Vec::new();
+        let mut names = Vec::new();
         for entry in entries {
             let entry = entry.map_err(failed)?;
             let name = entry.file_name().into_string().map_err(|name| {
@@ -248,14 +268,10 @@ impl Root {
                 // object should be, and reading it says so.
                 continue;
             } else {
-                let key = format!("{folder}{name}");
-                if key.starts_with(prefix) {
-                    keys.push(key);
-                }
+                names.push(name.into());
             }
         }
-        keys.sort_unstable();
-        Ok(keys)
+        Ok(names)
     }
 
     /// Removes what a crashed writer left, if this root may be written and nobody holds it. It
@@ -301,7 +317,7 @@ impl Root {
         }
     }
 
-    fn path_of(&self, key: &str) -> PathBuf {
+    pub(super) fn path_of(&self, key: &str) -> PathBuf {
         // Joined with nothing the path would end in a slash, which follows a link.
         match key {
             "" => self.path.clone(),
@@ -344,12 +360,13 @@ impl Root {
 }
 
 /// Reads a file without asking for its size first: most objects are small, and a plan reads all.
-fn read(path: &Path) -> io::Result<Vec<u8>> {
+pub(super) fn read(file: File) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(1000);
-    File::open(path)?.take(u64::MAX).read_to_end(&mut bytes)?;
+    file.take(u64::MAX).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 
-fn version_of(bytes: &[u8]) -> Version {
-    Version::new(&sha256_hex(bytes))
+/// A digest of 128 bits, which is short enough to need no allocation.
+pub(super) fn version_of(bytes: &[u8]) -> Version {
+    Version::new(&STANDARD_NO_PAD.encode(&Sha256::digest(bytes)[..16]))
 }

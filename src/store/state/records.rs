@@ -1,7 +1,7 @@
 //! Records of a state, each written on its own.
 
 use super::{Kept, RECORDS, State, is_own};
-use crate::{Error, Object, Version, Written};
+use crate::{Error, Indexed, Object, Version, Written};
 use pravo_state::{Address, Record, name};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -41,6 +41,15 @@ impl State {
     /// # Errors
     /// As [`State::record`], for the first broken one in the order of file names.
     pub async fn records(&self) -> Result<Records, Error> {
+        if self.meta().is_some_and(|meta| !meta.sealed)
+            && let Some(Indexed {
+                mut records,
+                others,
+            }) = self.objects.indexed().await?
+        {
+            records.extend(self.records_of(&others).await?);
+            return Ok(records);
+        }
         if let Some(folder) = self.objects.get_folder(RECORDS).await? {
             let own = folder
                 .into_iter()

@@ -178,7 +178,7 @@ impl Import {
     fn add(&mut self, name: &str, found: &Record, node: &NodeDecl, specification: &Remembered) {
         let mut record = Record {
             addr: node.address.clone(),
-            name: node.address.name(),
+            name: node.address.name().into(),
             provider: node.source.clone(),
             provider_key: node.provider_key.clone(),
             dependencies: specification.dependencies(&node.address),
@@ -187,7 +187,7 @@ impl Import {
         record.promise(node.lifecycle.promises(Some(found)));
         if found.provider != node.source {
             self.renamed
-                .insert((found.provider.clone(), node.source.clone()));
+                .insert((found.provider.to_string(), node.source.to_string()));
         }
         self.records.push((name.to_owned(), record));
     }

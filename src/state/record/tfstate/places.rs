@@ -171,7 +171,7 @@ fn pair<'a>(
             } else {
                 Err(LeftOut::OtherProvider(
                     addr.clone(),
-                    record.provider.clone(),
+                    record.provider.to_string(),
                 ))
             };
             places.insert(name, place);

@@ -1,0 +1,165 @@
+//! Many records in a form that is read several times faster than their JSON. Only the build that
+//! packed them reads them, from a file that nobody else can write.
+
+use super::{Attributes, Mode, Opaque, Record};
+use crate::{Address, Name, Time, TransactionId};
+use serde::{Deserialize, Serialize};
+use std::collections::HashMap;
+use std::hash::Hash;
+
+/// Records, with the texts that they repeat in tables.
+#[derive(Serialize, Deserialize)]
+pub struct Packed<'a> {
+    names: Vec<Name>,
+    transactions: Vec<TransactionId>,
+    #[serde(borrow)]
+    entries: Vec<Entry<'a>>,
+}
+
+/// The fields that most records have. Numbers of the type `usize` are places in the tables.
+#[derive(Serialize, Deserialize)]
+struct Entry<'a> {
+    addr: &'a str,
+    name: &'a str,
+    mode: Mode,
+    names: [usize; 4],
+    transactions: [Option<usize>; 2],
+    times: [Option<i64>; 3],
+    schema_version: i64,
+    revision: u64,
+    attributes: &'a str,
+    private: &'a [u8],
+    dependencies: Vec<&'a str>,
+    config_hash: &'a str,
+    provider_config: Option<&'a str>,
+    identity: Option<(&'a str, i64)>,
+    /// The whole record as JSON, if it has any other field.
+    text: Option<String>,
+}
+
+impl<'a> Packed<'a> {
+    /// Packs records.
+    pub fn new(records: impl IntoIterator<Item = &'a Record>) -> Self {
+        let (mut names, mut transactions) = (Table::new(), Table::new());
+        let pack = |record| {
+            let mut entry = Entry::new(record, &mut names, &mut transactions);
+            // The comparison also covers fields that are added to records later.
+            if entry.record(&names.items, &transactions.items).as_ref() != Some(record) {
+                (entry.attributes, entry.text) = ("", Some(record.to_text()));
+            }
+            entry
+        };
+        Self {
+            entries: records.into_iter().map(pack).collect(),
+            names: names.items,
+            transactions: transactions.items,
+        }
+    }
+
+    /// The records in their order; nothing for one that is damaged.
+    pub fn records(&self) -> impl Iterator<Item = Option<Record>> {
+        self.entries
+            .iter()
+            .map(|entry| entry.record(&self.names, &self.transactions))
+    }
+}
+
+impl<'a> Entry<'a> {
+    fn new(
+        record: &'a Record,
+        names: &mut Table<Name>,
+        transactions: &mut Table<TransactionId>,
+    ) -> Self {
+        let repeated = [
+            &record.kind,
+            &record.provider,
+            &record.provider_key,
+            &record.provider_version,
+        ];
+        let times = [record.refreshed_at, record.applied_at, record.updated_at];
+        let identity = record.identity.as_ref().map(Attributes::text);
+        Self {
+            addr: record.addr.as_str(),
+            name: &record.name,
+            mode: record.mode,
+            names: repeated.map(|name| names.place(name)),
+            transactions: [&record.generation, &record.txn]
+                .map(|id| Some(transactions.place(id.as_ref()?))),
+            times: times.map(|time| time.map(Time::unix_ms)),
+            schema_version: record.schema_version,
+            revision: record.revision,
+            attributes: record.attributes.text(),
+            private: record.private.as_ref().map_or(&[], Opaque::bytes),
+            dependencies: record.dependencies.iter().map(Address::as_str).collect(),
+            config_hash: &record.config_hash,
+            provider_config: record.provider_config.as_deref(),
+            identity: identity.zip(record.identity_schema_version),
+            text: None,
+        }
+    }
+
+    fn record(&self, names: &[Name], transactions: &[TransactionId]) -> Option<Record> {
+        let dependencies = self
+            .dependencies
+            .iter()
+            .copied()
+            .map(Address::restored)
+            .collect();
+        if let Some(text) = &self.text {
+            // The JSON has the dependencies sorted, and a file that was edited by hand may not.
+            return Some(Record {
+                dependencies,
+                ..Record::parse(text.as_bytes()).ok()?
+            });
+        }
+        let [kind, provider, key, version] = self.names.map(|at| names.get(at).cloned());
+        let [generation, txn] = self.transactions.map(|at| transactions.get(at?).cloned());
+        let [refreshed_at, applied_at, updated_at] =
+            self.times.map(|time| Time::from_unix_ms(time?));
+        let (addr, attributes) = (
+            Address::restored(self.addr),
+            Attributes::restored(self.attributes),
+        );
+        Some(Record {
+            provider: provider?,
+            provider_key: key?,
+            provider_version: version?,
+            schema_version: self.schema_version,
+            private: Opaque::new(self.private.to_vec()),
+            dependencies,
+            config_hash: self.config_hash.to_owned(),
+            provider_config: self.provider_config.map(str::to_owned),
+            revision: self.revision,
+            generation,
+            refreshed_at,
+            applied_at,
+            updated_at,
+            txn,
+            identity: self.identity.map(|(text, _)| Attributes::restored(text)),
+            identity_schema_version: self.identity.map(|(_, version)| version),
+            ..Record::bare(addr, self.mode, kind?, self.name.into(), attributes)
+        })
+    }
+}
+
+/// Distinct items in the order in which they were first seen.
+struct Table<T> {
+    items: Vec<T>,
+    places: HashMap<T, usize>,
+}
+
+impl<T: Clone + Eq + Hash> Table<T> {
+    fn new() -> Self {
+        Self {
+            items: Vec::new(),
+            places: HashMap::new(),
+        }
+    }
+
+    fn place(&mut self, item: &T) -> usize {
+        *self.places.entry(item.clone()).or_insert_with(|| {
+            self.items.push(item.clone());
+            self.items.len() - 1
+        })
+    }
+}

@@ -1,0 +1,60 @@
+//! Files of the cache folder that hold records. Records hold secrets and CI systems upload cache
+//! folders, so these files are encrypted with a key that only the state has.
+
+use chacha20poly1305::aead::{AeadInOut, Generate, KeyInit};
+use chacha20poly1305::{XChaCha20Poly1305, XNonce};
+use sha2::{Digest, Sha256};
+use std::fs::{DirBuilder, File};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
+
+/// The key of one cached file.
+pub struct Key(XChaCha20Poly1305);
+
+impl Key {
+    /// Derives a key from bytes that contain a random secret.
+    pub fn new(secret: impl AsRef<[u8]>) -> Self {
+        Self(XChaCha20Poly1305::new(
+            &<[u8; 32]>::from(Sha256::digest(secret)).into(),
+        ))
+    }
+
+    /// Encrypts a value.
+    ///
+    /// # Errors
+    /// Fails if it has no binary form.
+    pub fn encrypt(&self, value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
+        let mut bytes = postcard::to_allocvec(value).map_err(io::Error::other)?;
+        let nonce = XNonce::generate();
+        self.0
+            .encrypt_in_place(&nonce, &[], &mut bytes)
+            .map_err(io::Error::other)?;
+        bytes.extend(nonce);
+        Ok(bytes)
+    }
+
+    /// Decrypts a value in place; nothing if the bytes are damaged or have another key.
+    pub fn decrypt<'a, T: serde::Deserialize<'a>>(&self, bytes: &'a mut Vec<u8>) -> Option<T> {
+        let nonce = XNonce::from(*bytes.last_chunk::<24>()?);
+        bytes.truncate(bytes.len() - nonce.len());
+        self.0.decrypt_in_place(&nonce, &[], bytes).ok()?;
+        postcard::from_bytes(bytes).ok()
+    }
+}
+
+/// Writes a file of the cache, whole and for its owner alone.
+///
+/// # Errors
+/// Fails if the folder can't be written.
+pub fn write_file(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
+    let folder = path.parent().unwrap_or(Path::new("."));
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(folder)?;
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    fill(file.as_file_mut())?;
+    file.persist(path)?;
+    Ok(())
+}

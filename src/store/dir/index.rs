@@ -1,0 +1,302 @@
+//! The index of a directory's records: a file in the cache folder that spares a command opening
+//! and parsing each of them. An entry is used only while its file is listed and has the same
+//! [`Stamp`].
+//!
+//! The file is a row of blocks, each encrypted by itself so that several threads can read them.
+
+mod stamp;
+#[cfg(test)]
+mod tests;
+
+use super::blocking::{Root, read, version_of};
+use super::lock;
+use crate::cache::{Key, write_file};
+use crate::state::{is_own, record_key};
+use crate::{Error, Indexed, Kept, META, RECORDS, Version};
+use chacha20poly1305::aead::Generate;
+use pravo_state::record::Packed;
+use pravo_state::{Address, Name, Record, Time, hash};
+use rustc_hash::FxHashSet;
+use rustix::fs::{self as system, AtFlags, Mode, OFlags, XattrFlags};
+use stamp::Stamp;
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::thread;
+
+/// The extended attribute of `meta.json` from which the key is made.
+const SECRET: &str = "user.pravo.index";
+
+/// The number of records in a block. Fewer than that are not worth an index.
+const BLOCK: usize = 256;
+
+/// The index is written again once one in so many of its entries is outdated.
+const OUTDATED: usize = 100;
+
+/// The number of indexes that a cache folder keeps.
+const MOST: usize = 32;
+
+/// The most threads that read.
+const THREADS: usize = 8;
+
+/// The settings of an index.
+#[derive(Clone, Debug)]
+pub struct IndexOptions {
+    /// The folder of the indexes, which is made when one is written.
+    pub folder: PathBuf,
+    /// The name of this build. Another build does not read its indexes.
+    pub build: String,
+    /// A recent time on this machine's own clock. Files that changed later are not indexed.
+    pub now: Time,
+}
+
+/// The file name, stamp and version of each record, and the records.
+type Block<'a> = (Vec<(&'a str, Stamp, &'a str)>, Packed<'a>);
+
+/// A record, and the file that it was read from.
+struct Entry {
+    file: Name,
+    stamp: Stamp,
+    address: Address,
+    kept: Arc<Kept<Record>>,
+}
+
+struct Index<'a> {
+    options: &'a IndexOptions,
+    path: PathBuf,
+    key: Key,
+    /// The folder of the records.
+    folder: PathBuf,
+}
+
+/// Gives the head of a state its secret, unless it has one.
+pub(super) fn make_secret(root: &Root) {
+    let head = root.path_of(META);
+    if root.index.is_none() || !stamp::is_reliable(&head) || secret(&head).is_some() {
+        return;
+    }
+    if let Err(error) = system::setxattr(&head, SECRET, &<[u8; 32]>::generate(), XattrFlags::CREATE)
+    {
+        tracing::debug!(%error, "the state took no secret for its index");
+    }
+}
+
+fn secret(head: &Path) -> Option<[u8; 32]> {
+    let mut secret = [0; 32];
+    let length = system::getxattr(head, SECRET, &mut secret).ok()?;
+    (length == secret.len()).then_some(secret)
+}
+
+/// Reads all records: from the index where their files did not change. Answers nothing for a
+/// directory that can have no index.
+pub(super) fn records(root: &Root) -> Result<Option<Indexed>, Error> {
+    let Some(index) = Index::of(root) else {
+        return Ok(None);
+    };
+    let cores = thread::available_parallelism().map_or(2, usize::from);
+    let (listed, blocks) = thread::scope(|scope| {
+        let blocks = scope.spawn(|| {
+            in_parallel(cores.min(THREADS), index.blocks(), |bytes| {
+                index.confirm(bytes)
+            })
+        });
+        (
+            root.names(RECORDS).map(FxHashSet::from_iter),
+            joined(blocks),
+        )
+    });
+    let (sizes, mut known): (Vec<usize>, Vec<Vec<Entry>>) = blocks.into_iter().flatten().unzip();
+    let mut unknown = listed?;
+    for entries in &mut known {
+        entries.retain(|entry| unknown.remove(&entry.file));
+    }
+    let (read, others) = index.read_all(unknown);
+    let (indexed, confirmed): (usize, usize) =
+        (sizes.iter().sum(), known.iter().map(Vec::len).sum());
+    tracing::debug!(confirmed, read = read.len(), "used the index");
+
+    let new = read.iter().filter(|entry| index.takes(entry)).count();
+    if new.max(indexed - confirmed) > indexed / OUTDATED
+        && indexed.max(new) >= BLOCK
+        && let Err(error) = index.save(known.iter().flatten().chain(&read))
+    {
+        tracing::warn!(%error, "the index of the records could not be saved");
+    }
+    let entries = known.into_iter().flatten().chain(read);
+    let records = entries.map(|entry| (entry.address, entry.kept)).collect();
+    Ok(Some(Indexed { records, others }))
+}
+
+impl<'a> Index<'a> {
+    fn of(root: &'a Root) -> Option<Self> {
+        let options = root.index.as_ref()?;
+        let folder = root
+            .path_of(RECORDS)
+            .canonicalize()
+            .ok()
+            .filter(|folder| stamp::is_reliable(folder))?;
+        let secret = secret(&root.path_of(META))?;
+        Some(Self {
+            options,
+            path: options
+                .folder
+                .join(hash::sha256_hex(folder.as_os_str().as_encoded_bytes())),
+            key: Key::new([&secret, options.build.as_bytes()].concat()),
+            folder,
+        })
+    }
+
+    /// Reads the blocks, as far as the file has any. Each follows its length.
+    fn blocks(&self) -> impl Iterator<Item = Vec<u8>> {
+        let mut file = File::open(&self.path).ok();
+        std::iter::from_fn(move || {
+            let (file, mut length) = (file.as_mut()?, [0; 4]);
+            file.read_exact(&mut length).ok()?;
+            let length = u32::from_le_bytes(length);
+            let mut bytes = Vec::with_capacity(length.min(1 << 20) as usize);
+            file.take(length.into()).read_to_end(&mut bytes).ok()?;
+            (length > 0).then_some(bytes)
+        })
+        .fuse()
+    }
+
+    /// Unpacks a block. Answers the number of its entries, and those whose files have not changed.
+    fn confirm(&self, mut bytes: Vec<u8>) -> Option<(usize, Vec<Entry>)> {
+        let (files, packed): Block<'_> = self.key.decrypt(&mut bytes)?;
+        let folder = File::open(&self.folder).ok()?;
+        let is_same = |&(file, stamp, _): &(&str, Stamp, &str)| {
+            let now = system::statat(&folder, file, AtFlags::SYMLINK_NOFOLLOW);
+            now.is_ok_and(|now| Stamp::of(&now) == stamp)
+        };
+        let same: Vec<bool> = files.iter().map(is_same).collect();
+        let mut entries = Vec::with_capacity(files.len());
+        for ((&(file, stamp, version), record), is_same) in
+            files.iter().zip(packed.records()).zip(same)
+        {
+            if is_same {
+                entries.push(Entry::new(file, stamp, record?, Version::new(version)));
+            }
+        }
+        Some((files.len(), entries))
+    }
+
+    /// Reads the records among these files. Answers the keys of those that it could not read too.
+    fn read_all(&self, files: FxHashSet<Name>) -> (Vec<Entry>, Vec<String>) {
+        let keys = files.into_iter().map(|file| [RECORDS, &file].concat());
+        let mut keys: Vec<String> = keys.filter(|key| is_own(key, RECORDS, ".json")).collect();
+        keys.sort_unstable();
+        // More threads than cores pay off when the files have to come from the disk.
+        let read = in_parallel(THREADS, keys.chunks(BLOCK), |keys| self.read_files(keys));
+        let (mut entries, mut others) = (Vec::new(), Vec::new());
+        for (key, entry) in keys.into_iter().zip(read.into_iter().flatten()) {
+            match entry {
+                Some(entry) => entries.push(entry),
+                None => others.push(key),
+            }
+        }
+        (entries, others)
+    }
+
+    /// Reads records from their files. A link, or a file with any problem, is nothing here: the
+    /// state reads it again and names the problem.
+    fn read_files(&self, keys: &[String]) -> Vec<Option<Entry>> {
+        let folder = File::open(&self.folder).ok();
+        let read_one = |key: &String| {
+            let (name, flags) = (
+                &key[RECORDS.len()..],
+                OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC,
+            );
+            let file = system::openat(folder.as_ref()?, name, flags, Mode::empty()).ok()?;
+            // The stamp comes first, so that a write during the read outdates the entry.
+            let stamp = Stamp::of(&system::fstat(&file).ok()?);
+            let bytes = read(file.into()).ok()?;
+            let record = Record::parse(&bytes)
+                .ok()
+                .filter(|record| record_key(&record.addr) == *key)?;
+            Some(Entry::new(name, stamp, record, version_of(&bytes)))
+        };
+        keys.iter().map(read_one).collect()
+    }
+
+    fn takes(&self, entry: &Entry) -> bool {
+        entry.stamp.is_settled(self.options.now)
+    }
+
+    fn save<'e>(&self, entries: impl Iterator<Item = &'e Entry>) -> io::Result<()> {
+        let mut entries: Vec<&Entry> = entries.filter(|entry| self.takes(entry)).collect();
+        if entries.len() < BLOCK {
+            return fs::remove_file(&self.path);
+        }
+        entries.sort_by_key(|entry| &entry.address);
+        write_file(&self.path, |file| {
+            entries.chunks(BLOCK).try_for_each(|entries| {
+                let files = entries
+                    .iter()
+                    .map(|e| (e.file.as_str(), e.stamp, e.kept.version.as_str()));
+                let block: Block<'_> = (
+                    files.collect(),
+                    Packed::new(entries.iter().map(|e| &e.kept.value)),
+                );
+                let bytes = self.key.encrypt(&block)?;
+                file.write_all(
+                    &u32::try_from(bytes.len())
+                        .map_err(io::Error::other)?
+                        .to_le_bytes(),
+                )?;
+                file.write_all(&bytes)
+            })
+        })?;
+        self.remove_oldest()
+    }
+
+    fn remove_oldest(&self) -> io::Result<()> {
+        let mut files: Vec<_> = fs::read_dir(&self.options.folder)?.flatten().collect();
+        files.sort_by_cached_key(|file| file.metadata().and_then(|about| about.modified()).ok());
+        files
+            .iter()
+            .rev()
+            .skip(MOST)
+            .try_for_each(|file| fs::remove_file(file.path()))
+    }
+}
+
+impl Entry {
+    fn new(file: &str, stamp: Stamp, value: Record, version: Version) -> Self {
+        Self {
+            file: file.into(),
+            stamp,
+            address: value.addr.clone(),
+            kept: Arc::new(Kept { value, version }),
+        }
+    }
+}
+
+/// Works on items with several threads. Answers the results in the order of the items.
+fn in_parallel<T: Send, R: Send>(
+    threads: usize,
+    items: impl Iterator<Item = T> + Send,
+    work: impl Fn(T) -> R + Sync,
+) -> Vec<R> {
+    let items = Mutex::new(items.enumerate());
+    let results = || std::iter::from_fn(|| lock(&items).next()).map(|(at, item)| (at, work(item)));
+    // A small state needs no further thread.
+    let mut all: Vec<_> = results().take(2).collect();
+    if all.len() == 2 {
+        thread::scope(|scope| {
+            let others: Vec<_> = (1..threads)
+                .map(|_| scope.spawn(|| results().collect::<Vec<_>>()))
+                .collect();
+            all.extend(results());
+            all.extend(others.into_iter().flat_map(joined));
+        });
+    }
+    all.sort_unstable_by_key(|(at, _)| *at);
+    all.into_iter().map(|(_, result)| result).collect()
+}
+
+fn joined<T>(thread: thread::ScopedJoinHandle<'_, T>) -> T {
+    thread
+        .join()
+        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
