@@ -1,5 +1,7 @@
 //! Builds the client of the SDK from the settings and the configuration of AWS, and meters it.
 
+mod connections;
+
 use crate::lock;
 use aws_config::environment::EnvironmentVariableRegionProvider;
 use aws_config::meta::region::RegionProviderChain;
@@ -16,13 +18,20 @@ use aws_sdk_s3::config::{
 };
 use aws_sdk_s3::error::BoxError;
 use aws_sdk_s3::primitives::{DateTime, DateTimeFormat};
+use connections::Connections;
 use pravo_state::{BucketLocation, Time};
 use std::sync::{Arc, Mutex};
 
 /// Makes a client. Returns its endpoint too, which may come from the environment.
-pub(crate) async fn connect(location: &BucketLocation, meter: &Meter) -> (Client, Option<String>) {
+pub(crate) async fn connect(
+    location: &BucketLocation,
+    has_proxy: bool,
+    meter: &Meter,
+) -> (Client, Option<String>) {
     let region = region(location).await;
-    let mut loader = aws_config::defaults(BehaviorVersion::latest()).region(region.clone());
+    let mut loader = aws_config::defaults(BehaviorVersion::latest())
+        .region(region.clone())
+        .http_client(Connections::default());
     if let Some(profile) = &location.profile {
         // The default chain would prefer keys in the environment to the profile.
         let credentials = ProfileFileCredentialsProvider::builder()
@@ -55,6 +64,15 @@ pub(crate) async fn connect(location: &BucketLocation, meter: &Meter) -> (Client
         config = config
             .request_checksum_calculation(RequestChecksumCalculation::WhenRequired)
             .response_checksum_validation(ResponseChecksumValidation::WhenRequired);
+    }
+    // The endpoint of the settings wins over those of the environment, which may have TLS.
+    if !has_proxy
+        && location
+            .endpoint
+            .as_ref()
+            .is_some_and(|url| url.starts_with("http://"))
+    {
+        config = config.http_client(Connections::without_tls());
     }
     (
         Client::from_conf(config.build()),

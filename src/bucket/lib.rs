@@ -35,6 +35,8 @@ pub struct Options {
     pub cache: Option<PathBuf>,
     /// How often a request is sent at most.
     pub attempts: Option<u32>,
+    /// Whether the environment names a proxy for requests without TLS. That proxy may have TLS.
+    pub has_proxy: bool,
     /// The clock and randomness.
     pub outside: Arc<dyn Outside>,
 }

@@ -94,13 +94,14 @@ pub(crate) struct Requests {
     client: Mutex<Client>,
     outside: Arc<dyn Outside>,
     attempts: u32,
+    has_proxy: bool,
     has_given_up: AtomicBool,
 }
 
 impl Requests {
     pub(crate) async fn new(location: BucketLocation, options: &Options) -> Self {
         let meter = Meter::default();
-        let (client, endpoint) = connect(&location, &meter).await;
+        let (client, endpoint) = connect(&location, options.has_proxy, &meter).await;
         Self {
             place: location.to_string(),
             meter,
@@ -109,6 +110,7 @@ impl Requests {
             client: Mutex::new(client),
             outside: Arc::clone(&options.outside),
             attempts: options.attempts.unwrap_or(ATTEMPTS),
+            has_proxy: options.has_proxy,
             has_given_up: AtomicBool::new(false),
         }
     }
@@ -270,7 +272,8 @@ impl Requests {
             }
             if cause == Cause::Expired {
                 // Another program may have written new credentials meanwhile.
-                let (client, _) = Box::pin(connect(&self.location, &self.meter)).await;
+                let (client, _) =
+                    Box::pin(connect(&self.location, self.has_proxy, &self.meter)).await;
                 *lock(&self.client) = client;
             }
             self.pause(attempt).await;

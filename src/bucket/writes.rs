@@ -35,7 +35,12 @@ impl Store {
         over: Option<Tag>,
     ) -> Result<Written, Error> {
         let support = self.support().await?;
-        if over.is_some() && !support.refuses_missing && self.requests.get(key).await?.is_none() {
+        // Some stores would create a missing object. That does no harm to the log, which a run
+        // writes again after a pruning, or to a lock that is given back.
+        let must_exist = over.is_some()
+            && !key.starts_with("txn/")
+            && !(key.starts_with("locks/") && bytes == FREE);
+        if must_exist && !support.refuses_missing && self.requests.get(key).await?.is_none() {
             return Ok(Written::Refused);
         }
         let tag = self.put(key, bytes, over, support.quoted).await?;

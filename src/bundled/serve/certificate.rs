@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
-    KeyUsagePurpose, PKCS_ECDSA_P521_SHA512,
+    KeyUsagePurpose,
 };
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::crypto::{
@@ -64,9 +64,10 @@ impl Tls {
     }
 }
 
-/// A certificate for this process alone, of the form that released plugins use.
+/// A certificate for this process alone, of the form that released plugins use. Its key is P-256,
+/// as their P-521 costs each start some milliseconds.
 fn own() -> Result<(CertificateDer<'static>, PrivatePkcs8KeyDer<'static>), rcgen::Error> {
-    let key = KeyPair::generate_for(&PKCS_ECDSA_P521_SHA512)?;
+    let key = KeyPair::generate()?;
     let mut params = CertificateParams::new(["localhost".to_owned()])?;
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![

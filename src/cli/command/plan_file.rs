@@ -8,6 +8,7 @@ use pravo_store::State;
 use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use tempfile::NamedTempFile;
 
@@ -91,14 +92,25 @@ impl<'a> PlanFile<'a> {
             .filter(|target| target.is_file());
         let target = target.ok_or_else(|| self.unwritten("it is not a regular file"))?;
         let target = PlanFile(&target);
-        // Where folders can't be locked a mark may be lost, which makes the plan stale.
-        let _turn = File::open(target.folder()).and_then(|folder| folder.lock().map(|()| folder));
+        // Where files can't be locked a mark may be lost, which makes the plan stale.
+        let _turn = target.lock();
         let mut saved = self.read(context)?;
         if saved.plan.header != known.plan.header {
             return Err(Failure::new(format!("{self} holds another plan by now")));
         }
         change(&mut saved);
         target.write(state, &saved).map(|()| saved)
+    }
+
+    /// Waits until no other command changes the file. Each change puts a new file in its place.
+    fn lock(self) -> io::Result<File> {
+        loop {
+            let file = File::open(self.0)?;
+            file.lock()?;
+            if file.metadata()?.ino() == fs::metadata(self.0)?.ino() {
+                return Ok(file);
+            }
+        }
     }
 
     /// The command that applies it, in its root.

@@ -169,6 +169,9 @@ pub(super) fn new_bucket(
     let options = Options {
         cache,
         attempts: attempts.map(u32::from),
+        has_proxy: ["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"]
+            .into_iter()
+            .any(|name| outside::variable(name).is_some()),
         outside: Arc::new(Machine),
     };
     let bucket = Bucket::new(location.clone(), options);

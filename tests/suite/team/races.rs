@@ -44,6 +44,7 @@ fn open(place: &str) -> Arc<dyn Objects> {
         ..BucketLocation::default()
     };
     let options = pravo_bucket::Options {
+        has_proxy: false,
         cache: Some("cache".into()),
         attempts: None,
         outside: Arc::new(Machine),

@@ -1,0 +1,58 @@
+//! The HTTP connections of the SDK, set up at the first request that needs them.
+//!
+//! The default client sets up TLS for each source of credentials, also for those that are never
+//! asked, and loads the root certificates for an endpoint without TLS.
+
+use crate::lock;
+use aws_smithy_http_client::Connector;
+use aws_smithy_http_client::proxy::ProxyConfig;
+use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
+use aws_smithy_http_client::tls::{Provider, TlsContext, TrustStore};
+use aws_smithy_runtime_api::client::http::{
+    HttpClient, HttpConnectorSettings, SharedHttpConnector,
+};
+use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
+use std::collections::HashMap;
+use std::sync::Mutex;
+use std::time::Duration;
+
+/// One pool of connections for each pair of timeouts. The default trusts the system's roots.
+#[derive(Debug, Default)]
+pub(super) struct Connections {
+    tls: TlsContext,
+    pools: Mutex<HashMap<[Option<Duration>; 2], SharedHttpConnector>>,
+}
+
+impl Connections {
+    /// Connections that trust no certificate, and so load none.
+    pub(super) fn without_tls() -> Self {
+        let tls = TlsContext::builder().with_trust_store(TrustStore::empty());
+        Self {
+            tls: tls.build().unwrap_or_default(),
+            ..Self::default()
+        }
+    }
+}
+
+impl HttpClient for Connections {
+    fn http_connector(
+        &self,
+        settings: &HttpConnectorSettings,
+        components: &RuntimeComponents,
+    ) -> SharedHttpConnector {
+        let set_up = || {
+            let mut builder = Connector::builder()
+                .tls_provider(Provider::Rustls(CryptoMode::AwsLc))
+                .tls_context(self.tls.clone())
+                .proxy_config(ProxyConfig::from_env())
+                .connector_settings(settings.clone());
+            builder.set_sleep_impl(components.sleep_impl());
+            SharedHttpConnector::new(builder.build())
+        };
+        let timeouts = [settings.connect_timeout(), settings.read_timeout()];
+        lock(&self.pools)
+            .entry(timeouts)
+            .or_insert_with(set_up)
+            .clone()
+    }
+}
