@@ -12,7 +12,7 @@
 mod common;
 
 use common::estate;
-use common::process::{Figure, earlier, exists, median, once, ran_one, row, sizes};
+use common::process::{Figure, earlier, exists, median, middle, once, ran_one, row, sizes};
 use std::error::Error;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -112,6 +112,28 @@ fn beside_the_peer(dir: &Path, size: usize, peer: Option<&str>) -> Result<()> {
             println!("  {error}");
         }
     }
+    one_node(dir)
+}
+
+/// Prints what a plan takes that reaches one node, and how much of that opens the state.
+fn one_node(dir: &Path) -> Result<()> {
+    let plan = || command(PRAVO, dir, "plan -v -replace vm_0_0");
+    once(&mut plan(), &[0])?;
+    row("plan that reaches 1", median(3, || Ok(()), plan)?, None);
+    let opening = |_| -> Result<f64> {
+        let said = String::from_utf8(plan().output()?.stderr)?;
+        let line = said.lines().find(|line| line.starts_with("state "));
+        let (_, took) = line
+            .and_then(|line| line.split_once("took="))
+            .ok_or(said.as_str())?;
+        let units = [("µs", 1e-6), ("ms", 1e-3), ("s", 1.0)];
+        let seconds = |(unit, factor): (&str, f64)| {
+            Some(factor * took.strip_suffix(unit)?.parse::<f64>().ok()?)
+        };
+        Ok(units.into_iter().find_map(seconds).ok_or(took)?)
+    };
+    let seconds = middle((0..9).map(opening).collect::<Result<_>>()?);
+    println!("{:<34} {seconds:>9.3} s", "  of it, opening the state");
     Ok(())
 }
 
@@ -125,7 +147,8 @@ fn rows(
     let (figure, calls) = measure(program, dir, words)?;
     row(name, figure, peer);
     if words.starts_with("plan") {
-        let forget = || fs::remove_dir_all(dir.join("cache")).map_err(|e| e.to_string());
+        let forget =
+            || fs::remove_dir_all(dir.join("cache/evaluations")).map_err(|e| e.to_string());
         let runs = if figure.seconds < 1.0 { RUNS.0 } else { 3 };
         let evaluated = median(runs, forget, || command(program, dir, words))?;
         row("  without a saved evaluation", evaluated, peer);

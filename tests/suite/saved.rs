@@ -168,3 +168,31 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
         }
     }
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_plan_from_the_index_sees_a_record_that_was_edited_by_hand() {
+    use crate::world::has;
+    let estate = crate::plans::standing(&crate::plans::things(300, 1));
+    let plan = || {
+        let output = estate
+            .command(&["plan"])
+            .env("PRAVO_LOG", "pravo_store=debug")
+            .env("NO_COLOR", "1")
+            .output()
+            .unwrap();
+        text(&[output.stdout, output.stderr].concat())
+    };
+    // Records that have only just been written are not indexed.
+    std::thread::sleep(std::time::Duration::from_millis(100));
+    has(&plan(), "confirmed=0 read=300");
+    has(&plan(), "confirmed=300 read=0");
+    estate
+        .world
+        .alter("pravo.state/resources/t7.json", |record| {
+            record["tainted"] = true.into()
+        });
+    let said = plan();
+    has(&said, "confirmed=299 read=1");
+    has(&said, "1 to add, 0 to change, 1 to destroy");
+}
