@@ -57,7 +57,10 @@ impl Store {
         // The nonce of the head is the key of the local copy, so it needs more than one UUID's
         // bits.
         let nonce = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
-        let mut condition = over.clone();
+        let mut condition = match &over {
+            Some(tag) => Some(tag.clone()),
+            None => self.freed_lock(key).await?,
+        };
         for round in 0..ROUNDS {
             let if_match = condition.as_ref().map(|tag| IfMatch { tag, quoted });
             let tag = match self.requests.put(key, bytes, &nonce, if_match).await? {
@@ -80,6 +83,24 @@ impl Store {
             return Ok(Some(tag));
         }
         Ok(None)
+    }
+
+    /// The tag of a freed lock, on a store that keeps these. Asking first spares a refused write,
+    /// after which MinIO closes the connection.
+    async fn freed_lock(&self, key: &str) -> Result<Option<Tag>, Error> {
+        let keeps = self
+            .support
+            .get()
+            .is_some_and(|support| !support.conditional_deletes);
+        if !keeps || !key.starts_with("locks/") {
+            return Ok(None);
+        }
+        Ok(self
+            .requests
+            .get(key)
+            .await?
+            .filter(Found::is_free)
+            .map(|found| found.tag))
     }
 
     /// Deletes the object if it has that tag; whether it did.

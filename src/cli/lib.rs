@@ -46,7 +46,9 @@ fn dispatch(screen: Screen, arguments: &[String]) -> u8 {
         Some((program, words)) => (program.as_str(), words),
         None => ("", arguments),
     };
-    if let Some(plugin) = command::plugin::called_as(program) {
+    if let Some(plugin) =
+        command::plugin::called_as(program).or_else(|| command::plugin::asked_for(words))
+    {
         return command::plugin::serve(plugin);
     }
     if let Some(words) = words_of_cue(words) {

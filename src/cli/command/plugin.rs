@@ -13,3 +13,16 @@ pub(crate) fn called_as(program: &str) -> Option<&'static str> {
 pub(crate) fn serve(name: &str) -> u8 {
     pravo_bundled::serve(name, &Environment::new(outside::variables()))
 }
+
+/// The plugin in the words that pravo starts it with. Building the grammar of all commands would
+/// take a third of such a start.
+pub(crate) fn asked_for(words: &[String]) -> Option<&str> {
+    match words {
+        [plugin, serve, name]
+            if plugin == "plugin" && serve == "serve" && !name.starts_with('-') =>
+        {
+            Some(name)
+        }
+        _ => None,
+    }
+}

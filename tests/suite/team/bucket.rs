@@ -191,3 +191,41 @@ fn the_clock_of_the_bucket_ages_locks() {
         "Warning: the clock of this machine is 6m behind",
     );
 }
+
+#[test]
+fn requests_go_through_the_proxy_of_the_environment() {
+    use std::io::{BufRead, BufReader};
+    let listen = || std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    for (scheme, variable, request) in [
+        ("http", "HTTP_PROXY", "GET http://"),
+        ("https", "HTTPS_PROXY", "CONNECT "),
+    ] {
+        let (estate, store, proxy) = (fresh(""), listen(), listen());
+        let [at, through] = [&store, &proxy].map(|server| server.local_addr().unwrap());
+        keep_at(&estate, &format!("{scheme}://{at}"), "");
+        let (heard, first_line) = crossbeam_channel::bounded(1);
+        std::thread::spawn(move || {
+            let (stream, _) = proxy.accept().unwrap();
+            heard.send(BufReader::new(&stream).lines().next().unwrap().unwrap())
+        });
+        let mut list = estate.command(&["state", "list"]);
+        list.env(variable, format!("http://{through}"))
+            .env("AWS_MAX_ATTEMPTS", "1");
+        assert_eq!(list.output().unwrap().status.code(), Some(1));
+        has(&first_line.try_recv().unwrap(), &format!("{request}{at}"));
+    }
+}
+
+#[test]
+fn a_freed_lock_is_taken_and_given_back_with_three_requests() {
+    let (estate, server) = served(&MINIO, "a: T");
+    estate.ends(0, APPLY);
+    edit(&estate, "a: T & {size: 2}");
+    server.store().log.clear();
+    estate.ends(0, "apply -auto-approve -refresh=false");
+    let log = std::mem::take(&mut server.store().log);
+    let verbs = log
+        .iter()
+        .filter_map(|(request, _)| request.strip_suffix(" locks/a.lock"));
+    assert_eq!(Vec::from_iter(verbs), ["GET", "PUT", "PUT"]);
+}
