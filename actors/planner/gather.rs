@@ -89,7 +89,7 @@ pub(super) async fn gather(
         left_alone,
         order,
         outputs,
-
+        transients: world.used_transients(),
         summary,
         open,
         warnings,
@@ -165,6 +165,8 @@ fn header(world: &World, findings: &Findings, input: &Options) -> Header {
     Header {
         created: findings.now.to_string(),
         command: holder.command.clone(),
+        user: Some(holder.user.clone()),
+        host: Some(holder.host.name().to_owned()),
         actor: holder.actor.clone(),
         reason: holder.reason.clone(),
         lineage: world.state.lineage().unwrap_or_default().to_owned(),

@@ -9,11 +9,12 @@ use crate::node::plan::{about, name_places, not_ready, tell_warnings};
 use crate::plugin::{Plugin, Problem};
 use crate::provider::Ready;
 use crate::run::{Class, RunError};
+use pravo_plan::UsedTransient;
 use pravo_provider::{CallError, Opened};
 use pravo_spec::arguments;
 use pravo_state::{Address, Data, Diagnostic, Event, Function, Operation, Outside};
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -31,6 +32,8 @@ pub(crate) struct Errands {
     /// Plugins that only functions are asked of, by source.
     plugins: Mutex<BTreeMap<String, Arc<dyn Plugin>>>,
     open: RefCell<Vec<Lease>>,
+    /// The places of those that gave a value.
+    used: RefCell<BTreeSet<usize>>,
     opened: Cell<usize>,
     called: Cell<usize>,
 }
@@ -83,6 +86,29 @@ impl World {
         Ok(())
     }
 
+    /// The ephemeral resources that were opened, and the functions that were called.
+    pub(crate) fn used_transients(&self) -> Vec<UsedTransient> {
+        let describe = |place: &usize| {
+            let passing = &self.estate.transients.list[*place];
+            let (What::Ephemeral(offered, _) | What::Call(offered, ..)) = &passing.what else {
+                return None;
+            };
+            Some(UsedTransient {
+                address: passing.address().clone(),
+                is_call: passing.is_call(),
+                type_name: offered.kind.clone(),
+                provider: offered.provider_key.clone(),
+                dependencies: passing.decl.dependencies.clone(),
+            })
+        };
+        self.errands
+            .used
+            .borrow()
+            .iter()
+            .filter_map(describe)
+            .collect()
+    }
+
     async fn run_errand(&self, place: usize) -> Result<(), RunError> {
         let ended = |_| RunError::failed("the evaluator ended");
         let cell = self.errands.cell(place);
@@ -101,6 +127,7 @@ impl World {
             value: value.clone(),
         });
         let value = value?;
+        self.errands.used.borrow_mut().insert(place);
         let given = self.evaluator.send(Give { place, value }).await;
         Ok(given.map_err(ended)??)
     }
@@ -239,6 +266,7 @@ impl World {
             plugin.close().await;
         }
         self.errands.done.borrow_mut().clear();
+        self.errands.used.borrow_mut().clear();
         self.errands.opened.set(0);
         self.errands.called.set(0);
         if !self.estate.transients.list.is_empty() && self.evaluator.send(Forget).await.is_err() {

@@ -109,6 +109,7 @@ impl Context {
             system: self.system.clone(),
             environment: values.collect(),
             remote: remote::all_read(),
+            files: specification.files().clone(),
         }
     }
 

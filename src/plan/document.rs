@@ -1,7 +1,7 @@
 //! The plan as one JSON document: what `plan --json` prints and policies judge. Not masked
 //! unless [`redact`] is called first.
 
-use crate::{Change, LeftAlone, Order, OutputChange, PathStep, Plan, Summary};
+use crate::{Change, LeftAlone, Order, OutputChange, PathStep, Plan, Summary, UsedTransient};
 use pravo_state::{Address, Data};
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
@@ -127,16 +127,36 @@ fn entries(plan: &Plan, shown: Shown) -> Vec<Value> {
         .iter()
         .filter(|c| !declared.contains(&c.address));
     all.extend(removed.map(entry));
+    all.extend(plan.transients.iter().map(transient));
     all
 }
 
+/// The fields that every entry begins with.
+fn head(address: &Address, mode: &str, type_name: &str, action: &str) -> Map<String, Value> {
+    let fields = [
+        ("addr", address.as_str()),
+        ("mode", mode),
+        ("type", type_name),
+        ("name", &address.name()),
+        ("action", action),
+    ];
+    Map::from_iter(fields.map(|(name, text)| (name.into(), text.into())))
+}
+
+fn transient(used: &UsedTransient) -> Value {
+    let (mode, action) = match used.is_call {
+        true => ("call", "call"),
+        false => ("ephemeral", "open"),
+    };
+    let mut fields = head(&used.address, mode, &used.type_name, action);
+    fields.insert("provider".into(), json!(used.provider));
+    list(&mut fields, "dependencies", &used.dependencies);
+    fields.into()
+}
+
 fn entry(change: &Change) -> Value {
-    let mut fields = Map::new();
-    fields.insert("addr".into(), json!(change.address.as_str()));
-    fields.insert("mode".into(), json!(change.mode.as_str()));
-    fields.insert("type".into(), json!(change.type_name));
-    fields.insert("name".into(), json!(change.address.name()));
-    fields.insert("action".into(), json!(change.action.as_str()));
+    let (mode, action) = (change.mode.as_str(), change.action.as_str());
+    let mut fields = head(&change.address, mode, &change.type_name, action);
     if !change.provider.is_empty() {
         fields.insert("provider".into(), json!(change.provider));
     }
@@ -178,12 +198,7 @@ fn entry(change: &Change) -> Value {
 }
 
 fn left_alone(node: &LeftAlone) -> Value {
-    let mut fields = Map::new();
-    fields.insert("addr".into(), json!(node.address.as_str()));
-    fields.insert("mode".into(), json!(node.mode.as_str()));
-    fields.insert("type".into(), json!(node.type_name));
-    fields.insert("name".into(), json!(node.address.name()));
-    fields.insert("action".into(), json!("no-op"));
+    let mut fields = head(&node.address, node.mode.as_str(), &node.type_name, "no-op");
     if node.skipped {
         fields.insert("skipped".into(), json!(true));
     } else {

@@ -32,7 +32,7 @@ pub use change::{Action, Change, Order, ReadKind};
 pub use closing::Summary;
 pub use document::{Shown, document};
 pub use outputs::{OutputAction, OutputChange, OutputValue};
-pub use plan::{Frozen, Header, LeftAlone, Plan, PlanMode, PlanProvider};
+pub use plan::{Frozen, Header, LeftAlone, Plan, PlanMode, PlanProvider, UsedTransient};
 pub use pravo_state::Mode;
 pub use pravo_state::{AttributePath as Path, PathStep};
 pub use reach::{Age, Refresh};

@@ -34,6 +34,10 @@ pub struct Header {
     pub created: String,
     /// The command line, as it is recorded.
     pub command: String,
+    /// The user of the operating system; plans of earlier releases have none.
+    pub user: Option<String>,
+    /// The name of the machine, likewise.
+    pub host: Option<String>,
     /// The label of who acts, if any.
     pub actor: Option<String>,
     /// The label of why, if any.
@@ -78,6 +82,21 @@ pub struct LeftAlone {
     pub reasons: Vec<Reason>,
 }
 
+/// An ephemeral resource that the plan opened, or a function that it called. No value is kept.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct UsedTransient {
+    /// Its path in the specification.
+    pub address: Address,
+    /// Whether it is a call of a function.
+    pub is_call: bool,
+    /// The provider's name of the type or function.
+    pub type_name: String,
+    /// The key of the provider instance.
+    pub provider: String,
+    /// The nodes that it reads, sorted.
+    pub dependencies: Vec<Address>,
+}
+
 /// What the apply needs of a change besides what is shown: what the provider was asked and what
 /// it answered.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -116,6 +135,9 @@ pub struct Plan {
     /// listed only on request.
     #[serde(skip)]
     pub left_alone: Vec<LeftAlone>,
+    /// The ephemeral resources and functions that were used, in the order of the specification.
+    #[serde(default)]
+    pub transients: Vec<UsedTransient>,
     /// The declared nodes that the plan names anywhere, in the order of the specification.
     pub order: Vec<Address>,
     /// The outputs that change, by name.

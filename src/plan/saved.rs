@@ -1,15 +1,17 @@
 //! A plan as a file: everything that `show` and `apply` need, and what of it is applied already.
 
 pub(crate) mod forms;
+mod overview;
 mod part;
 
 pub use part::{Part, Selection, Unselectable};
 
-use crate::{Change, Plan, Shown, document};
+use crate::{Change, Plan};
 use pravo_state::{Address, Block, Published, Record, Revision, TransactionId};
 use serde::{Deserialize, Serialize};
-use std::borrow::Cow;
-use std::collections::BTreeMap;
+
+use overview::Overview;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The version of the file's form. It rises when an earlier release would misread a file.
@@ -25,6 +27,26 @@ pub struct Inputs {
     /// The outputs that `#RemoteOutputs` read, by the full name of their state.
     #[serde(default)]
     pub remote: BTreeMap<String, Published>,
+    /// The SHA-256 of each file of the specification; empty in plans of earlier releases.
+    #[serde(default)]
+    pub files: BTreeMap<String, String>,
+}
+
+impl Inputs {
+    /// Names the files that are not as they were, a line each.
+    pub fn changed_files(&self, now: &BTreeMap<String, String>) -> Vec<String> {
+        let paths = BTreeSet::from_iter(self.files.keys().chain(now.keys()));
+        let line = |path: &String| {
+            let what = match (self.files.get(path), now.get(path)) {
+                (was, is) if was == is || self.files.is_empty() => return None,
+                (None, _) => "was added",
+                (_, None) => "was removed",
+                _ => "changed",
+            };
+            Some(format!("{path} {what} since the plan was made"))
+        };
+        paths.into_iter().filter_map(line).collect()
+    }
 }
 
 /// A saved plan.
@@ -45,16 +67,23 @@ struct Head {
     pravo: Option<String>,
 }
 
-#[derive(Serialize, Deserialize)]
+/// The file as it is written.
+#[derive(Serialize)]
 struct File<'a> {
     format: u64,
-    pravo: String,
-    /// For other programs; pravo makes it anew from the rest.
-    #[serde(skip_deserializing)]
-    document: serde_json::Value,
-    saved: Cow<'a, Saved>,
+    pravo: &'a str,
+    #[serde(flatten)]
+    overview: Overview<'a>,
+    saved: &'a Saved,
     /// The schema of each changed type, so that the plan can be shown without its providers.
-    schemas: BTreeMap<String, Cow<'a, Block>>,
+    schemas: BTreeMap<String, &'a Block>,
+}
+
+/// The fields of the file that pravo reads.
+#[derive(Deserialize)]
+struct Content {
+    saved: Saved,
+    schemas: BTreeMap<String, Block>,
 }
 
 fn schema_key(change: &Change) -> String {
@@ -77,12 +106,12 @@ impl Saved {
     /// A value that JSON can't hold.
     pub fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
         let changes = self.plan.changes.iter();
-        let schemas = changes.map(|change| (schema_key(change), Cow::Borrowed(&*change.schema)));
+        let schemas = changes.map(|change| (schema_key(change), &*change.schema));
         let mut bytes = serde_json::to_vec(&File {
             format: FORMAT,
-            pravo: env!("CARGO_PKG_VERSION").to_owned(),
-            document: document(&self.plan, Shown::Planned),
-            saved: Cow::Borrowed(self),
+            pravo: env!("CARGO_PKG_VERSION"),
+            overview: Overview::of(self),
+            saved: self,
             schemas: schemas.collect(),
         })?;
         bytes.push(b'\n');
@@ -97,12 +126,10 @@ impl Saved {
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
         check_format(bytes)?;
-        let file: File<'_> = serde_json::from_slice(bytes).map_err(|error| damaged(&error))?;
+        let file: Content = serde_json::from_slice(bytes).map_err(|error| damaged(&error))?;
         let schemas = file.schemas.into_iter();
-        let schemas: BTreeMap<_, _> = schemas
-            .map(|(key, block)| (key, Arc::new(block.into_owned())))
-            .collect();
-        let mut saved = file.saved.into_owned();
+        let schemas: BTreeMap<_, _> = schemas.map(|(key, block)| (key, Arc::new(block))).collect();
+        let mut saved = file.saved;
         let plan = &mut saved.plan;
         for change in &mut plan.changes {
             let address = &change.address;

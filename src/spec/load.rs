@@ -4,6 +4,7 @@ mod hint;
 mod tags;
 
 use crate::error::SpecErrors;
+use crate::fingerprint::Fingerprint;
 use crate::generate::{PRAVO_IMPORT, PRAVO_TEXT, member_of, source_of_import};
 use crate::specification::{LoadOptions, Specification};
 use crate::view::{View, evaluating};
@@ -235,7 +236,7 @@ fn built(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
 
 /// The fingerprint of a root: all its files, those that these tags leave out as well, whatever else
 /// the load read in its module, and the module file; not what is generated.
-fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> String {
+fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> Fingerprint {
     let module = module_folder(root);
     let inside = root.strip_prefix(&module).unwrap_or(Path::new(""));
     let mut files: BTreeMap<String, Vec<u8>> = heads
@@ -260,7 +261,7 @@ fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> String {
         }
     }
     let files = files.iter();
-    crate::fingerprint::fingerprint(files.map(|(path, bytes)| (path.as_str(), bytes.as_slice())))
+    Fingerprint::of(files.map(|(path, bytes)| (path.as_str(), bytes.as_slice())))
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ mod cache;
 
 pub use cache::Cache;
 
+use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
 use crate::{
     AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings,
@@ -63,7 +64,7 @@ pub(crate) struct Outline {
     pub(crate) outputs: Vec<OutputDecl>,
     pub(crate) counts: Counts,
     pub(crate) rules: Rules,
-    pub(crate) fingerprint: String,
+    pub(crate) fingerprint: Fingerprint,
 }
 
 fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
@@ -160,7 +161,7 @@ impl Remembered {
         };
         let mut specification = Specification::load_from(&disk, &self.options)?;
         if let Some(outline) = &self.outline
-            && outline.fingerprint != specification.fingerprint()
+            && outline.fingerprint != specification.fingerprint
         {
             return Err(SpecErrors::with_detail(
                 "loading .:",
@@ -282,7 +283,14 @@ impl Remembered {
 
     /// As [`Specification::fingerprint`].
     pub fn fingerprint(&self) -> &str {
-        self.either(|o| o.fingerprint.as_str(), Specification::fingerprint)
+        self.either(|o| o.fingerprint.whole.as_str(), Specification::fingerprint)
+    }
+
+    /// The SHA-256 of each file that the fingerprint covers, by its path in the module.
+    pub fn files(&self) -> &BTreeMap<String, String> {
+        &self
+            .either(|o| &o.fingerprint, |fresh| &fresh.fingerprint)
+            .files
     }
 
     /// As [`Specification::dependencies`].

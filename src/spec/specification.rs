@@ -30,6 +30,7 @@ pub use transient::{arguments, function_schema};
 
 use crate::body::Body;
 use crate::discover::Gap;
+use crate::fingerprint::Fingerprint;
 use crate::graph::Graph;
 use crate::refill::Refill;
 use crate::saved::Outline;
@@ -93,7 +94,7 @@ pub struct Specification {
     output_paths: Vec<Path>,
     rules: Rules,
     counts: Counts,
-    fingerprint: String,
+    pub(crate) fingerprint: Fingerprint,
     /// Bodies taken lately, without the values filled at their own addresses.
     bodies: HashMap<usize, Body>,
     /// The schemas of the types that were seen.
@@ -160,7 +161,7 @@ impl Specification {
 
     /// What identifies the text of the specification: 64 hex digits.
     pub fn fingerprint(&self) -> &str {
-        &self.fingerprint
+        &self.fingerprint.whole
     }
 
     /// The nodes that a node, or a provider instance, depends on directly, sorted: what it refers

@@ -23,7 +23,10 @@ use pravo_cue::eval::vertex::{Item, VId};
 use pravo_cue::print::{ReportStyle, position_text};
 use pravo_cue::syntax::source::Pos;
 use pravo_state::address::push_step;
-use pravo_state::{Address, Step};
+use pravo_state::{Address, Name, Step};
+use rustc_hash::FxHashMap;
+use std::cell::RefCell;
+use std::sync::Arc;
 
 /// A path in the specification, from the root of its package.
 pub(crate) type Path = Vec<Label>;
@@ -52,6 +55,8 @@ pub(crate) struct View {
     guards: Guards,
     builders: Vec<Label>,
     directory: String,
+    /// How messages name each file. Every attribute that is extracted asks for that.
+    files: RefCell<FxHashMap<Arc<str>, Option<Name>>>,
     /// Whether resources may lack required fields.
     pub(crate) unfinished: bool,
 }
@@ -87,6 +92,7 @@ impl View {
             guards,
             builders,
             directory,
+            files: RefCell::default(),
             unfinished: false,
         }
     }
@@ -375,14 +381,17 @@ impl View {
     /// A position as messages name it.
     pub(crate) fn place(&self, pos: Pos) -> Option<Position> {
         let location = self.ev.sources.locate(pos)?;
-        let style = ReportStyle {
-            directory: Some(&self.directory),
-            ..ReportStyle::default()
+        let shown = || {
+            let style = ReportStyle {
+                directory: Some(&self.directory),
+                ..ReportStyle::default()
+            };
+            let text = position_text(pos, &self.ev.sources, style);
+            text.rsplitn(3, ':').nth(2).map(Name::from)
         };
-        let text = position_text(pos, &self.ev.sources, style);
-        let file = text.rsplitn(3, ':').nth(2)?.to_owned();
+        let mut files = self.files.borrow_mut();
         Some(Position {
-            file: file.into(),
+            file: files.entry(location.name).or_insert_with(shown).clone()?,
             line: location.line as usize,
             column: location.column as usize,
         })

@@ -4,6 +4,7 @@ use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
 use crate::{Address, Time, TransactionId};
 use serde_json::{Map, Value};
+use std::sync::Arc;
 
 /// A lock of a running command, or a reservation that outlives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,7 +21,7 @@ pub struct Lock {
     /// The node.
     pub addr: Address,
     /// Who holds it. The reason is not part of a lock.
-    pub holder: Holder,
+    pub holder: Arc<Holder>,
     /// Random text that tells one's own lock from any other.
     pub nonce: String,
     /// When it was taken.
@@ -53,7 +54,8 @@ impl Lock {
                 command: unknown(),
                 actor: None,
                 reason: None,
-            },
+            }
+            .into(),
             nonce: String::new(),
             since: Time::EPOCH,
             kind: LockKind::Lock,
@@ -87,7 +89,7 @@ impl Lock {
     /// The clause of a refusal that names it: `web is locked by COMMAND (pid P on HOST, HOLDER,
     /// since TIME)` or `web is reserved by WHO (COMMAND until TIME, since TIME)`.
     pub fn refusal(&self) -> String {
-        let Holder { command, pid, .. } = &self.holder;
+        let Holder { command, pid, .. } = &*self.holder;
         let (who, since) = (self.holder.who(), self.since);
         let addr = &self.addr;
         match (self.kind, self.expires) {
@@ -148,7 +150,8 @@ impl Lock {
                 command: fields.optional("command")?.unwrap_or_default(),
                 actor: fields.optional("actor")?,
                 reason: None,
-            },
+            }
+            .into(),
             nonce: fields.take("nonce")?,
             since: fields.take("since")?,
             kind,

@@ -156,7 +156,7 @@ impl fmt::Display for LockLost {
         match self {
             Self::Lost { addr, by: None } => write!(f, "lock lost: {addr} is not held any more"),
             Self::Lost { addr, by: Some(by) } => {
-                let Holder { command, pid, .. } = &by.holder;
+                let Holder { command, pid, .. } = &*by.holder;
                 let (host, who) = (by.holder.host.name(), by.holder.who());
                 write!(
                     f,

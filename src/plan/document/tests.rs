@@ -60,7 +60,10 @@ fn created() -> Change {
 fn plan() -> Plan {
     Plan {
         policies: Vec::new(),
+        transients: Vec::new(),
         header: Header {
+            user: None,
+            host: None,
             created: "2026-01-01T00:00:00Z".into(),
             command: "pravo plan".into(),
             actor: None,

@@ -252,7 +252,8 @@ fn a_lock_left_by_an_apply_names_it() {
             command: "pravo apply".into(),
             actor: None,
             reason: None,
-        },
+        }
+        .into(),
         nonce: "n".into(),
         since: at(0),
         kind: LockKind::Lock,

@@ -31,7 +31,10 @@ fn plan() -> Plan {
     ];
     Plan {
         policies: Vec::new(),
+        transients: Vec::new(),
         header: Header {
+            user: None,
+            host: None,
             created: String::new(),
             command: String::new(),
             actor: None,

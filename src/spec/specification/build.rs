@@ -6,6 +6,7 @@ use super::environment::{Answers, Environment, nameless};
 use super::{Links, Specification, former, policy, settings, transient};
 use crate::desired::{missing_fields, missing_line};
 use crate::discover::{Discovery, Found, Gap, Kind, discover};
+use crate::fingerprint::Fingerprint;
 use crate::graph::{Graph, Target};
 use crate::lifecycle::{self, IMPORT};
 use crate::reason::Reasons;
@@ -26,7 +27,7 @@ impl Specification {
     /// evaluation says; then what discovery says.
     pub(crate) fn of_package(
         view: View,
-        fingerprint: String,
+        fingerprint: Fingerprint,
         environment: Environment,
     ) -> Result<Self, SpecErrors> {
         let given = (environment, Answers::default());
@@ -41,7 +42,7 @@ impl Specification {
     /// paths of those that are known as a whole.
     pub(super) fn find(
         (mut view, mut refill): (View, Refill),
-        (fingerprint, (environment, mut answers)): (String, (Environment, Answers)),
+        (fingerprint, (environment, mut answers)): (Fingerprint, (Environment, Answers)),
         known: &HashSet<Path>,
     ) -> Result<Self, SpecErrors> {
         let given = (environment, &mut answers);

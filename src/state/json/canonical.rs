@@ -2,7 +2,7 @@
 
 use crate::Number;
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 /// The value with the keys of all its objects sorted by bytes and all numbers in canonical digits
 /// (no exponent).
@@ -10,14 +10,12 @@ pub fn canonical(value: Value) -> Value {
     match value {
         Value::Number(number) => Value::Number(canonical_number(number)),
         Value::Array(items) => Value::Array(items.into_iter().map(canonical).collect()),
-        Value::Object(entries) => {
-            let mut entries: Vec<(String, Value)> = entries.into_iter().collect();
-            entries.sort_by(|a, b| a.0.as_bytes().cmp(b.0.as_bytes()));
-            let sorted: Map<String, Value> = entries
-                .into_iter()
-                .map(|(key, inner)| (key, canonical(inner)))
-                .collect();
-            Value::Object(sorted)
+        Value::Object(mut entries) => {
+            entries.sort_keys();
+            entries
+                .values_mut()
+                .for_each(|inner| *inner = canonical(inner.take()));
+            Value::Object(entries)
         }
         other => other,
     }

@@ -102,7 +102,7 @@ impl Locker {
         let now = self.outside.now();
         Lock {
             addr: addr.clone(),
-            holder: self.holder.as_ref().clone(),
+            holder: self.holder.clone(),
             nonce: nonce.to_owned(),
             since: now,
             kind: LockKind::Lock,

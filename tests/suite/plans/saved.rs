@@ -223,3 +223,106 @@ fn a_file_carries_private_bytes_and_no_ephemeral_value() {
     assert_eq!(call["config"]["secret"], "second-token");
     assert_eq!(call["prior"]["any"], json!({"$unknown": [1.5, null]}));
 }
+
+#[test]
+fn the_file_tells_other_programs_what_it_expects_and_what_is_applied() {
+    let estate = standing("a: T");
+    edit(&estate, "a: T; b: T & {note: a.id}; c: T & {note: b.id}");
+    let document = estate.json("plan -out p --actor ann");
+    let read = || serde_json::from_str::<Value>(&estate.world.read("p")).unwrap();
+    let file = read();
+    for name in [
+        "created",
+        "command",
+        "actor",
+        "tags",
+        "lineage",
+        "providers",
+    ] {
+        assert!(
+            !file[name].is_null() && file[name] == document[name],
+            "{name}"
+        );
+    }
+    assert!(file["user"].is_string() && file["host"].is_string());
+    let hash = pravo_state::hash::sha256_hex(estate.world.read("main.cue").as_bytes());
+    assert_eq!(file["files"]["main.cue"], hash);
+    assert_eq!(file["expects"]["b"]["revision"], 0);
+    assert_eq!(file["reads"]["a"]["revision"], 1);
+    assert_eq!(file["needs"]["c"], json!(["b"]));
+    assert!(file.get("applied").is_none());
+
+    estate.ends(0, "apply p -only b");
+    let txn = &estate.record("b").unwrap()["txn"];
+    assert_eq!(read()["applied"], json!({"b": txn}));
+    assert_eq!(
+        read()["expects"]["b"],
+        json!({"revision": 1, "generation": txn})
+    );
+}
+
+#[test]
+fn a_verbose_apply_names_the_files_that_make_a_plan_stale() {
+    let estate = fresh("a: T");
+    let package = estate
+        .world
+        .read("main.cue")
+        .lines()
+        .next()
+        .unwrap()
+        .to_owned();
+    estate.world.write("old.cue", &package);
+    estate.ends(0, "plan -out p");
+    fs::rename(
+        estate.world.dir.join("old.cue"),
+        estate.world.dir.join("new.cue"),
+    )
+    .unwrap();
+    edit(&estate, "a: T // a comment");
+    let said = estate.ends(3, "apply p -v");
+    let named = said
+        .lines()
+        .filter_map(|line| line.strip_suffix(" since the plan was made"));
+    assert_eq!(
+        Vec::from_iter(named),
+        [
+            "main.cue changed",
+            "new.cue was added",
+            "old.cue was removed",
+            "  - the configuration changed"
+        ]
+    );
+}
+
+#[test]
+fn parts_that_are_applied_at_once_all_leave_their_marks() {
+    let estate = fresh(&super::things(12, 1));
+    estate.ends(0, "plan -out p");
+    let parts: Vec<_> = (0..12)
+        .map(|n| estate.start(&format!("apply p -only t{n}")))
+        .collect();
+    let ended = parts
+        .into_iter()
+        .map(|part| part.wait_with_output().unwrap().status.code());
+    // A part that starts between the record and the mark of another finds the plan stale.
+    let done = ended
+        .filter(|code| *code != Some(3))
+        .inspect(|code| assert_eq!(*code, Some(0)))
+        .count();
+    let file: Value = serde_json::from_str(&estate.world.read("p")).unwrap();
+    assert_eq!(file["applied"].as_object().unwrap().len(), done);
+}
+
+#[test]
+fn the_blast_radius_follows_recorded_edges_where_the_declared_ones_differ() {
+    let estate = standing("a: T; b: T & {$depends_on: [a]}; c: T & {$depends_on: [b]}; d: T");
+    let radius = |short| {
+        edit(&estate, short);
+        estate.json("plan")["summary"]["blast_radius"].clone()
+    };
+    assert_eq!(
+        radius("a: T & {size: 2}; b: T; c: T & {$depends_on: [b]}; d: T & {$depends_on: [a]}"),
+        3
+    );
+    assert_eq!(radius("a: T; c: T; d: T & {$depends_on: [e]}; e: T"), 3);
+}

@@ -72,7 +72,7 @@ fn racer() {
             state,
             Arc::new(SystemProcesses::new()),
             Arc::new(Machine),
-            left.holder.clone(),
+            left.holder.as_ref().clone(),
         );
         let mut held = Vec::new();
         for order in std::io::stdin().lines() {

@@ -75,6 +75,11 @@ pub(super) fn run(
     let context = &context.as_planned(saved);
     let (destroy, is_last) = (saved.plan.is_destroy(), part.later.is_empty());
     let (specification, options) = (run::load(context, destroy)?, request.options.clone());
+    if context.global.verbose > 0 {
+        for line in saved.inputs.changed_files(specification.files()) {
+            screen.note(&line);
+        }
+    }
     let run = Run::with(
         context,
         specification,

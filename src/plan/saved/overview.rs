@@ -1,0 +1,56 @@
+//! The fields of a plan file that other programs may read. pravo writes them anew each time.
+
+use super::Saved;
+use crate::{PlanProvider, Shown, document};
+use pravo_state::{Address, Revision, TransactionId};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+#[derive(Serialize)]
+pub(super) struct Overview<'a> {
+    document: Value,
+    created: &'a str,
+    command: &'a str,
+    actor: Option<&'a str>,
+    user: Option<&'a str>,
+    host: Option<&'a str>,
+    tags: Value,
+    lineage: &'a str,
+    fingerprint: &'a str,
+    files: &'a BTreeMap<String, String>,
+    providers: &'a [PlanProvider],
+    options: Value,
+    expects: &'a BTreeMap<Address, Revision>,
+    reads: &'a BTreeMap<Address, Revision>,
+    needs: &'a BTreeMap<Address, Vec<Address>>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    applied: BTreeMap<&'a Address, &'a TransactionId>,
+}
+
+impl<'a> Overview<'a> {
+    pub(super) fn of(Saved { plan, inputs, .. }: &'a Saved) -> Self {
+        let (header, changes) = (&plan.header, plan.changes.iter());
+        let document = document(plan, Shown::Planned);
+        Self {
+            created: &header.created,
+            command: &header.command,
+            actor: header.actor.as_deref(),
+            user: header.user.as_deref(),
+            host: header.host.as_deref(),
+            tags: document["tags"].clone(),
+            lineage: &header.lineage,
+            fingerprint: &header.fingerprint,
+            files: &inputs.files,
+            providers: &plan.providers,
+            options: json!({"mode": header.mode, "refresh": header.refresh}),
+            expects: &plan.expects,
+            reads: &plan.reads,
+            needs: &plan.needs,
+            applied: changes
+                .filter_map(|c| Some((&c.address, c.applied.as_ref()?)))
+                .collect(),
+            document,
+        }
+    }
+}
