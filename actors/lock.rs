@@ -11,7 +11,7 @@ use actix::{
     Message, MessageResult, ResponseActFuture, WrapFuture, fut,
 };
 use pravo_state::{Address, Diagnostic, Outside};
-use pravo_store::{CONFIRM_WITHIN, HeldLock, LockLost, Locker, RENEW_EVERY};
+use pravo_store::{CONFIRM_WITHIN, HeldLock, LockLost, Locker, Marks, RENEW_EVERY};
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -25,16 +25,13 @@ const AT_ONCE: usize = 16;
 /// The longest time between the first renewals of two locks.
 const SPACING: Duration = Duration::from_millis(10);
 
-/// The field of a lock that says that an object is being created.
-const CREATING: &str = "creating";
-
 /// Makes sure that the lock is one's own before its node is changed.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct Confirm;
 
-/// Notes in the lock that the object is being created: of a create that nobody hears of again, the
-/// lock is the only trace. Confirms the lock as well.
+/// Notes that the object is being created: of a create that nobody hears of again, the lock is the
+/// only trace. Confirms the lock as well.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct NoteCreate;
@@ -59,6 +56,7 @@ pub(crate) struct Lock {
 /// What the locks of one apply have in common.
 struct Shared {
     locker: Locker,
+    marks: Option<Arc<Marks>>,
     outside: Arc<dyn Outside>,
     halt: Rc<Halt>,
     renewals: Arc<Semaphore>,
@@ -68,7 +66,7 @@ impl Lock {
     /// Starts an actor for each lock. Their renewals are spread over time, and an apply of less
     /// than two minutes needs none.
     pub(crate) fn start_all(
-        held: Vec<HeldLock>,
+        (held, marks): (Vec<HeldLock>, Option<Arc<Marks>>),
         locker: Locker,
         outside: Arc<dyn Outside>,
         halt: Rc<Halt>,
@@ -76,6 +74,7 @@ impl Lock {
         let renewals = Arc::new(Semaphore::new(AT_ONCE));
         let shared = Rc::new(Shared {
             locker,
+            marks,
             outside,
             halt,
             renewals,
@@ -100,7 +99,7 @@ impl Lock {
     /// node while it waits for its turn.
     fn renew_after(delay: Duration, ctx: &mut Context<Self>) {
         ctx.run_later(delay, |lock, ctx| {
-            // The mark of a create has renewed it too.
+            // The mark of a create may have renewed it too.
             let left = RENEW_EVERY.saturating_sub(lock.renewed.elapsed());
             if !left.is_zero() {
                 return Self::renew_after(left, ctx);
@@ -120,11 +119,22 @@ impl Lock {
     /// Writes the lock again, so that others see that its holder lives. A failure stops the apply.
     fn renew(&self) -> ResponseActFuture<Self, Result<(), RunError>> {
         let (shared, mut held) = (Rc::clone(&self.shared), self.held.clone());
-        let work = async move { shared.locker.renew(&mut held).await.map(|()| held) };
-        Box::pin(work.into_actor(self).map(|renewed, lock, _| {
-            let renewed = renewed.map_err(|lost| lock_lost(&lost));
-            lock.held = renewed.inspect_err(|error| lock.shared.halt.stop(error.clone()))?;
-            lock.renewed = Instant::now();
+        self.write(async move { shared.locker.renew(&mut held).await.map(|()| (held, true)) })
+    }
+
+    /// Takes the lock as a write leaves it, with whether that renewed it.
+    fn write(
+        &self,
+        work: impl Future<Output = Result<(HeldLock, bool), LockLost>> + 'static,
+    ) -> ResponseActFuture<Self, Result<(), RunError>> {
+        Box::pin(work.into_actor(self).map(|written, lock, _| {
+            let written = written.map_err(|lost| lock_lost(&lost));
+            let (held, is_renewed) =
+                written.inspect_err(|error| lock.shared.halt.stop(error.clone()))?;
+            lock.held = held;
+            if is_renewed {
+                lock.renewed = Instant::now();
+            }
             Ok(())
         }))
     }
@@ -138,17 +148,6 @@ impl Lock {
             .max(self.shared.outside.now().since(written))
             > CONFIRM_WITHIN
     }
-}
-
-/// Whether a lock that an apply left says that an object was being created.
-pub(crate) fn was_creating(lock: &pravo_state::Lock) -> bool {
-    // A lock of which nobody knows who wrote it does not say, so the worse is taken.
-    says_creating(lock) || lock.holder.pid_start.is_none()
-}
-
-/// Whether a lock says that an object was being created, beside the one of a record perhaps.
-pub(crate) fn says_creating(lock: &pravo_state::Lock) -> bool {
-    lock.rest.get(CREATING) == Some(&true.into())
 }
 
 fn lock_lost(lost: &LockLost) -> RunError {
@@ -178,8 +177,13 @@ impl Handler<NoteCreate> for Lock {
     type Result = AtomicResponse<Self, Result<(), RunError>>;
 
     fn handle(&mut self, _: NoteCreate, _: &mut Self::Context) -> Self::Result {
-        self.held.lock.rest.insert(CREATING.to_owned(), true.into());
-        AtomicResponse::new(self.renew())
+        let (shared, mut held) = (Rc::clone(&self.shared), self.held.clone());
+        AtomicResponse::new(self.write(async move {
+            let marked = shared
+                .locker
+                .mark_create(&mut held, shared.marks.as_deref());
+            marked.await.map(|is_renewed| (held, is_renewed))
+        }))
     }
 }
 

@@ -11,7 +11,7 @@ use actix::{
 };
 use pravo_state::policy::Approval;
 use pravo_state::{
-    Action, Address, Diagnostic, Outside, Record, Revision, Status, Time, Touched,
+    Action, Address, Diagnostic, Lock, Outside, Record, Revision, Status, Time, Touched,
     Transaction as Log, TransactionId, TransactionKind,
 };
 use pravo_store::recovery::{Recovery, Refused};
@@ -57,10 +57,11 @@ pub(crate) enum Back {
     Moved,
 }
 
-/// Removes the lock that a stopped apply left on a node, which is found to be in order.
+/// Removes the lock that a stopped apply left on a node, which is found to be in order. Where
+/// that was found by reading the lock, one that was written since stays.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct ClearLock(pub(crate) Address);
+pub(crate) struct ClearLock(pub(crate) Address, pub(crate) Option<Lock>);
 
 /// Notes what was done to a node without writing its record.
 #[derive(Message)]
@@ -325,16 +326,23 @@ async fn write_back(locker: &Locker, read: Kept<Record>, next: Record) -> Result
 impl Handler<ClearLock> for Transaction {
     type Result = ResponseFuture<()>;
 
-    fn handle(&mut self, clear: ClearLock, _: &mut Self::Context) -> Self::Result {
+    fn handle(
+        &mut self,
+        ClearLock(address, read): ClearLock,
+        _: &mut Self::Context,
+    ) -> Self::Result {
         let locker = self.locker.clone();
         Box::pin(async move {
-            let cleared = match locker.acquire(&clear.0, &Purpose::default()).await {
-                Ok(held) => locker.release(held, Ending::Written).await,
+            let cleared = match locker.acquire(&address, &Purpose::default()).await {
+                Ok(held) if read.is_none() || held.previous.as_deref() == read.as_ref() => {
+                    locker.release(held, Ending::Written).await
+                }
+                Ok(held) => locker.release(held, Ending::Nothing).await,
                 Err(Refusal::State(error)) => Err(error),
                 Err(Refusal::Held { .. } | Refusal::Left { .. }) => Ok(()),
             };
             if let Err(error) = cleared {
-                tracing::warn!(%error, address = %clear.0, "a stale lock could not be removed");
+                tracing::warn!(%error, %address, "a stale lock could not be removed");
             }
         })
     }

@@ -27,6 +27,7 @@ use pravo_state::{
     Action as Did, Address, Event, OutputChanges, Revision, Status, Touched, TransactionId,
     TransactionKind,
 };
+use pravo_store::Marks;
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -87,6 +88,7 @@ pub(super) async fn apply_plan(
         txn,
         transaction,
         locks: HashMap::new(),
+        marks: None,
         finished: 0,
         judge,
     };
@@ -133,6 +135,7 @@ struct Carry<'a> {
     txn: TransactionId,
     transaction: Addr<Transaction>,
     locks: HashMap<Address, Addr<Lock>>,
+    marks: Option<Arc<Marks>>,
     judge: Option<Arc<Judge>>,
 }
 
@@ -142,6 +145,14 @@ struct Job {
     /// Nothing once all of it has its turn.
     subject: Option<Subject>,
     report: Option<Report>,
+}
+
+impl Job {
+    /// Whether an object is still to be created for it.
+    fn creates(&self) -> bool {
+        let action = self.subject.as_ref().map(|subject| subject.change.action);
+        matches!(action, Some(Action::Create | Action::Replace))
+    }
 }
 
 fn jobs(plan: &mut Plan) -> Vec<Job> {
@@ -288,8 +299,9 @@ impl Carry<'_> {
     /// Works on each step as soon as everything upstream has reached it, to the end of all.
     async fn carry_out(&mut self, mut course: Course) {
         // Nodes whose record is being written need no permit, so that others may call.
-        let at_once = 2 * self.world.parallelism;
+        let (calls, place) = (self.world.parallelism, self.world.state.objects());
         loop {
+            let at_once = calls + place.writes_at_once().max(calls);
             while course.at_work() < at_once
                 && let Some((step, what, blocked)) = course.next()
             {

@@ -112,8 +112,12 @@ async fn clear_left_locks(
     findings: &mut Findings,
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
-    for address in announce::stopped_creates(world, findings) {
-        if transaction.send(ClearLock(address)).await.is_err() {
+    for lock in announce::stopped_creates(world, findings).await {
+        if transaction
+            .send(ClearLock(lock.addr.clone(), Some(lock)))
+            .await
+            .is_err()
+        {
             return Err(RunError::failed("the transaction ended"));
         }
     }

@@ -5,21 +5,38 @@
 //! file by a lock of the file system that ends with the process. So what a crash leaves behind, a
 //! `.swap` file that nobody holds, means nothing: it is never listed, and the next writer removes
 //! it.
+//!
+//! On a local disk of Linux a new object may begin as a file without a name instead, and many
+//! writes may share their syncs.
 
+mod batch;
 mod blocking;
 mod index;
+mod journal;
+mod local;
 mod owner;
+mod queue;
 mod swap;
 mod sync;
 #[cfg(test)]
 mod tests;
+mod unnamed;
 
 pub use index::IndexOptions;
 
-use crate::{Answer, Error, Indexed, Lasting, Object, Objects, Version, Written};
-use blocking::Root;
+use crate::{Answer, Error, Indexed, Journal, Lasting, Object, Objects, Version, Written};
+use blocking::{Put, Root};
+use journal::DirJournal;
 use std::path::PathBuf;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::sync::oneshot;
+
+/// How many threads write locks.
+const WRITERS: usize = 2;
+
+/// How many delete them. A delete may wait for the disk to free a block.
+const DELETERS: usize = 8;
 
 /// A directory, private to its user (0700, files 0600).
 pub struct DirObjects(Arc<Root>);
@@ -48,12 +65,66 @@ impl DirObjects {
     ) -> Result<T, Error> {
         let root = Arc::clone(&self.0);
         let done = tokio::task::spawn_blocking(move || work(&root)).await;
-        done.unwrap_or_else(|stopped| {
-            Err(Error::Io {
-                what: "finish work on files".to_owned(),
-                source: std::io::Error::other(stopped.to_string()),
-            })
-        })
+        done.unwrap_or_else(|stopped| Err(unfinished(&stopped)))
+    }
+
+    /// Runs file work that needs no sync. On a local disk a few threads take it from a queue:
+    /// waking one costs as much as the work, and many would only wait for the same folder.
+    async fn run_short<T: Send + 'static>(
+        &self,
+        threads: usize,
+        work: impl FnOnce(&Root) -> Result<T, Error> + Send + 'static,
+    ) -> Result<T, Error> {
+        if !self.0.is_local() {
+            return self.run(work).await;
+        }
+        let (caller, answer) = oneshot::channel();
+        let job = move |root: &Root| drop(caller.send(work(root)));
+        if self.0.jobs.push(Box::new(job), threads) {
+            let root = Arc::clone(&self.0);
+            tokio::task::spawn_blocking(move || {
+                while let Some(jobs) = root.jobs.next_batch(1) {
+                    jobs.into_iter().for_each(|job| job(&root));
+                }
+            });
+        }
+        answered(answer).await
+    }
+
+    /// Writes an object, alone or in a batch.
+    async fn write(&self, put: Put, lasting: Lasting) -> Result<Written, Error> {
+        if lasting == Lasting::ForNow {
+            return self
+                .run_short(WRITERS, move |root| root.put(&put, lasting))
+                .await;
+        }
+        if !self.0.wants_batch() {
+            self.0.batches.alone.fetch_add(1, Ordering::Relaxed);
+            let write = move |root: &Root| {
+                let written = root.put(&put, lasting);
+                root.batches.alone.fetch_sub(1, Ordering::Relaxed);
+                written
+            };
+            return self.run(write).await;
+        }
+        let (caller, answer) = oneshot::channel();
+        if self.0.batches.queue.push((put, caller), 1) {
+            let root = Arc::clone(&self.0);
+            tokio::task::spawn_blocking(move || root.write_batches());
+        }
+        answered(answer).await
+    }
+}
+
+/// Waits for the answer of a thread that works on files.
+async fn answered<T>(answer: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
+    answer.await.unwrap_or_else(|ended| Err(unfinished(&ended)))
+}
+
+fn unfinished(why: &dyn std::error::Error) -> Error {
+    Error::Io {
+        what: "finish work on files".to_owned(),
+        source: std::io::Error::other(why.to_string()),
     }
 }
 
@@ -72,8 +143,7 @@ impl Objects for DirObjects {
     }
 
     fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written> {
-        let key = key.to_owned();
-        Box::pin(self.run(move |root| root.create(&key, &bytes, lasting)))
+        Box::pin(self.write(Put::new(key, bytes, None), lasting))
     }
 
     fn replace<'a>(
@@ -83,18 +153,37 @@ impl Objects for DirObjects {
         version: &'a Version,
         lasting: Lasting,
     ) -> Answer<'a, Written> {
-        let (key, version) = (key.to_owned(), version.clone());
-        Box::pin(self.run(move |root| root.replace(&key, &bytes, &version, lasting)))
+        Box::pin(self.write(Put::new(key, bytes, Some(version)), lasting))
     }
 
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
         let (key, version) = (key.to_owned(), version.clone());
-        Box::pin(self.run(move |root| root.delete(&key, &version)))
+        Box::pin(async move {
+            match key.starts_with("locks/") {
+                true => {
+                    self.run_short(DELETERS, move |root| root.delete(&key, &version))
+                        .await
+                }
+                false => self.run(move |root| root.delete(&key, &version)).await,
+            }
+        })
     }
 
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
         let prefix = prefix.to_owned();
         Box::pin(self.run(move |root| root.list(&prefix)))
+    }
+
+    fn writes_at_once(&self) -> usize {
+        self.0.writes_at_once()
+    }
+
+    fn journal<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Box<dyn Journal>>> {
+        let (root, key) = (Arc::clone(&self.0), key.to_owned());
+        Box::pin(self.run(move |_| {
+            let journal = DirJournal::open(root, key)?;
+            Ok(journal.map(|journal| Box::new(journal) as Box<dyn Journal>))
+        }))
     }
 
     fn indexed(&self) -> Answer<'_, Option<Indexed>> {

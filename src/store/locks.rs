@@ -6,11 +6,13 @@
 
 mod all;
 mod by_hand;
+mod marks;
 mod one;
 #[cfg(test)]
 mod tests;
 
 pub use by_hand::{Released, Unlocked};
+pub use marks::Marks;
 
 use crate::{Error, Kept, Listing, Object, Processes, State, Version};
 use pravo_state::{
@@ -39,6 +41,8 @@ pub struct Purpose {
     pub patience: Duration,
     /// Set when somebody wants the run to stop: then no more locks are taken.
     pub stopped: Arc<AtomicBool>,
+    /// The journal of an apply with many creates.
+    pub marks: Option<Arc<Marks>>,
 }
 
 impl Purpose {

@@ -75,6 +75,16 @@ pub enum Written {
     Refused,
 }
 
+/// An object that grows by lines, which outlive a power cut. So does all that was written to its
+/// place before the first line.
+pub trait Journal: Send + Sync {
+    /// Adds a line if the object of a key is found to have a version; whether it did.
+    fn append(&self, line: String, needs: (String, Version)) -> Answer<'_, bool>;
+
+    /// Removes the object.
+    fn remove(&self) -> Answer<'_, ()>;
+}
+
 /// A place that keeps objects. Keys are a name, or a folder, `/` and a name.
 ///
 /// All of an object's bytes are there or none, at every moment and after a crash. Of writers that
@@ -140,6 +150,16 @@ pub trait Objects: Send + Sync + 'static {
     /// Fails if they can't be encrypted.
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
         Ok(bytes)
+    }
+
+    /// How many writes are worth having under way at once; 0 where the place has no preference.
+    fn writes_at_once(&self) -> usize {
+        0
+    }
+
+    /// Makes an empty journal, if the place has journals. [`Objects::get`] reads one.
+    fn journal<'a>(&'a self, _key: &'a str) -> Answer<'a, Option<Box<dyn Journal>>> {
+        Box::pin(async { Ok(None) })
     }
 
     /// All records, if the place keeps an index of them.

@@ -3,6 +3,7 @@
 mod answers;
 mod drift;
 mod jobs;
+mod large;
 mod order;
 mod random;
 mod saved;

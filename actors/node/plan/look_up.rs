@@ -29,7 +29,7 @@ pub(super) async fn look_up(
         .await?;
     tell_warnings(world, &work.address, warnings);
     if let Some(ReadCause::Forced(Reason::LockLeft(..))) = &task.read {
-        let cleared = work.transaction.send(ClearLock(work.address.clone()));
+        let cleared = work.transaction.send(ClearLock(work.address.clone(), None));
         if cleared.await.is_err() {
             return Err(Problem::refused("the transaction ended"));
         }

@@ -1,31 +1,43 @@
 //! The warnings of a plan.
 
 use crate::estate::Estate;
-use crate::lock::{says_creating, was_creating};
 use crate::planner::findings::Findings;
 use crate::session::Options;
 use crate::world::World;
 use pravo_plan::{Action, Change, Order, reach};
 use pravo_state::{Address, Lock};
+use pravo_store::Marks;
 use std::collections::{HashMap, HashSet};
 
-/// Warns of creates that stopped halfway: of them the lock is the only trace. Answers the nodes of
-/// other locks that stopped applies left and that no record needs.
-pub(in crate::planner) fn stopped_creates(world: &World, findings: &mut Findings) -> Vec<Address> {
-    let mut settled = Vec::new();
+/// Warns of creates that stopped halfway: of them the lock is the only trace. Answers the other
+/// locks that stopped applies left and that no record needs.
+pub(in crate::planner) async fn stopped_creates(
+    world: &World,
+    findings: &mut Findings,
+) -> Vec<Lock> {
+    let (mut settled, mut journals) = (Vec::new(), HashMap::new());
     for lock in &findings.locks {
         let Some(txn) = world.locker.trace(lock) else {
             continue;
         };
+        let mut is_marked = Marks::are_in(lock);
+        if Marks::are_journaled(lock) {
+            if !journals.contains_key(txn) {
+                journals.insert(txn, world.state.begun_creates(txn).await);
+            }
+            let begun = journals[txn].as_ref();
+            is_marked &= begun.is_none_or(|begun| begun.contains(&lock.addr));
+        }
         // The mark stays in the lock for a while after the new object is recorded.
         if let Some(record) = findings.records.get(&lock.addr)
-            && (!says_creating(lock) || record.generation.as_ref() == Some(txn))
+            && (!is_marked || record.generation.as_ref() == Some(txn))
         {
             continue;
         }
-        if !was_creating(lock) {
+        // A lock of which nobody knows who wrote it does not say, so the worse is taken.
+        if !is_marked && lock.holder.pid_start.is_some() {
             // Nothing was begun there, or its object is gone and so is its record.
-            settled.push(lock.addr.clone());
+            settled.push(lock.value.clone());
             continue;
         }
         let text = format!(

@@ -1,8 +1,10 @@
 //! The file work of a directory, one step after another.
 
+use super::batch::Batches;
+use super::queue::Queue;
 use super::swap::{self, Swap, is_leftover};
 use super::sync::{self, Folders};
-use super::{IndexOptions, index, lock, owner};
+use super::{IndexOptions, index, lock, owner, unnamed};
 use crate::{Error, Lasting, META, Object, Version, Written};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
@@ -10,10 +12,10 @@ use pravo_state::Name;
 use sha2::{Digest, Sha256};
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Read as _};
-use std::os::unix::fs::DirBuilderExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock};
 
 /// How names of files begin that an earlier release leaves when it is killed.
 const TEMPORARY: &str = ".tmp-";
@@ -21,6 +23,23 @@ const TEMPORARY: &str = ".tmp-";
 /// Called before each step with its name; a failure stands for the death of the process.
 #[cfg(test)]
 pub(super) type Probe = std::sync::Arc<dyn Fn(&'static str) -> io::Result<()> + Send + Sync>;
+
+/// A write: of a new object, or in place of the one with a version.
+pub(super) struct Put {
+    pub(super) key: String,
+    pub(super) bytes: Vec<u8>,
+    pub(super) over: Option<Version>,
+}
+
+impl Put {
+    pub(super) fn new(key: &str, bytes: Vec<u8>, over: Option<&Version>) -> Self {
+        let (key, over) = (key.to_owned(), over.cloned());
+        Self { key, bytes, over }
+    }
+}
+
+/// Work on files that tells its caller the result.
+type Job = Box<dyn FnOnce(&Root) + Send>;
 
 /// The directory.
 pub(super) struct Root {
@@ -32,6 +51,9 @@ pub(super) struct Root {
     /// The file system does not sync folders, which was noted.
     folders_unsynced: AtomicBool,
     folders: Folders,
+    pub(super) batches: Batches,
+    pub(super) jobs: Queue<Job>,
+    is_local: OnceLock<bool>,
     pub(super) index: Option<IndexOptions>,
     #[cfg(test)]
     pub(super) probe: Option<Probe>,
@@ -46,6 +68,9 @@ impl Root {
             leftovers: Mutex::default(),
             folders_unsynced: AtomicBool::new(false),
             folders: Folders::default(),
+            batches: Batches::default(),
+            jobs: Queue::default(),
+            is_local: OnceLock::new(),
             index: None,
             #[cfg(test)]
             probe: None,
@@ -132,49 +157,41 @@ impl Root {
         Ok(())
     }
 
-    /// Makes an object that must not exist.
-    pub(super) fn create(
-        &self,
-        key: &str,
-        bytes: &[u8],
-        lasting: Lasting,
-    ) -> Result<Written, Error> {
-        let target = self.path_of(key);
-        if target.symlink_metadata().is_ok() {
-            return Ok(Written::Refused);
-        }
-        let done = self.make_folder(&target).and_then(|()| {
-            swap::under(self, &target, |swap| {
-                swap.fill(bytes, lasting)?;
-                swap.make()
-            })
-        });
-        let done = done.map_err(|error| self.unwritten(key, error))?;
-        if key == META {
+    /// Writes an object if the condition of the write holds.
+    pub(super) fn put(&self, put: &Put, lasting: Lasting) -> Result<Written, Error> {
+        let write = |swap: &mut Swap<'_>| {
+            swap.fill(&put.bytes)?;
+            if lasting == Lasting::Always {
+                swap.sync()?;
+            }
+            swap.name(put.over.is_some())
+        };
+        let done = match &put.over {
+            Some(version) => self.if_match(&put.key, version, write)?,
+            None => match self.make_unnamed(put, lasting) {
+                Some(done) => done,
+                None => self.if_absent(&put.key, write)?,
+            },
+        };
+        if done && put.over.is_none() && put.key == META {
             index::make_secret(self);
         }
-        self.written(key, bytes, done, lasting)
+        self.written(put, done, lasting)
     }
 
-    /// Replaces an object that must have that version.
-    pub(super) fn replace(
-        &self,
-        key: &str,
-        bytes: &[u8],
-        version: &Version,
-        lasting: Lasting,
-    ) -> Result<Written, Error> {
-        let done = self.if_match(key, version, |swap| {
-            swap.fill(bytes, lasting)?;
-            swap.replace()
-        })?;
-        self.written(key, bytes, done, lasting)
+    /// Makes an object that need not wait for the disk, without a swap file; whether it did.
+    fn make_unnamed(&self, put: &Put, lasting: Lasting) -> Option<bool> {
+        if lasting == Lasting::Always || !self.is_local() {
+            return None;
+        }
+        let target = self.path_of(&put.key);
+        unnamed::link(&unnamed::write(&target, &put.bytes)?, &target)
     }
 
-    fn written(
+    /// The answer to a write that has its name, or was refused.
+    pub(super) fn written(
         &self,
-        key: &str,
-        bytes: &[u8],
+        put: &Put,
         done: bool,
         lasting: Lasting,
     ) -> Result<Written, Error> {
@@ -182,19 +199,48 @@ impl Root {
             return Ok(Written::Refused);
         }
         if lasting == Lasting::Always {
-            self.sync_folder(&self.path_of(key))
-                .map_err(|source| self.failed("write", key, source))?;
+            self.sync_folder(&self.path_of(&put.key))
+                .map_err(|source| self.failed("write", &put.key, source))?;
         }
-        Ok(Written::Done(version_of(bytes)))
+        Ok(Written::Done(version_of(&put.bytes)))
+    }
+
+    /// Does the work if there is no such object.
+    fn if_absent(
+        &self,
+        key: &str,
+        work: impl FnOnce(&mut Swap<'_>) -> io::Result<bool>,
+    ) -> Result<bool, Error> {
+        let target = self.path_of(key);
+        if target.symlink_metadata().is_ok() {
+            return Ok(false);
+        }
+        let done = self.make_folder(&target);
+        let done = done.and_then(|()| swap::under(self, target, work));
+        done.map_err(|error| self.unwritten(key, error))
     }
 
     /// Deletes an object that must have that version; whether it did.
     pub(super) fn delete(&self, key: &str, version: &Version) -> Result<bool, Error> {
         let target = self.path_of(key);
-        let done = self.if_match(key, version, |_| {
+        let unlink = |_: &mut Swap<'_>| {
             self.step("unlink")?;
-            fs::remove_file(&target)
-        })?;
+            fs::remove_file(&target).map(|()| true)
+        };
+        let linked = self
+            .is_local()
+            .then(|| Swap::hold_linked(self, target.clone()));
+        let done = match linked.flatten() {
+            Some(mut swap) => {
+                let done = swap
+                    .finds(version)
+                    .and_then(|finds| Ok(finds && unlink(&mut swap)?));
+                swap.end()
+                    .and(done)
+                    .map_err(|error| self.unwritten(key, error))?
+            }
+            None => self.if_match(key, version, unlink)?,
+        };
         // A lock that comes back after a power cut is stale: its process is gone.
         if done && !key.starts_with("locks/") {
             self.sync_folder(&target)
@@ -208,17 +254,10 @@ impl Root {
         &self,
         key: &str,
         version: &Version,
-        work: impl FnOnce(&mut Swap<'_>) -> io::Result<()>,
+        work: impl FnOnce(&mut Swap<'_>) -> io::Result<bool>,
     ) -> Result<bool, Error> {
-        let target = self.path_of(key);
-        let done = swap::under(self, &target, |swap| {
-            match File::open(&target).and_then(read) {
-                Ok(bytes) if version_of(&bytes) == *version => work(swap)?,
-                Ok(_) => return Ok(false),
-                Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
-                Err(error) => return Err(error),
-            }
-            Ok(true)
+        let done = swap::under(self, self.path_of(key), |swap| {
+            Ok(swap.finds(version)? && work(swap)?)
         });
         match done {
             // Without its folder there is no such object.
@@ -284,7 +323,7 @@ impl Root {
         }
     }
 
-    fn make_folder(&self, target: &Path) -> io::Result<()> {
+    pub(super) fn make_folder(&self, target: &Path) -> io::Result<()> {
         let folder = target.parent().unwrap_or(&self.path);
         if folder.is_dir() {
             return Ok(());
@@ -300,7 +339,7 @@ impl Root {
 
     /// Makes the name of a file outlive a power cut. Where the file system refuses to sync folders,
     /// that is noted once: it keeps names in its own way.
-    fn sync_folder(&self, target: &Path) -> io::Result<()> {
+    pub(super) fn sync_folder(&self, target: &Path) -> io::Result<()> {
         let folder = target.parent().unwrap_or(&self.path);
         let synced = self.folders.sync(folder, || {
             self.step("sync folder")?;
@@ -315,6 +354,29 @@ impl Root {
             }
             synced => synced,
         }
+    }
+
+    /// Whether the whole state lies on one local file system of Linux, so that [`Root::sync_all`]
+    /// covers it. A folder of it may be a link to another disk.
+    pub(super) fn is_local(&self) -> bool {
+        if !self.prepared.load(Ordering::Relaxed) {
+            return false;
+        }
+        *self.is_local.get_or_init(|| {
+            let device = |path: &Path| Some(fs::metadata(path).ok()?.dev());
+            let (own, entries) = (device(&self.path), fs::read_dir(&self.path));
+            sync::can_sync_all(&self.path)
+                && entries.is_ok_and(|entries| {
+                    let mut devices = entries.flatten().filter_map(|entry| device(&entry.path()));
+                    devices.all(|device| Some(device) == own)
+                })
+        })
+    }
+
+    /// Makes all that was written to the file system outlive a power cut.
+    pub(super) fn sync_all(&self) -> io::Result<()> {
+        self.step("sync all")?;
+        sync::all(&File::open(&self.path)?)
     }
 
     pub(super) fn path_of(&self, key: &str) -> PathBuf {
@@ -339,7 +401,7 @@ impl Root {
     }
 
     /// Why an object was neither made, nor replaced, nor deleted.
-    fn unwritten(&self, key: &str, error: io::Error) -> Error {
+    pub(super) fn unwritten(&self, key: &str, error: io::Error) -> Error {
         match error.kind() {
             ErrorKind::TimedOut => Error::Busy {
                 file: self.shown_of(key),

@@ -9,6 +9,7 @@ mod stamp;
 mod tests;
 
 use super::blocking::{Root, read, version_of};
+use super::local::is_local;
 use super::lock;
 use crate::cache::{Key, write_file};
 use crate::state::{is_own, record_key};
@@ -73,7 +74,7 @@ struct Index<'a> {
 /// Gives the head of a state its secret, unless it has one.
 pub(super) fn make_secret(root: &Root) {
     let head = root.path_of(META);
-    if root.index.is_none() || !stamp::is_reliable(&head) || secret(&head).is_some() {
+    if root.index.is_none() || !is_local(&head) || secret(&head).is_some() {
         return;
     }
     if let Err(error) = system::setxattr(&head, SECRET, &<[u8; 32]>::generate(), XattrFlags::CREATE)
@@ -135,7 +136,7 @@ impl<'a> Index<'a> {
             .path_of(RECORDS)
             .canonicalize()
             .ok()
-            .filter(|folder| stamp::is_reliable(folder))?;
+            .filter(|folder| is_local(folder))?;
         let secret = secret(&root.path_of(META))?;
         Some(Self {
             options,

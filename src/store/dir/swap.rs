@@ -1,9 +1,9 @@
 //! Changes of a file, by one process at a time: whoever holds `NAME.swap` writes into it, and gives
 //! it the name.
 
-use super::blocking::Root;
-use super::{owner, sync};
-use crate::Lasting;
+use super::blocking::{Root, read, version_of};
+use super::{owner, sync, unnamed};
+use crate::Version;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// A swap file that this process holds.
 pub(super) struct Swap<'a> {
     root: &'a Root,
-    target: &'a Path,
+    target: PathBuf,
     path: PathBuf,
     file: File,
     /// The file has the name that it is for, and not its own any more.
@@ -35,36 +35,70 @@ pub(super) struct Swap<'a> {
 /// What the work or the system answers; `TimedOut` when another process holds it for ten seconds.
 pub(super) fn under<T>(
     root: &Root,
-    target: &Path,
+    target: PathBuf,
     work: impl FnOnce(&mut Swap<'_>) -> io::Result<T>,
 ) -> io::Result<T> {
-    let path = swap_path(target);
-    let mut swap = Swap {
-        root,
-        target,
-        file: hold(&path)?,
-        path,
-        is_renamed: false,
-    };
+    let mut swap = Swap::hold(root, target, PATIENCE)?;
     let done = work(&mut swap);
-    if !swap.is_renamed {
-        root.step("end swap")?;
-        fs::remove_file(&swap.path)?;
-    }
-    done
+    swap.end().and(done)
 }
 
-impl Swap<'_> {
-    /// Writes the bytes that are to get the name, and waits for the disk if they have to last.
-    pub(super) fn fill(&mut self, bytes: &[u8], lasting: Lasting) -> io::Result<()> {
+impl<'a> Swap<'a> {
+    /// Holds `TARGET.swap` until [`Swap::end`]. Waits that long for another process.
+    pub(super) fn hold(root: &'a Root, target: PathBuf, patience: Duration) -> io::Result<Self> {
+        let path = swap_path(&target);
+        Ok(Self {
+            root,
+            target,
+            file: hold(&path, patience)?,
+            path,
+            is_renamed: false,
+        })
+    }
+
+    /// Holds `TARGET.swap` as a second name of the object, which spares making a file. Nothing can
+    /// be written into it. Answers nothing where that does not work at once.
+    pub(super) fn hold_linked(root: &'a Root, target: PathBuf) -> Option<Self> {
+        let (file, path) = (File::open(&target).ok()?, swap_path(&target));
+        file.try_lock().ok()?;
+        unnamed::link(&file, &path)?.then_some(Self {
+            root,
+            target,
+            path,
+            file,
+            is_renamed: false,
+        })
+    }
+
+    /// Removes the file unless it got its name.
+    pub(super) fn end(self) -> io::Result<()> {
+        if !self.is_renamed {
+            self.root.step("end swap")?;
+            fs::remove_file(&self.path)?;
+        }
+        Ok(())
+    }
+
+    /// Whether the object has that version.
+    pub(super) fn finds(&self, version: &Version) -> io::Result<bool> {
+        match File::open(&self.target).and_then(read) {
+            Ok(bytes) => Ok(version_of(&bytes) == *version),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Writes the bytes that are to get the name.
+    pub(super) fn fill(&mut self, bytes: &[u8]) -> io::Result<()> {
         // Tests let the process die between two halves.
         let (first, second) = bytes.split_at(if cfg!(test) { bytes.len() / 2 } else { 0 });
         self.file.write_all(first)?;
         self.root.step("half")?;
-        self.file.write_all(second)?;
-        if lasting == Lasting::ForNow {
-            return Ok(());
-        }
+        self.file.write_all(second)
+    }
+
+    /// Waits until the bytes are on the disk.
+    pub(super) fn sync(&self) -> io::Result<()> {
         let synced = self.root.step("sync").and_then(|()| self.file.sync_all());
         match synced {
             // Some mounts refuse the full sync of macOS, and take the plain one.
@@ -73,18 +107,26 @@ impl Swap<'_> {
         }
     }
 
+    /// Gives the file its name, in place of another file or where there is none; whether it did.
+    pub(super) fn name(&mut self, replaces: bool) -> io::Result<bool> {
+        match replaces {
+            true => self.replace().map(|()| true),
+            false => self.make(),
+        }
+    }
+
     /// Puts the file in the place of the one that has the name.
-    pub(super) fn replace(&mut self) -> io::Result<()> {
+    fn replace(&mut self) -> io::Result<()> {
         self.root.step("rename")?;
-        fs::rename(&self.path, self.target)?;
+        fs::rename(&self.path, &self.target)?;
         self.is_renamed = true;
         Ok(())
     }
 
     /// Gives the file a name that must be free; whether it was.
-    pub(super) fn make(&mut self) -> io::Result<bool> {
+    fn make(&mut self) -> io::Result<bool> {
         self.root.step("name")?;
-        let renamed = renameat_with(CWD, &self.path, CWD, self.target, RenameFlags::NOREPLACE);
+        let renamed = renameat_with(CWD, &self.path, CWD, &self.target, RenameFlags::NOREPLACE);
         match renamed.map_err(io::Error::from) {
             Ok(()) => {
                 self.is_renamed = true;
@@ -95,7 +137,7 @@ impl Swap<'_> {
             Err(error) => return Err(error),
         }
         // Network mounts have no such rename, but links.
-        match fs::hard_link(&self.path, self.target) {
+        match fs::hard_link(&self.path, &self.target) {
             Ok(()) => Ok(true),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
             // Where there are no links either, nobody makes the file without holding this one.
@@ -123,7 +165,7 @@ fn swap_path(target: &Path) -> PathBuf {
 
 /// Makes the swap file and locks it. One that is there is waited for while a process holds it, and
 /// else removed: it may be another name of the very file that is to be changed.
-fn hold(path: &Path) -> io::Result<File> {
+fn hold(path: &Path, patience: Duration) -> io::Result<File> {
     let started = Instant::now();
     let mut pause = Duration::from_millis(1);
     loop {
@@ -139,7 +181,7 @@ fn hold(path: &Path) -> io::Result<File> {
             Err(_) if is_leftover(path) => continue,
             Err(_) => {}
         }
-        if started.elapsed() > PATIENCE {
+        if started.elapsed() >= patience {
             return Err(ErrorKind::TimedOut.into());
         }
         std::thread::sleep(pause);
@@ -147,7 +189,8 @@ fn hold(path: &Path) -> io::Result<File> {
     }
 }
 
-fn make(path: &Path) -> io::Result<File> {
+/// Makes a file that must not exist, for the owner of the state alone.
+pub(super) fn make(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     let file = options
         .write(true)

@@ -1,5 +1,7 @@
 //! Directories: modes, what a crash leaves, and what is no directory.
 
+mod batches;
+
 use super::*;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
@@ -12,6 +14,27 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 fn root(path: &Path) -> Root {
     Root::new(path.to_owned(), "./state".to_owned())
+}
+
+impl Root {
+    pub(super) fn create(
+        &self,
+        key: &str,
+        bytes: &[u8],
+        lasting: Lasting,
+    ) -> Result<Written, Error> {
+        self.put(&Put::new(key, bytes.to_vec(), None), lasting)
+    }
+
+    pub(super) fn replace(
+        &self,
+        key: &str,
+        bytes: &[u8],
+        over: &Version,
+        lasting: Lasting,
+    ) -> Result<Written, Error> {
+        self.put(&Put::new(key, bytes.to_vec(), Some(over)), lasting)
+    }
 }
 
 fn done(written: Result<Written, Error>) -> Version {

@@ -2,7 +2,7 @@
 
 use super::{Ending, HeldLock, Inherit, LockLost, Locker, Purpose, Refusal, lock_key};
 use crate::{Error, Kept, Lasting, Version, Written};
-use pravo_state::{Address, Lock, LockKind, Standing, TransactionId};
+use pravo_state::{Address, Lock, LockKind, Standing};
 
 /// How often a lock is looked at again when it changes under one's hands.
 const ROUNDS: usize = 16;
@@ -16,7 +16,7 @@ impl Locker {
         let nonce = self.nonce();
         let mut seen = None;
         for _ in 0..ROUNDS {
-            let lock = self.draft(addr, &nonce, purpose.txn.clone());
+            let lock = self.draft(addr, &nonce, purpose);
             let key = lock_key(addr);
             let free = self.state.create(&key, lock.to_text(), Lasting::ForNow);
             if let Written::Done(version) = free.await? {
@@ -79,9 +79,9 @@ impl Locker {
         nonce: &str,
         purpose: &Purpose,
     ) -> Result<Option<HeldLock>, Refusal> {
-        let txn = purpose.txn.clone().or_else(|| found.txn.clone());
-        let mut lock = self.draft(&found.addr, nonce, txn);
+        let mut lock = self.draft(&found.addr, nonce, purpose);
         if purpose.txn.is_none() {
+            lock.txn = found.txn.clone();
             // A plan or a reservation must not wipe out the mark of a create.
             lock.rest = found.rest.clone();
         }
@@ -98,9 +98,9 @@ impl Locker {
         })
     }
 
-    fn draft(&self, addr: &Address, nonce: &str, txn: Option<TransactionId>) -> Lock {
+    fn draft(&self, addr: &Address, nonce: &str, purpose: &Purpose) -> Lock {
         let now = self.outside.now();
-        Lock {
+        let mut lock = Lock {
             addr: addr.clone(),
             holder: self.holder.clone(),
             nonce: nonce.to_owned(),
@@ -108,9 +108,13 @@ impl Locker {
             kind: LockKind::Lock,
             expires: None,
             renewed_at: Some(now),
-            txn,
+            txn: purpose.txn.clone(),
             rest: serde_json::Map::new(),
+        };
+        if let Some(marks) = &purpose.marks {
+            marks.announce(&mut lock);
         }
+        lock
     }
 
     /// Writes a lock of this command over its last one. What the lock alone knows, its marks, has

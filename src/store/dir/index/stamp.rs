@@ -3,7 +3,6 @@
 use pravo_state::Time;
 use rustix::fs::Stat;
 use serde::{Deserialize, Serialize};
-use std::path::Path;
 
 /// The inode, size and change time of a file. The kernel sets that time with each write, rename and
 /// change of permissions, and no program can set it back.
@@ -32,27 +31,4 @@ impl Stamp {
         let tick = if self.nanoseconds == 0 { 2000 } else { 50 };
         self.seconds.saturating_mul(1000) < now.unix_ms() - self.nanoseconds / 1_000_000 - tick
     }
-}
-
-/// Whether the stamps of a file system are known to be current. A network mount answers from a
-/// cache, and would hide what another machine wrote.
-#[cfg(target_os = "linux")]
-pub(super) fn is_reliable(path: &Path) -> bool {
-    const EXT4: u32 = 0xEF53;
-    const XFS: u32 = 0x5846_5342;
-    const BTRFS: u32 = 0x9123_683E;
-    const ZFS: u32 = 0x2FC1_2FC1;
-    const TMPFS: u32 = 0x0102_1994;
-    const OVERLAY: u32 = 0x794C_7630;
-    rustix::fs::statfs(path).is_ok_and(|found| {
-        matches!(
-            found.f_type as u32,
-            EXT4 | XFS | BTRFS | ZFS | TMPFS | OVERLAY
-        )
-    })
-}
-
-#[cfg(not(target_os = "linux"))]
-pub(super) fn is_reliable(_: &Path) -> bool {
-    false
 }

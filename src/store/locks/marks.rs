@@ -1,0 +1,120 @@
+//! The marks of creates. A create that nobody hears of again may have left an object, and its lock
+//! is the only trace of that.
+//!
+//! Most applies write the mark into the lock right before the create. One with many creates puts it
+//! there when it takes the lock, and adds the address to a journal before the create. A reader that
+//! has no journal, such as an earlier release, then takes every create for begun.
+
+use super::{HeldLock, LockLost, Locker, lock_key};
+use crate::{Error, Journal, State};
+use pravo_state::{Address, Lock, TransactionId};
+use std::collections::HashSet;
+use std::fmt;
+
+/// The field of a lock that says that its object is being created.
+const CREATING: &str = "creating";
+
+/// The field that says that this holds only if the journal of the transaction names the node.
+const JOURNALED: &str = "journaled";
+
+/// How many creates are worth a journal.
+const MANY: usize = 128;
+
+/// The journal of an apply, and the nodes that the apply is going to create.
+pub struct Marks {
+    journal: Box<dyn Journal>,
+    creates: HashSet<Address>,
+}
+
+impl fmt::Debug for Marks {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Marks({} creates)", self.creates.len())
+    }
+}
+
+impl Marks {
+    /// Whether a lock has the mark of a create.
+    pub fn are_in(lock: &Lock) -> bool {
+        lock.rest.get(CREATING) == Some(&true.into())
+    }
+
+    /// Whether only [`State::begun_creates`] tells if the mark of a lock holds.
+    pub fn are_journaled(lock: &Lock) -> bool {
+        lock.rest.contains_key(JOURNALED)
+    }
+
+    /// Marks the lock of a node that is going to be created.
+    pub(super) fn announce(&self, lock: &mut Lock) {
+        if self.creates.contains(&lock.addr) {
+            let fields = [CREATING, JOURNALED].map(|name| (name.to_owned(), true.into()));
+            lock.rest.extend(fields);
+        }
+    }
+
+    /// Removes the journal, once no lock of its apply is left.
+    ///
+    /// # Errors
+    /// A state that can't be written.
+    pub async fn remove(&self) -> Result<(), Error> {
+        self.journal.remove().await
+    }
+}
+
+impl Locker {
+    /// Makes the journal for the creates of an apply, before its locks are taken. Answers nothing
+    /// where they are few, or the place has no journals.
+    ///
+    /// # Errors
+    /// A state that can't be written.
+    pub async fn open_marks(
+        &self,
+        txn: &TransactionId,
+        creates: HashSet<Address>,
+    ) -> Result<Option<Marks>, Error> {
+        if creates.len() < MANY {
+            return Ok(None);
+        }
+        let journal = self.state.objects().journal(&journal_key(txn)).await?;
+        Ok(journal.map(|journal| Marks { journal, creates }))
+    }
+
+    /// Notes that the object of a node is being created, and makes sure that the lock is one's own.
+    /// The note outlives a power cut. Answers whether the lock was renewed for it.
+    ///
+    /// # Errors
+    /// That the lock is lost, or that nobody knows.
+    pub async fn mark_create(
+        &self,
+        held: &mut HeldLock,
+        marks: Option<&Marks>,
+    ) -> Result<bool, LockLost> {
+        if let Some(marks) = marks.filter(|_| Marks::are_journaled(&held.lock)) {
+            let addr = &held.lock.addr;
+            let own = (lock_key(addr), held.version.clone());
+            let added = marks.journal.append(addr.to_string(), own).await;
+            if added.map_err(LockLost::Unconfirmed)? {
+                return Ok(false);
+            }
+        }
+        held.lock.rest.shift_remove(JOURNALED);
+        held.lock.rest.insert(CREATING.to_owned(), true.into());
+        self.renew(held).await.map(|()| true)
+    }
+}
+
+impl State {
+    /// The creates that an apply began, by its journal. Ask after the apply has ended. Answers
+    /// nothing where the journal is missing or can't be read: then any create may have begun.
+    pub async fn begun_creates(&self, txn: &TransactionId) -> Option<HashSet<Address>> {
+        let journal = self.objects().get(&journal_key(txn)).await.ok()??;
+        let text = String::from_utf8(journal.bytes).ok()?;
+        // A line without its end was never on the disk as a whole, so its create did not begin.
+        let lines = text.split_inclusive('\n');
+        let lines = lines.filter_map(|line| line.strip_suffix('\n'));
+        lines.map(|line| Address::parse(line).ok()).collect()
+    }
+}
+
+fn journal_key(txn: &TransactionId) -> String {
+    format!("txn/{txn}.creates")
+}

@@ -1,0 +1,172 @@
+//! Applies with so many creates that their marks go to a journal and their records share syncs.
+
+use super::{edit, fresh, has, standing, things, wait_until};
+use crate::estate::Estate;
+use crate::world::Dice;
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+use std::process::{Child, Stdio};
+
+/// Starts an apply. Its plan is thrown away, as it would fill a pipe.
+fn start(estate: &Estate) -> Child {
+    let mut command = estate.command(&["apply", "-auto-approve", "-quiet"]);
+    command.stdout(Stdio::null()).stderr(Stdio::piped());
+    command.spawn().unwrap()
+}
+
+fn journals(estate: &Estate) -> Vec<PathBuf> {
+    let files = fs::read_dir(estate.world.dir.join("pravo.state/txn")).unwrap();
+    let paths = files.map(|file| file.unwrap().path());
+    paths
+        .filter(|path| path.extension().unwrap() == "creates")
+        .collect()
+}
+
+/// The nodes of which a plan warns that they may have been created.
+fn in_doubt(estate: &Estate) -> BTreeSet<String> {
+    let told = estate.ends(0, "plan");
+    let lines = told
+        .lines()
+        .filter(|line| line.contains("while it was being created"));
+    lines
+        .map(|line| line.split(": ").nth(1).unwrap().to_owned())
+        .collect()
+}
+
+/// Starts an apply whose first ten changes hang.
+fn hanging(estate: &mut Estate) -> Child {
+    estate.rules = json!([{"call": "apply", "until_stop": true}]);
+    let apply = start(estate);
+    wait_until(|| estate.asked("apply").len() == 10);
+    estate.rules = json!([]);
+    apply
+}
+
+fn kill(mut apply: Child) {
+    apply.kill().unwrap();
+    apply.wait().unwrap();
+}
+
+fn asked_to_create(estate: &Estate) -> BTreeSet<String> {
+    let deeds = estate.deeds();
+    deeds
+        .iter()
+        .filter_map(|deed| Some(deed.strip_prefix("create ")?.to_owned()))
+        .collect()
+}
+
+#[test]
+fn after_a_kill_only_the_creates_that_began_are_in_doubt() {
+    let mut estate = fresh(&things(200, 1));
+    kill(hanging(&mut estate));
+    let begun = asked_to_create(&estate);
+    assert_eq!(in_doubt(&estate), begun);
+    assert_eq!(estate.ends(0, "state locks").matches("[stale]").count(), 10);
+    estate.ends(0, "plan --reserve 1m");
+    assert_eq!(in_doubt(&estate), begun);
+    estate.apply();
+    has(&estate.ends(0, "state locks"), "No locks");
+}
+
+#[test]
+fn replacements_that_did_not_begin_are_not_in_doubt() {
+    let renewed = |round| {
+        format!(
+            "for n in list.Range(0, 200, 1) {{\"t\\(n)\": $test.#Resource.test_thing & {{name: \"{round}-\\(n)\", $lifecycle: create_before_destroy: true}}}}"
+        )
+    };
+    let mut estate = fresh("");
+    let declare = |estate: &Estate, round| {
+        estate.world.write(
+            "more.cue",
+            format!("package main\nimport \"list\"\n{}\n", renewed(round)),
+        )
+    };
+    declare(&estate, 1);
+    estate.apply();
+    estate.forget();
+    declare(&estate, 2);
+    kill(hanging(&mut estate));
+    assert_eq!(in_doubt(&estate).len(), 10);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn without_a_whole_journal_every_create_is_in_doubt() {
+    type Damage = fn(&PathBuf, String);
+    let damages: [(Damage, usize); 3] = [
+        (|path, _| fs::remove_file(path).unwrap(), 200),
+        (
+            |path, text| fs::write(path, format!("\0\0\n{text}")).unwrap(),
+            200,
+        ),
+        (
+            |path, text| fs::write(path, format!("{text}t199")).unwrap(),
+            10,
+        ),
+    ];
+    for (damage, count) in damages {
+        let mut estate = fresh(&things(200, 1));
+        kill(hanging(&mut estate));
+        // A file system that can't be synced as a whole has the marks in the locks.
+        for path in journals(&estate) {
+            damage(&path, fs::read_to_string(&path).unwrap());
+            assert_eq!(in_doubt(&estate).len(), count);
+        }
+    }
+}
+
+#[test]
+fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
+    let mut dice = Dice(11);
+    for _ in 0..4 {
+        let estate = fresh(&things(400, 1));
+        let (apply, calls) = (start(&estate), 100 + dice.index(300));
+        wait_until(|| estate.asked("apply").len() >= calls);
+        kill(apply);
+        estate.world.wait_for_silence();
+        let (mut made, doubted) = (asked_to_create(&estate), in_doubt(&estate));
+        made.retain(|name| estate.record(name).is_none());
+        assert!(made.is_subset(&doubted), "{made:?} {doubted:?}");
+        assert!(doubted.len() <= made.len() + 10, "{made:?} {doubted:?}");
+        estate.apply();
+        estate.ends(0, "plan -detailed-exitcode");
+    }
+}
+
+#[test]
+fn an_apply_that_ends_or_is_rejected_leaves_no_journal() {
+    let estate = standing(&things(200, 1));
+    edit(&estate, &things(400, 1));
+    estate.ends(0, "plan -out p");
+    estate.ends(0, "plan --reserve 1m --actor ann");
+    estate.ends(4, "apply p --actor bob");
+    estate.ends(0, "apply p --actor ann");
+    assert_eq!(journals(&estate), Vec::<PathBuf>::new());
+    has(&estate.ends(0, "state locks"), "No locks");
+}
+
+#[test]
+fn an_interrupt_leaves_no_doubt_about_creates_that_did_not_begin() {
+    let mut estate = fresh(&things(200, 1));
+    let apply = hanging(&mut estate);
+    kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
+    apply.wait_with_output().unwrap();
+    assert!(in_doubt(&estate).is_subset(&asked_to_create(&estate)));
+}
+
+#[test]
+fn a_lock_that_was_removed_stops_its_create() {
+    let mut estate = fresh(&format!("{} late: T & {{note: t0.id}}", things(200, 1)));
+    estate.rules = json!([{"call": "apply", "name": "t0", "delay": 3000}]);
+    let apply = start(&estate);
+    estate.wait_for("apply");
+    fs::remove_file(estate.world.dir.join("pravo.state/locks/late.lock")).unwrap();
+    let ended = apply.wait_with_output().unwrap();
+    has(&crate::world::text(&ended.stderr), "lock lost: late");
+    assert_eq!(ended.status.code(), Some(4));
+    assert!(!asked_to_create(&estate).contains("late"));
+}
