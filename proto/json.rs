@@ -3,7 +3,7 @@
 
 use crate::error::check_depth;
 use crate::{ValueError, normal, number, types};
-use pravo_state::{Data, PathStep, Type};
+use pravo_state::{Data, Entries, PathStep, Type};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ fn write(value: &Data, kind: &Type, depth: usize) -> Result<Value, ValueError> {
         (Data::Map(entries), Type::Map(inner)) => {
             let mut out = Map::new();
             for (key, value) in entries {
-                let step = || PathStep::Key(key.clone());
+                let step = || PathStep::Key(key.to_owned());
                 let value = write(value, inner, depth).map_err(|e| e.inside(step()))?;
                 out.insert(normal::text(key).into_owned(), value);
             }
@@ -79,7 +79,7 @@ fn write_items<'a>(
 }
 
 fn write_object(
-    entries: &BTreeMap<String, Data>,
+    entries: &Entries,
     attributes: &BTreeMap<String, Type>,
     depth: usize,
 ) -> Result<Value, ValueError> {
@@ -190,7 +190,7 @@ fn read_object(
     attributes: &BTreeMap<String, Type>,
     depth: usize,
 ) -> Result<Data, ValueError> {
-    let mut out: BTreeMap<String, Data> = attributes
+    let mut out: Entries = attributes
         .keys()
         .map(|name| (name.clone(), Data::Null))
         .collect();

@@ -1,7 +1,7 @@
 //! The one form of values that are equal: text in Unicode's composed form, sets in one order and
 //! without equal elements.
 
-use pravo_state::{Data, Type};
+use pravo_state::{Data, Name, Type};
 use std::borrow::Cow;
 use std::cmp::Ordering;
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
@@ -61,7 +61,7 @@ pub fn value(value: Data, kind: &Type) -> Data {
             Data::List(items.into_iter().map(any).collect())
         }
         (Data::Map(entries), kind) => {
-            let entry = |(name, inner): (String, Data)| {
+            let entry = |(name, inner): (Name, Data)| {
                 let name = text(&name).into_owned();
                 let kind = match kind {
                     Type::Map(inner) => inner,

@@ -2,7 +2,7 @@
 //! `["list","number"]`, `["object",{"a":"bool"}]`.
 
 use crate::ValueError;
-use pravo_state::{Data, Type};
+use pravo_state::{Data, Name, Type};
 use serde_json::{Map, Value};
 
 /// A type as JSON. Attribute names are sorted; optional attributes are named in a third element.
@@ -125,7 +125,7 @@ fn infer(value: &Data, depth: usize) -> Result<Type, ValueError> {
         Data::Map(entries) => {
             let attributes = entries
                 .iter()
-                .map(|(name, value)| Ok((name.clone(), infer(value, depth + 1)?)))
+                .map(|(name, value)| Ok((name.to_owned(), infer(value, depth + 1)?)))
                 .collect::<Result<_, ValueError>>()?;
             Type::Object(attributes, Vec::new())
         }
@@ -147,9 +147,9 @@ fn exact(kind: &Type, value: Data) -> (Type, Data) {
         (kind, value) if !kind.has_dynamic() => (without_optional(kind), value),
         (Type::Object(kinds, _), Data::Map(entries)) => {
             let mut found = kinds.clone();
-            let entry = |(name, value): (String, Data)| {
-                let (kind, value) = exact(kinds.get(&name).unwrap_or(&Type::Dynamic), value);
-                found.insert(name.clone(), kind);
+            let entry = |(name, value): (Name, Data)| {
+                let (kind, value) = exact(kinds.get(&*name).unwrap_or(&Type::Dynamic), value);
+                found.insert(name.to_string(), kind);
                 (name, value)
             };
             let entries = entries.into_iter().map(entry).collect();
@@ -169,7 +169,7 @@ fn exact(kind: &Type, value: Data) -> (Type, Data) {
             (Type::Set(Box::new(inner)), Data::List(items))
         }
         (Type::Map(inner), Data::Map(entries)) => {
-            let (names, items): (Vec<String>, Vec<Data>) = entries.into_iter().unzip();
+            let (names, items): (Vec<_>, Vec<Data>) = entries.into_iter().unzip();
             let (inner, items) = exact_items(inner, items);
             let entries = names.into_iter().zip(items).collect();
             (Type::Map(Box::new(inner)), Data::Map(entries))

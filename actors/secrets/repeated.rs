@@ -98,7 +98,7 @@ impl Secrets {
                         Type::Map(kind) => kind,
                         _ => &Type::Dynamic,
                     };
-                    let at = at.then(PathStep::Attribute(name.clone()));
+                    let at = at.then(PathStep::Attribute(name.to_owned()));
                     self.find(kind, entry, &at, found);
                 }
             }

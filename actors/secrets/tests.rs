@@ -3,7 +3,6 @@
 use super::{Secrets, is_place};
 use crate::testing::estate::attribute;
 use pravo_state::{AttributeKind, Block, Data, Nesting};
-use std::collections::BTreeMap;
 
 fn known() -> Secrets {
     let secret = |name: &str| pravo_state::Attribute {
@@ -25,11 +24,7 @@ fn known() -> Secrets {
     };
     let map = |entries: &[(&str, Data)]| {
         let entries = entries.iter().cloned();
-        Data::Map(
-            entries
-                .map(|(k, v)| (k.to_owned(), v))
-                .collect::<BTreeMap<_, _>>(),
-        )
+        Data::Map(entries.map(|(k, v)| (k.to_owned(), v)).collect())
     };
     let object = map(&[
         ("name", "harmless".into()),

@@ -9,7 +9,7 @@ use pravo_provider::{
     Upgraded,
 };
 use pravo_state::{
-    AttributePath, Block, Data, Diagnostic, Mode, ProviderSchema, Schema, Type, json,
+    AttributePath, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type, json,
 };
 use pravo_store::MemoryObjects;
 use serde_json::Value;
@@ -362,7 +362,7 @@ impl Plugin for CloudPlugin {
 
     fn import<'a>(&'a self, kind: &'a str, id: &'a str) -> Answer<'a, Imported> {
         Box::pin(async move {
-            let about = with(&Data::Map(BTreeMap::new()), &[("name", id.into())]);
+            let about = with(&Data::Map(Entries::new()), &[("name", id.into())]);
             let _work = self.begin("import", &about).await?;
             Ok(Imported {
                 kind: kind.to_owned(),

@@ -295,7 +295,7 @@ fn drift_is_marked_planned_and_ended_by_the_apply() {
         let Data::Map(entries) = thing else {
             panic!("an object")
         };
-        entries.insert("input".into(), "meddled".into());
+        entries.insert("input", "meddled".into());
     }
     let plan = world.plan(&sketch).unwrap();
     assert_eq!(actions(&plan), ["update a"]);
@@ -364,7 +364,7 @@ fn drifted_input(order: u64) {
         let Data::Map(entries) = a else {
             panic!("an object")
         };
-        entries.insert("input".into(), "meddled".into());
+        entries.insert("input", "meddled".into());
     }
     world.cloud.calls();
     let plan = world.plan(&sketch("2")).unwrap();

@@ -22,7 +22,7 @@ fn meddle(world: &World, name: &str) {
         if let Data::Map(entries) = thing
             && entries.get("name").and_then(Data::as_str) == Some(name)
         {
-            entries.insert("input".into(), "meddled".into());
+            entries.insert("input", "meddled".into());
         }
     }
 }

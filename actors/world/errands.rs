@@ -12,7 +12,7 @@ use crate::run::{Class, RunError};
 use pravo_plan::UsedTransient;
 use pravo_provider::{CallError, Opened};
 use pravo_spec::arguments;
-use pravo_state::{Address, Data, Diagnostic, Event, Function, Operation, Outside};
+use pravo_state::{Address, Data, Diagnostic, Entries, Event, Function, Operation, Outside};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -233,7 +233,7 @@ impl World {
             other => other.into(),
         })?;
         self.errands.called.set(self.errands.called.get() + 1);
-        Ok(Data::Map(BTreeMap::from([("result".to_owned(), value)])))
+        Ok(Data::Map(Entries::from([("result".to_owned(), value)])))
     }
 
     /// A plugin without a configuration: functions need none.

@@ -2,7 +2,7 @@
 
 use crate::error::check_depth;
 use crate::{ValueError, normal, number, types};
-use pravo_state::{Data, Number, PathStep, Type};
+use pravo_state::{Data, Entries, Number, PathStep, Type};
 use rmp::Marker;
 use std::collections::BTreeMap;
 
@@ -107,20 +107,15 @@ impl<'a> Reader<'a> {
         Ok(items)
     }
 
-    fn entries(
-        &mut self,
-        length: usize,
-        kind: &Type,
-        depth: usize,
-    ) -> Result<BTreeMap<String, Data>, ValueError> {
-        let mut entries = BTreeMap::new();
+    fn entries(&mut self, length: usize, kind: &Type, depth: usize) -> Result<Entries, ValueError> {
+        let mut entries = Vec::with_capacity(length.min(self.rest.len()));
         for _ in 0..length {
             let key = self.key()?;
             let value = self.value(kind, depth);
             let value = value.map_err(|e| e.inside(PathStep::Key(key.clone())))?;
-            entries.insert(key, value);
+            entries.push((key, value));
         }
-        Ok(entries)
+        Ok(Entries::from_iter(entries))
     }
 
     fn object(
@@ -128,8 +123,8 @@ impl<'a> Reader<'a> {
         length: usize,
         attributes: &BTreeMap<String, Type>,
         depth: usize,
-    ) -> Result<BTreeMap<String, Data>, ValueError> {
-        let mut entries = BTreeMap::new();
+    ) -> Result<Entries, ValueError> {
+        let mut entries = Entries::with_capacity(attributes.len());
         for _ in 0..length {
             let name = self.key()?;
             let kind = attributes.get(&name);
@@ -139,7 +134,7 @@ impl<'a> Reader<'a> {
             let value = value.map_err(|e| e.inside(PathStep::Attribute(name.clone())))?;
             entries.insert(name, value);
         }
-        match attributes.keys().find(|name| !entries.contains_key(*name)) {
+        match attributes.keys().find(|name| !entries.contains_key(name)) {
             Some(name) => Err(ValueError::new(format!(
                 "the object lacks the attribute {name:?}"
             ))),

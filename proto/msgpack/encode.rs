@@ -3,7 +3,7 @@
 use crate::error::check_depth;
 use crate::number::{Form, form};
 use crate::{ValueError, normal, types};
-use pravo_state::{Data, Number, PathStep, Type};
+use pravo_state::{Data, Entries, Number, PathStep, Type};
 use std::collections::BTreeMap;
 
 /// A value as msgpack. Text is written composed, sets sorted and without equal elements,
@@ -38,7 +38,7 @@ fn write(out: &mut Vec<u8>, value: &Data, kind: &Type, depth: usize) -> Result<(
             infallible(rmp::encode::write_map_len(out, count(entries.len())?));
             for (key, value) in entries {
                 write_text(out, &normal::text(key));
-                let step = || PathStep::Key(key.clone());
+                let step = || PathStep::Key(key.to_owned());
                 write(out, value, inner, depth).map_err(|e| e.inside(step()))?;
             }
         }
@@ -112,7 +112,7 @@ fn write_set(
 
 fn write_object(
     out: &mut Vec<u8>,
-    entries: &BTreeMap<String, Data>,
+    entries: &Entries,
     attributes: &BTreeMap<String, Type>,
     depth: usize,
 ) -> Result<(), ValueError> {

@@ -338,7 +338,7 @@ fn value_of(kind: Type) -> BoxedStrategy<Data> {
             .boxed(),
         Type::List(inner) | Type::Set(inner) => list(*inner).boxed(),
         Type::Map(inner) => proptest::collection::btree_map("[a-z]{0,3}", value_of(*inner), 0..4)
-            .prop_map(Data::Map)
+            .prop_map(|all| Data::Map(all.into_iter().collect()))
             .boxed(),
         Type::Tuple(kinds) => {
             let items: Vec<_> = kinds.into_iter().map(value_of).collect();

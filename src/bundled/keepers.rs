@@ -1,8 +1,7 @@
 //! The rule for maps whose change asks for a replacement: `keepers` of random, `triggers` of null.
 
 use crate::kit::{Change, Field, Modifier, Presence};
-use pravo_state::Data;
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries};
 
 /// An optional map of texts by that rule.
 pub(crate) fn keepers_field(name: &'static str) -> Field {
@@ -14,7 +13,7 @@ pub(crate) fn keepers_field(name: &'static str) -> Field {
 /// Whether the configured map differs from the prior one by more than entries of null: an entry
 /// that was not there and is null changes nothing, and null and empty maps are alike.
 pub(crate) fn asks_for_replacement(change: &Change<'_>) -> bool {
-    let none = BTreeMap::new();
+    let none = Entries::new();
     let (config, prior) = (
         entries(change.config).unwrap_or(&none),
         entries(change.prior).unwrap_or(&none),
@@ -26,7 +25,7 @@ pub(crate) fn asks_for_replacement(change: &Change<'_>) -> bool {
     changed || prior.keys().any(|key| !config.contains_key(key))
 }
 
-fn entries(data: &Data) -> Option<&BTreeMap<String, Data>> {
+fn entries(data: &Data) -> Option<&Entries> {
     match data {
         Data::Map(entries) => Some(entries),
         _ => None,

@@ -104,14 +104,14 @@ pub fn differing(before: &Data, after: &Data) -> Vec<String> {
     let (Data::Map(b), Data::Map(a)) = (before, after) else {
         return Vec::new();
     };
-    let names: std::collections::BTreeSet<&String> = b.keys().chain(a.keys()).collect();
+    let names: std::collections::BTreeSet<&str> = b.keys().chain(a.keys()).collect();
     names
         .into_iter()
         .filter(|name| {
             let (was, will) = (inside(before, name), inside(after, name));
             !was.means(will) || !will.is_wholly_known()
         })
-        .cloned()
+        .map(str::to_owned)
         .collect()
 }
 

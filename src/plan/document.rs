@@ -270,7 +270,7 @@ pub fn value(data: &Data) -> Value {
         Data::Map(entries) => {
             let entries = entries
                 .iter()
-                .map(|(name, inner)| (name.clone(), value(inner)));
+                .map(|(name, inner)| (name.to_owned(), value(inner)));
             entries.collect::<Map<_, _>>().into()
         }
         Data::Dynamic(_, inner) => value(inner),

@@ -54,7 +54,7 @@ pub fn note_attributes(record: &mut Record, recorded: &Data, read: &Data) {
     };
     for (name, value) in attributes {
         if !is_alike(recorded.get(name).unwrap_or(&Data::Null), value) {
-            record.drifted_in.push(name.clone());
+            record.drifted_in.push(name.to_owned());
         }
     }
     record.drifted_in.sort();
@@ -66,7 +66,7 @@ fn is_alike(one: &Data, other: &Data) -> bool {
     match (one, other) {
         (Data::Map(a), Data::Map(b)) => {
             let alike = |(name, a)| is_alike(a, b.get(name).unwrap_or(&Data::Null));
-            let is_new = |name: &String| !a.contains_key(name);
+            let is_new = |name: &str| !a.contains_key(name);
             a.iter().all(alike) && b.iter().all(|(name, b)| !is_new(name) || is_empty(b))
         }
         (Data::List(a), Data::List(b)) => {

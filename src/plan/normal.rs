@@ -1,8 +1,7 @@
 //! One form for equal objects, so that plain equality compares what providers and people mean.
 
-use pravo_state::Data;
 use pravo_state::schema::{Attribute, AttributeKind, Block, Nesting, Type};
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries};
 
 /// Puts the elements of every set in the order of their values, each once.
 pub fn canonical(block: &Block, data: Data) -> Data {
@@ -111,11 +110,7 @@ fn sorted(mut items: Vec<Data>) -> Data {
     Data::List(items)
 }
 
-pub(crate) fn change(
-    entries: &mut BTreeMap<String, Data>,
-    name: &str,
-    with: impl FnOnce(Data) -> Data,
-) {
+pub(crate) fn change(entries: &mut Entries, name: &str, with: impl FnOnce(Data) -> Data) {
     if let Some(value) = entries.get_mut(name) {
         *value = with(std::mem::take(value));
     }
@@ -202,7 +197,7 @@ fn strip_many(
             entries
                 .into_iter()
                 .map(|(key, item)| {
-                    let at = path.then(crate::PathStep::Key(key.clone()));
+                    let at = path.then(crate::PathStep::Key(key.to_string()));
                     (key, object(item, &at))
                 })
                 .collect(),

@@ -1,9 +1,9 @@
 //! The proposed new object: what a provider plans from. Prior values under the configuration,
 //! computed ones kept. Source: plugin protocol, as the reference client merges.
 
-use pravo_state::Data;
 use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use pravo_state::{Data, Entries};
+use std::collections::{HashMap, HashSet};
 
 static NULL: Data = Data::Null;
 static UNKNOWN: Data = Data::Unknown;
@@ -19,7 +19,7 @@ pub fn empty_value(block: &Block) -> Data {
             Nesting::Single => Data::Null,
             Nesting::Group => empty_value(&b.block),
             Nesting::List | Nesting::Set => Data::List(Vec::new()),
-            Nesting::Map => Data::Map(BTreeMap::new()),
+            Nesting::Map => Data::Map(Entries::new()),
         };
         (b.name.clone(), value)
     });
@@ -45,17 +45,17 @@ fn merge(block: &Block, prior: &Data, config: &Data) -> Data {
     if matches!(config, Data::Null | Data::Unknown) {
         return prior.clone();
     }
-    let mut merged = BTreeMap::new();
+    let mut merged = Entries::with_capacity(block.attributes.len() + block.blocks.len());
     for attribute in &block.attributes {
         let (p, c) = (
             inside(prior, &attribute.name),
             inside(config, &attribute.name),
         );
-        merged.insert(attribute.name.clone(), merge_attribute(attribute, p, c));
+        merged.insert(&attribute.name, merge_attribute(attribute, p, c));
     }
     for nested in &block.blocks {
         let (p, c) = (inside(prior, &nested.name), inside(config, &nested.name));
-        merged.insert(nested.name.clone(), merge_block(nested, p, c));
+        merged.insert(&nested.name, merge_block(nested, p, c));
     }
     Data::Map(merged)
 }
@@ -180,7 +180,7 @@ fn merge_many(nesting: Nesting, prior: &Data, config: &Data, element: &Element<'
                     },
                     _ => item.clone(),
                 };
-                (key.clone(), value)
+                (key, value)
             });
             Data::Map(merged.collect())
         }

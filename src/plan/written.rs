@@ -119,7 +119,7 @@ fn lean(attributes: &[Attribute], blocks: &[NestedBlock], object: Data) -> Data 
             })
         });
     }
-    let is_block = |name: &String| blocks.iter().any(|nested| nested.name == *name);
+    let is_block = |name: &str| blocks.iter().any(|nested| nested.name == name);
     entries.retain(|name, value| !(value.is_null() || is_block(name) && is_blank(value)));
     Data::Map(entries)
 }

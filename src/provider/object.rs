@@ -1,11 +1,10 @@
 //! Values that blocks have where nobody wrote any.
 
-use pravo_state::{Block, Data, NestedBlock, Nesting};
-use std::collections::BTreeMap;
+use pravo_state::{Block, Data, Entries, NestedBlock, Nesting};
 
 /// The value of a block that nobody wrote: attributes null, blocks that occur often empty.
 pub fn empty(block: &Block) -> Data {
-    complete(block, Data::Map(BTreeMap::new()))
+    complete(block, Data::Map(Entries::new()))
 }
 
 /// A configuration with everything that nobody wrote: null attributes, empty blocks. What is null
@@ -15,7 +14,7 @@ pub fn complete(block: &Block, config: Data) -> Data {
         return config;
     };
     for attribute in &block.attributes {
-        entries.entry(attribute.name.clone()).or_default();
+        entries.entry(&attribute.name);
     }
     for nested in &block.blocks {
         let value = entries.remove(&nested.name).unwrap_or_default();
@@ -28,9 +27,9 @@ pub fn complete(block: &Block, config: Data) -> Data {
 fn fill(nested: &NestedBlock, value: Data, inner: &dyn Fn(&Block, Data) -> Data) -> Data {
     let block = &nested.block;
     match (nested.nesting, value) {
-        (Nesting::Group, Data::Null) => inner(block, Data::Map(BTreeMap::new())),
+        (Nesting::Group, Data::Null) => inner(block, Data::Map(Entries::new())),
         (Nesting::List | Nesting::Set, Data::Null) => Data::List(Vec::new()),
-        (Nesting::Map, Data::Null) => Data::Map(BTreeMap::new()),
+        (Nesting::Map, Data::Null) => Data::Map(Entries::new()),
         (Nesting::Single | Nesting::Group, value) => inner(block, value),
         (Nesting::List | Nesting::Set, Data::List(items)) => {
             Data::List(items.into_iter().map(|item| inner(block, item)).collect())

@@ -6,7 +6,9 @@ mod path;
 use crate::body::{Body, Entry, Item, Open};
 use crate::{Position, SpecErrors};
 use path::Path;
-use pravo_state::{Attribute, AttributeKind, Block, Data, Diagnostic, NestedBlock, Nesting, Type};
+use pravo_state::{
+    Attribute, AttributeKind, Block, Data, Diagnostic, Entries, NestedBlock, Nesting, Type,
+};
 use std::collections::{BTreeMap, HashMap};
 
 /// What is being converted.
@@ -111,12 +113,12 @@ impl Conversion<'_> {
         &mut self,
         attributes: &[Attribute],
         found: &mut HashMap<&str, &Entry>,
-    ) -> BTreeMap<String, Data> {
-        let mut data = BTreeMap::new();
+    ) -> Entries {
+        let mut data = Entries::with_capacity(attributes.len());
         for attribute in attributes {
             let entry = found.remove(attribute.name.as_str());
             let mark = self.path.attribute(&attribute.name);
-            data.insert(attribute.name.clone(), self.attribute(attribute, entry));
+            data.insert(&attribute.name, self.attribute(attribute, entry));
             self.path.cut(mark);
         }
         data
@@ -203,7 +205,7 @@ impl Conversion<'_> {
         };
         let data = match (data, nested.nesting) {
             (Data::Null, Nesting::List | Nesting::Set) => Data::List(Vec::new()),
-            (Data::Null, Nesting::Map) => Data::Map(BTreeMap::new()),
+            (Data::Null, Nesting::Map) => Data::Map(Entries::new()),
             (Data::Null, Nesting::Group) => element(self, &[]),
             (data, _) => data,
         };
@@ -267,7 +269,7 @@ impl Conversion<'_> {
     fn plain_object(&mut self, kinds: &BTreeMap<String, Type>, entries: &[Entry]) -> Data {
         let mut left: HashMap<&str, &Entry> =
             entries.iter().map(|e| (e.label.as_str(), e)).collect();
-        let mut data = BTreeMap::new();
+        let mut data = Entries::with_capacity(kinds.len());
         for (name, kind) in kinds {
             let mark = self.path.attribute(name);
             let value = match left.remove(name.as_str()) {
@@ -278,7 +280,7 @@ impl Conversion<'_> {
                 }) => self.value(kind, body, position.as_ref()),
                 _ => Data::Null,
             };
-            data.insert(name.clone(), value);
+            data.insert(name, value);
             self.path.cut(mark);
         }
         let entries: Vec<&Entry> = entries.iter().collect();
@@ -320,19 +322,16 @@ impl Conversion<'_> {
         &mut self,
         entries: &[Entry],
         mut convert: impl FnMut(&mut Self, &Body, Option<&Position>) -> Data,
-    ) -> BTreeMap<String, Data> {
-        let mut data = BTreeMap::new();
+    ) -> Entries {
+        let mut data = Vec::with_capacity(entries.len());
         for entry in entries {
             if let Some(body) = &entry.body {
                 let mark = self.path.key(&entry.label);
-                data.insert(
-                    entry.label.clone(),
-                    convert(self, body, entry.position.as_ref()),
-                );
+                data.push((&entry.label, convert(self, body, entry.position.as_ref())));
                 self.path.cut(mark);
             }
         }
-        data
+        Entries::from_iter(data)
     }
 
     fn open(&mut self, open: &Open) -> Data {

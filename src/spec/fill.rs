@@ -1,8 +1,9 @@
 //! Known values of a node, as far as the specification leaves them open: what its readers see.
 
 use crate::body::{Body, Entry, Item};
-use pravo_state::{Attribute, AttributeKind, Block, Data, NestedBlock, Nesting, Number, Type};
-use std::collections::BTreeMap;
+use pravo_state::{
+    Attribute, AttributeKind, Block, Data, Entries, NestedBlock, Nesting, Number, Type,
+};
 
 /// A value to put into the specification.
 #[derive(Clone, Debug, PartialEq)]
@@ -47,7 +48,7 @@ fn block_fields(block: &Block, body: Option<&Body>, data: &Data) -> Filling {
 fn attribute_fields(
     attributes: &[Attribute],
     body: Option<&Body>,
-    values: &BTreeMap<String, Data>,
+    values: &Entries,
 ) -> Vec<(String, Filling)> {
     let mut fields = Vec::new();
     for attribute in attributes.iter().filter(|a| !a.write_only) {
@@ -170,7 +171,7 @@ fn map(
         }
         _ => {
             for (name, data) in values {
-                fields.push((name.clone(), element(None, data)));
+                fields.push((name.to_owned(), element(None, data)));
             }
             Filling::Struct(fields)
         }
@@ -188,7 +189,7 @@ pub(crate) fn known(data: &Data) -> Filling {
         Data::List(items) => Filling::List(items.iter().map(known).collect()),
         Data::Map(entries) => {
             let entries = entries.iter();
-            Filling::Struct(entries.map(|(n, d)| (n.clone(), known(d))).collect())
+            Filling::Struct(entries.map(|(n, d)| (n.to_owned(), known(d))).collect())
         }
         Data::Dynamic(_, inner) => known(inner),
     }

@@ -83,7 +83,9 @@ pub(crate) fn json_of_data(data: &Data) -> Value {
         Data::List(items) => items.iter().map(json_of_data).collect(),
         Data::Map(entries) => {
             let entries = entries.iter();
-            entries.map(|(n, d)| (n.clone(), json_of_data(d))).collect()
+            entries
+                .map(|(n, d)| (n.to_owned(), json_of_data(d)))
+                .collect()
         }
         Data::Dynamic(kind, value) => {
             let mut object = serde_json::Map::new();

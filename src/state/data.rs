@@ -1,9 +1,11 @@
 //! Plain data: the values that providers, records and plans hold.
 
+mod entries;
 mod stored;
 
+pub use entries::Entries;
+
 use crate::Number;
-use std::collections::BTreeMap;
 
 /// A value as a provider sees it, without its type. What a list, set or tuple is, and what a map
 /// or object is, the [`crate::Type`] beside it says.
@@ -21,7 +23,7 @@ pub enum Data {
     /// The elements of a list, set or tuple, in order.
     List(Vec<Data>),
     /// The entries of a map, or the attributes of an object, by name.
-    Map(BTreeMap<String, Data>),
+    Map(Entries),
     /// A value of an attribute whose type is only known from the value itself
     /// (`DynamicPseudoType`): the value and its type.
     Dynamic(Box<crate::Type>, Box<Data>),

@@ -127,7 +127,7 @@ fn each(
         (Nesting::Map, Data::Map(entries)) => {
             let entries = entries.iter();
             let entries: Result<Map<_, _>, Error> = entries
-                .map(|(key, item)| Ok((key.clone(), object(item).map_err(|e| e.below(key))?)))
+                .map(|(key, item)| Ok((key.to_owned(), object(item).map_err(|e| e.below(key))?)))
                 .collect();
             Ok(Value::Object(entries?))
         }

@@ -34,7 +34,7 @@ pub mod time;
 pub mod transaction;
 
 pub use address::{Address, Step};
-pub use data::Data;
+pub use data::{Data, Entries};
 pub use diagnostic::{Diagnostic, Severity};
 pub use event::{Event, Operation};
 pub use holder::{Holder, Host, Liveness, Standing, TransactionId};

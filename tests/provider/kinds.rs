@@ -188,7 +188,7 @@ pub(crate) fn fill(
     };
     let mut entries = entries.clone();
     for attribute in &block.attributes {
-        let entry = entries.entry(attribute.name.clone()).or_default();
+        let entry = entries.entry(&attribute.name);
         if attribute.computed && wanted(entry) {
             *entry = make(&attribute.kind.implied_type());
         } else if let AttributeKind::Nested(_, attributes) = &attribute.kind {
@@ -199,7 +199,7 @@ pub(crate) fn fill(
         }
     }
     for nested in &block.blocks {
-        let entry = entries.entry(nested.name.clone()).or_default();
+        let entry = entries.entry(&nested.name);
         let single = matches!(nested.nesting, Nesting::Group | Nesting::Single);
         *entry = match single {
             true => fill(&nested.block, entry, wanted, make),
@@ -220,9 +220,7 @@ fn each(
     match value {
         Data::List(items) => Data::List(items.iter().map(one).collect()),
         Data::Map(entries) if entries.values().all(|entry| matches!(entry, Data::Map(_))) => {
-            let entries = entries
-                .iter()
-                .map(|(key, object)| (key.clone(), one(object)));
+            let entries = entries.iter().map(|(key, object)| (key, one(object)));
             Data::Map(entries.collect())
         }
         Data::Map(_) => one(value),

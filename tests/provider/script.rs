@@ -125,7 +125,7 @@ pub(crate) fn shown(value: &Data) -> Value {
         Data::Map(entries) => {
             let entries = entries
                 .iter()
-                .map(|(key, entry)| (key.clone(), shown(entry)));
+                .map(|(key, entry)| (key.to_owned(), shown(entry)));
             Value::Object(entries.collect())
         }
         Data::Dynamic(_, inner) => shown(inner),

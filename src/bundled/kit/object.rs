@@ -1,11 +1,10 @@
 //! The values of one type's attributes, by name.
 
-use pravo_state::Data;
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries};
 
 /// The values of one type's attributes. An attribute that is not there is null.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Object(BTreeMap<String, Data>);
+pub struct Object(Entries);
 
 impl Object {
     /// The attributes of a value; nothing for null and for values that are no object.
@@ -23,7 +22,7 @@ impl Object {
 
     /// Sets an attribute.
     pub fn set(&mut self, name: &str, value: impl Into<Data>) {
-        self.0.insert(name.to_owned(), value.into());
+        self.0.insert(name, value.into());
     }
 
     /// The same with an attribute set.
@@ -62,7 +61,7 @@ impl Object {
     }
 
     /// The entries of an attribute that holds a map.
-    pub fn map(&self, name: &str) -> Option<&BTreeMap<String, Data>> {
+    pub fn map(&self, name: &str) -> Option<&Entries> {
         match self.get(name) {
             Data::Map(entries) => Some(entries),
             _ => None,
@@ -71,7 +70,7 @@ impl Object {
 
     /// The values by name.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Data)> {
-        self.0.iter().map(|(name, value)| (name.as_str(), value))
+        self.0.iter()
     }
 }
 
@@ -83,11 +82,6 @@ impl From<Object> for Data {
 
 impl<const N: usize> From<[(&str, Data); N]> for Object {
     fn from(entries: [(&str, Data); N]) -> Self {
-        Self(
-            entries
-                .into_iter()
-                .map(|(name, value)| (name.to_owned(), value))
-                .collect(),
-        )
+        Self(Entries::from_iter(entries))
     }
 }

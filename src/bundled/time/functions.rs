@@ -4,8 +4,7 @@ use super::duration;
 use super::moment::Moment;
 use crate::kit::{Function, FunctionError};
 use pravo_state::schema::{Function as Signature, Parameter};
-use pravo_state::{Data, Number, Type};
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries, Number, Type};
 
 const MONTHS: [&str; 12] = [
     "January",
@@ -187,5 +186,5 @@ fn object<'a>(entries: impl IntoIterator<Item = (&'a str, Data)>) -> Data {
     let entries = entries
         .into_iter()
         .map(|(name, value)| (name.to_owned(), value));
-    Data::Map(BTreeMap::from_iter(entries))
+    Data::Map(Entries::from_iter(entries))
 }

@@ -4,8 +4,7 @@ use super::moment::Moment;
 use super::parts::{self, time_field};
 use super::{bad_id, parts_of_id, triggers};
 use crate::kit::{Draft, Fault, Faults, Field, Object, Presence, Resource, Shape};
-use pravo_state::Data;
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries};
 
 /// The attributes that say how much later, in the order of an import's identifier.
 const OFFSETS: [&str; 6] = [
@@ -68,7 +67,7 @@ impl Resource for Offset {
         };
         let [base, offsets @ ..] = parts_of_id::<7>(id).ok_or_else(wrong)?;
         let base = base.and_then(Moment::parse).ok_or_else(wrong)?;
-        let mut object = Object::default().with("triggers", Data::Map(BTreeMap::new()));
+        let mut object = Object::default().with("triggers", Data::Map(Entries::new()));
         for (name, offset) in OFFSETS.into_iter().zip(offsets) {
             if let Some(offset) = offset {
                 object.set(name, offset.parse::<i64>().map_err(|_| wrong())?);

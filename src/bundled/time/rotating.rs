@@ -6,8 +6,7 @@ use super::{bad_id, parts_of_id, triggers};
 use crate::kit::{
     Change, Check, Draft, Fault, Faults, Field, Modifier, Object, Presence, Resource, Shape,
 };
-use pravo_state::Data;
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries};
 
 /// The attributes that say when, the numbers in the order of an import's identifier.
 const ROTATIONS: [&str; 6] = [
@@ -76,7 +75,7 @@ impl Resource for Rotating {
                  parts after the first may be empty but not all of them",
             )
         };
-        let mut object = Object::default().with("triggers", Data::Map(BTreeMap::new()));
+        let mut object = Object::default().with("triggers", Data::Map(Entries::new()));
         let base = if let Some([base, Some(end)]) = parts_of_id::<2>(id) {
             Moment::parse(end).ok_or_else(wrong)?;
             object.set("rotation_rfc3339", end);

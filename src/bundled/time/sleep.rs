@@ -3,8 +3,7 @@
 use super::moment::Moment;
 use super::{bad_id, duration, parts_of_id, triggers};
 use crate::kit::{Check, Fault, Faults, Field, Object, Presence, Resource, Shape, Stop};
-use pravo_state::Data;
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries};
 use std::time::Duration;
 
 const DURATIONS: &[&str] = &["create_duration", "destroy_duration"];
@@ -98,7 +97,7 @@ impl Resource for Sleep {
         };
         let durations = parts_of_id::<2>(id).ok_or_else(wrong)?;
         let mut object = Object::default()
-            .with("triggers", Data::Map(BTreeMap::new()))
+            .with("triggers", Data::Map(Entries::new()))
             .with("id", Moment::now().to_string());
         for (name, text) in DURATIONS.iter().zip(durations) {
             if let Some(text) = text {

@@ -4,8 +4,7 @@ use super::moment::Moment;
 use super::parts::{self, time_field};
 use super::{bad_id, triggers};
 use crate::kit::{Draft, Faults, Field, Object, Presence, Resource, Shape};
-use pravo_state::Data;
-use std::collections::BTreeMap;
+use pravo_state::{Data, Entries};
 
 /// The behaviour.
 pub(super) struct Static;
@@ -45,7 +44,7 @@ impl Resource for Static {
     fn import(&self, id: &str) -> Result<Object, Faults> {
         let moment =
             Moment::parse(id).ok_or_else(|| bad_id(id, "a time such as 2006-01-02T15:04:05Z"))?;
-        let triggers = Data::Map(BTreeMap::new());
+        let triggers = Data::Map(Entries::new());
         Ok(made(Object::default().with("triggers", triggers), moment))
     }
 }

@@ -220,7 +220,7 @@ impl<'a> Pair<'a> {
 
     fn names(self) -> BTreeSet<&'a str> {
         let of = |data: Option<&'a Data>| match data.map(plain) {
-            Some(Data::Map(entries)) => entries.keys().map(String::as_str).collect(),
+            Some(Data::Map(entries)) => entries.keys().collect(),
             _ => BTreeSet::new(),
         };
         let mut names = of(self.before);

@@ -99,7 +99,7 @@ fn push_text_block(out: &mut String, text: &str, depth: usize) {
 
 fn push_struct<'a>(
     out: &mut String,
-    entries: impl Iterator<Item = (&'a String, &'a Data)>,
+    entries: impl Iterator<Item = (&'a str, &'a Data)>,
     depth: usize,
 ) {
     let entries: Vec<_> = entries.map(|(name, value)| (label(name), value)).collect();

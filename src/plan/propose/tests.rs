@@ -82,8 +82,8 @@ fn every_nesting_of_a_block_merges_its_object() {
         let (prior, expected) = if nesting == Nesting::Set {
             let mut same = prior();
             if let Data::Map(entries) = &mut same {
-                entries.insert("optional".into(), Data::Null);
-                entries.insert("required".into(), "r1".into());
+                entries.insert("optional", Data::Null);
+                entries.insert("required", "r1".into());
             }
             (same, merged())
         } else {
@@ -242,7 +242,7 @@ fn with_an_unknown_prior_everything_computed_is_unknown() {
     );
     let mut with_block = config();
     if let Data::Map(entries) = &mut with_block {
-        entries.insert("n".into(), list(&[object(&[("id", Data::Null)])]));
+        entries.insert("n", list(&[object(&[("id", Data::Null)])]));
     }
     let expected = object(&[
         ("both", Data::Unknown),

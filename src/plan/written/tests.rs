@@ -46,7 +46,7 @@ fn a_longer_configuration_names_more_and_none_what_only_the_provider_sets() {
         let Data::Map(entries) = shown else {
             unreachable!()
         };
-        entries.into_keys().collect::<Vec<_>>().join(" ")
+        entries.keys().collect::<Vec<_>>().join(" ")
     });
     assert_eq!(
         named,

@@ -42,7 +42,7 @@ pub(super) fn items(list: &Data) -> &[Data] {
 }
 
 /// The keys of a map; none where it is null.
-pub(super) fn keys(map: &Data) -> Vec<&String> {
+pub(super) fn keys(map: &Data) -> Vec<&str> {
     match map {
         Data::Map(entries) => entries.keys().collect(),
         Data::Dynamic(_, inner) => keys(inner),

@@ -74,7 +74,7 @@ fn by_fixed_places<'a>(
             element if is_fixed(element) => Places::Whole,
             Data::Map(entries) => {
                 let fixed = entries.iter().filter(|(_, value)| is_fixed(value));
-                Places::Attributes(fixed.map(|(name, _)| name.as_str()).collect())
+                Places::Attributes(fixed.map(|(name, _)| name).collect())
             }
             _ => Places::Attributes(Vec::new()),
         };

@@ -22,7 +22,7 @@ fn answer(body: &str) -> String {
             data.retain(|_, value| {
                 !value.is_null()
                     && *value != Data::List(vec![])
-                    && *value != Data::Map(BTreeMap::new())
+                    && *value != Data::Map(Entries::new())
             });
             testing::json_of_data(&Data::Map(data)).to_string() + "\n"
         }

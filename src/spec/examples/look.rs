@@ -76,7 +76,7 @@ fn walk(spec: &mut Specification, root: &Path) {
             let schema = &schemas[&(kind, mode)];
             let mut data = spec.desired(&address, schema).expect("a configuration");
             if let Data::Map(fields) = &mut data {
-                fields.insert("id".into(), Data::String(format!("id of {address}")));
+                fields.insert("id", Data::String(format!("id of {address}")));
             }
             spec.fill(&address, schema, &data).expect("values that fit");
             done.insert(address);

@@ -52,7 +52,7 @@ fn find(
         }
         Data::Map(entries) => {
             for (name, value) in entries {
-                path.0.push(PathStep::Attribute(name.clone()));
+                path.0.push(PathStep::Attribute(name.to_owned()));
                 find(value, path, is_node, found);
                 path.0.pop();
             }

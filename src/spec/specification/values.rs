@@ -9,8 +9,8 @@ use crate::lifecycle::{self, IMPORT};
 use crate::view::Path;
 use crate::{Mode, OutputValue, SpecErrors, Transient};
 use pravo_cue::eval::label::Label;
-use pravo_state::{Address, Block, Data, Name, Schema};
-use std::collections::{BTreeMap, HashMap};
+use pravo_state::{Address, Block, Data, Entries, Name, Schema};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 /// The schemas of the types that were seen, by mode, source and type.
@@ -407,16 +407,16 @@ fn plain(body: &Body, path: &str, errors: &mut SpecErrors) -> Data {
             Data::List(items.map(item).collect())
         }
         Body::Struct(entries) => {
-            let mut fields = BTreeMap::new();
+            let mut fields = Vec::with_capacity(entries.len());
             for entry in entries {
                 let mut below = path.to_owned();
                 let step = pravo_state::Step::Field(entry.label.clone());
                 pravo_state::address::push_step(&mut below, &step);
                 if let Some(body) = &entry.body {
-                    fields.insert(entry.label.clone(), plain(body, &below, errors));
+                    fields.push((&entry.label, plain(body, &below, errors)));
                 }
             }
-            Data::Map(fields)
+            Data::Map(Entries::from_iter(fields))
         }
         Body::Open(Open::Node) => Data::Unknown,
         Body::Open(Open::Nothing) => fail("value is not concrete".into()),

@@ -34,7 +34,7 @@ fn write(data: &Data) -> serde_json::Result<Value> {
         Data::Map(entries) => {
             let mut map = Map::new();
             for (key, entry) in entries {
-                map.insert(key.clone(), write(entry)?);
+                map.insert(key.to_owned(), write(entry)?);
             }
             match is_marker(&map) {
                 true => Value::from_iter([("$map", map)]),
@@ -73,9 +73,7 @@ fn read(value: &Value) -> Option<Data> {
 }
 
 fn read_map(map: &Map<String, Value>) -> Option<Data> {
-    let entries = map
-        .iter()
-        .map(|(key, entry)| Some((key.clone(), read(entry)?)));
+    let entries = map.iter().map(|(key, entry)| Some((key, read(entry)?)));
     entries.collect::<Option<_>>().map(Data::Map)
 }
 
@@ -97,7 +95,8 @@ mod tests {
             let key = "[$!]?(unknown|map|type|value)";
             prop_oneof![
                 prop::collection::vec(inner.clone(), 0..3).prop_map(Data::List),
-                prop::collection::btree_map(key, inner.clone(), 0..3).prop_map(Data::Map),
+                prop::collection::vec((key, inner.clone()), 0..3)
+                    .prop_map(|all| Data::Map(all.into_iter().collect())),
                 inner.prop_map(|inner| Data::Dynamic(Box::new(Type::String), Box::new(inner))),
             ]
         })

@@ -40,7 +40,7 @@ fn write(data: &Data, unknowns: bool, levels: usize) -> Result<Value, Error> {
             .iter()
             .map(|(key, item)| {
                 let item = write(item, unknowns, levels).map_err(|e| e.below(key))?;
-                Ok((key.clone(), item))
+                Ok((key.to_owned(), item))
             })
             .collect(),
     }
@@ -106,7 +106,7 @@ fn infer(data: &Data, levels: usize) -> Result<Type, Error> {
         Data::Map(entries) => {
             let kinds: Result<_, Error> = entries
                 .iter()
-                .map(|(key, item)| Ok((key.clone(), infer(item, levels)?)))
+                .map(|(key, item)| Ok((key.to_owned(), infer(item, levels)?)))
                 .collect();
             Ok(Type::Object(kinds?, Vec::new()))
         }

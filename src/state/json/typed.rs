@@ -5,9 +5,8 @@
 //! whose type is known. Unknown values have no JSON form.
 
 use super::{Error, MAX_DEPTH, canonical, infer_type, type_from_json, type_to_json};
-use crate::{Data, Number, Type};
+use crate::{Data, Entries, Number, Type};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
 
 /// The JSON form of a value of a type. Sets are sorted, so that equal sets have equal texts.
 ///
@@ -53,7 +52,7 @@ fn encode(data: &Data, kind: &Type, levels: usize) -> Result<Value, Error> {
             }
             let entries = kinds.iter().map(|(name, kind)| {
                 let value = entries.get(name).unwrap_or(&Data::Null);
-                (name, value, kind)
+                (name.as_str(), value, kind)
             });
             encode_entries(entries, levels)
         }
@@ -87,13 +86,13 @@ fn encode_items<'a>(
 }
 
 fn encode_entries<'a>(
-    entries: impl Iterator<Item = (&'a String, &'a Data, &'a Type)>,
+    entries: impl Iterator<Item = (&'a str, &'a Data, &'a Type)>,
     levels: usize,
 ) -> Result<Value, Error> {
     let entries: Result<Map<String, Value>, Error> = entries
         .map(|(name, value, kind)| {
             let value = encode(value, kind, levels).map_err(|error| error.below(name))?;
-            Ok((name.clone(), value))
+            Ok((name.to_owned(), value))
         })
         .collect();
     Ok(Value::Object(entries?))
@@ -191,10 +190,10 @@ fn decode_entries<'a>(
     entries: impl Iterator<Item = (&'a String, &'a Value, &'a Type)>,
     levels: usize,
 ) -> Result<Data, Error> {
-    let entries: Result<BTreeMap<String, Data>, Error> = entries
+    let entries: Result<Entries, Error> = entries
         .map(|(name, value, kind)| {
             let value = decode(value, kind, levels).map_err(|error| error.below(name))?;
-            Ok((name.clone(), value))
+            Ok((name, value))
         })
         .collect();
     Ok(Data::Map(entries?))

@@ -69,7 +69,7 @@ fn in_elements(
         }
         (Nesting::Map, Data::Map(entries)) => {
             for (key, item) in entries {
-                element(item, &at.then(PathStep::Key(key.clone())), found);
+                element(item, &at.then(PathStep::Key(key.to_owned())), found);
             }
         }
         _ => element(value, at, found),

@@ -283,11 +283,11 @@ impl Run<'_> {
         };
         let block = &self.schema.resources[name].block;
         let computed = |name: &str| block.attribute(name).is_some_and(|a| a.computed);
-        let propose = |(name, value): (&String, &Data)| {
+        let propose = |(name, value): (&str, &Data)| {
             let kept = prior
                 .get(name)
                 .filter(|_| value.is_null() && computed(name));
-            (name.clone(), kept.unwrap_or(value).clone())
+            (name.to_owned(), kept.unwrap_or(value).clone())
         };
         Data::Map(entries.iter().map(propose).collect())
     }

@@ -79,7 +79,8 @@ fn value() -> impl Strategy<Value = Data> {
         any::<bool>().prop_map(Data::from),
         "[A-Za-z-]{1,4}".prop_map(Data::from),
         prop::collection::vec(text(), 0..4).prop_map(Data::List),
-        prop::collection::btree_map("[k-m]", text(), 0..3).prop_map(Data::Map),
+        prop::collection::btree_map("[k-m]", text(), 0..3)
+            .prop_map(|all| Data::Map(all.into_iter().collect())),
     ]
 }
 

@@ -1,8 +1,7 @@
 //! Changes as lines: the examples of the documents and one case for each rule.
 
 use super::*;
-use pravo_state::{Attribute, Number};
-use std::collections::BTreeMap;
+use pravo_state::{Attribute, Entries, Number};
 
 fn attribute(name: &str, kind: Type) -> Attribute {
     Attribute {
@@ -37,7 +36,7 @@ fn block() -> Block {
 }
 
 fn data(entries: &[(&str, Data)]) -> Data {
-    let mut all: BTreeMap<String, Data> = block()
+    let mut all: Entries = block()
         .attributes
         .into_iter()
         .map(|a| (a.name, Data::Null))

@@ -1,7 +1,7 @@
 //! Values as CUE text.
 
 use super::*;
-use std::collections::BTreeMap;
+use pravo_state::Entries;
 
 #[test]
 fn strings_take_cue_escapes() {
@@ -10,8 +10,8 @@ fn strings_take_cue_escapes() {
 
 #[test]
 fn a_struct_aligns_its_scalars_and_nests_by_tabs() {
-    let inner = Data::Map(BTreeMap::from([("x-y".to_owned(), Data::from(1))]));
-    let data = Data::Map(BTreeMap::from([
+    let inner = Data::Map(Entries::from([("x-y".to_owned(), Data::from(1))]));
+    let data = Data::Map(Entries::from([
         ("a".to_owned(), Data::from(true)),
         ("long".to_owned(), inner),
         ("text".to_owned(), Data::from("one\ntwo\n")),

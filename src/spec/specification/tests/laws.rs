@@ -18,7 +18,7 @@ $random: rnd.#Provider
 $null:   nul.#Provider
 "#;
 
-fn load(root: &Root, files: &[String]) -> Result<Specification, SpecErrors> {
+pub(super) fn load(root: &Root, files: &[String]) -> Result<Specification, SpecErrors> {
     let text = |body: &String| format!("package estate\n\n{body}");
     let mut files: Vec<String> = files.iter().map(text).collect();
     files.insert(0, HEAD.to_owned());
@@ -66,7 +66,7 @@ fn wants(spec: &mut Specification) -> BTreeMap<Address, Result<Data, SpecErrors>
 }
 
 /// The values of a node once it is applied.
-fn applied(spec: &mut Specification, address: &Address, seed: u64) -> Option<Data> {
+pub(super) fn applied(spec: &mut Specification, address: &Address, seed: u64) -> Option<Data> {
     let schema = schema_of(spec, address);
     let Ok(Data::Map(mut fields)) = spec.desired(address, &schema) else {
         return None;

@@ -1,0 +1,205 @@
+//! The entries of a map, or the attributes of an object.
+
+use super::Data;
+use crate::Name;
+use std::{fmt, iter, slice, vec};
+
+/// Values by name, in the order of the names. They lie in one allocation, as most objects are small
+/// and a plan holds two for each node. Collect many entries: inserting one moves those behind it.
+#[derive(Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct Entries(Vec<(Name, Data)>);
+
+/// Goes through entries in the order of their names.
+type Iter<'a> = iter::Map<slice::Iter<'a, (Name, Data)>, fn(&(Name, Data)) -> (&str, &Data)>;
+
+impl Entries {
+    /// No entries.
+    pub const fn new() -> Self {
+        Self(Vec::new())
+    }
+
+    /// No entries, and room for so many.
+    pub fn with_capacity(count: usize) -> Self {
+        Self(Vec::with_capacity(count))
+    }
+
+    fn find(&self, name: &str) -> Result<usize, usize> {
+        self.0.binary_search_by(|(key, _)| key.as_str().cmp(name))
+    }
+
+    /// The value of a name.
+    pub fn get(&self, name: &str) -> Option<&Data> {
+        Some(&self.0[self.find(name).ok()?].1)
+    }
+
+    /// The value of a name, to be changed.
+    pub fn get_mut(&mut self, name: &str) -> Option<&mut Data> {
+        let at = self.find(name).ok()?;
+        Some(&mut self.0[at].1)
+    }
+
+    /// Whether a name has a value.
+    pub fn contains_key(&self, name: &str) -> bool {
+        self.find(name).is_ok()
+    }
+
+    /// Sets the value of a name. Answers the one it had.
+    pub fn insert(&mut self, name: impl Into<Name>, value: Data) -> Option<Data> {
+        let name = name.into();
+        match self.find(&name) {
+            Ok(at) => Some(std::mem::replace(&mut self.0[at].1, value)),
+            Err(at) => {
+                self.0.insert(at, (name, value));
+                None
+            }
+        }
+    }
+
+    /// The value of a name, to be changed. A name without one gets null.
+    pub fn entry(&mut self, name: &str) -> &mut Data {
+        let at = self.find(name).unwrap_or_else(|at| {
+            self.0.insert(at, (name.into(), Data::Null));
+            at
+        });
+        &mut self.0[at].1
+    }
+
+    /// Takes a name out. Answers its value.
+    pub fn remove(&mut self, name: &str) -> Option<Data> {
+        Some(self.0.remove(self.find(name).ok()?).1)
+    }
+
+    /// Keeps the entries that pass a test.
+    pub fn retain(&mut self, mut keeps: impl FnMut(&str, &Data) -> bool) {
+        self.0.retain(|(name, value)| keeps(name, value));
+    }
+
+    /// How many there are.
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The names with their values.
+    pub fn iter(&self) -> Iter<'_> {
+        self.0.iter().map(|(name, value)| (name, value))
+    }
+
+    /// The names with their values, to be changed.
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = (&str, &mut Data)> {
+        self.0
+            .iter_mut()
+            .map(|(name, value)| (name.as_str(), value))
+    }
+
+    /// The names.
+    pub fn keys(&self) -> impl Iterator<Item = &str> + Clone {
+        self.iter().map(|(name, _)| name)
+    }
+
+    /// The values.
+    pub fn values(&self) -> impl Iterator<Item = &Data> + Clone {
+        self.iter().map(|(_, value)| value)
+    }
+
+    /// The values, to be changed.
+    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Data> {
+        self.0.iter_mut().map(|(_, value)| value)
+    }
+}
+
+/// Of entries with one name the last counts.
+impl<K: Into<Name>> FromIterator<(K, Data)> for Entries {
+    fn from_iter<I: IntoIterator<Item = (K, Data)>>(entries: I) -> Self {
+        let entries = entries.into_iter().map(|(key, value)| (key.into(), value));
+        let mut all: Vec<(Name, Data)> = entries.collect();
+        if !all.is_sorted_by(|a, b| a.0 < b.0) {
+            all.reverse();
+            all.sort_by(|a, b| a.0.cmp(&b.0));
+            all.dedup_by(|a, b| a.0 == b.0);
+        }
+        Self(all)
+    }
+}
+
+impl<const N: usize> From<[(String, Data); N]> for Entries {
+    fn from(entries: [(String, Data); N]) -> Self {
+        entries.into_iter().collect()
+    }
+}
+
+impl<K: Into<Name>> Extend<(K, Data)> for Entries {
+    fn extend<I: IntoIterator<Item = (K, Data)>>(&mut self, more: I) {
+        let more = more.into_iter().map(|(key, value)| (key.into(), value));
+        *self = std::mem::take(self).into_iter().chain(more).collect();
+    }
+}
+
+impl IntoIterator for Entries {
+    type Item = (Name, Data);
+    type IntoIter = vec::IntoIter<(Name, Data)>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
+    }
+}
+
+impl<'a> IntoIterator for &'a Entries {
+    type Item = (&'a str, &'a Data);
+    type IntoIter = Iter<'a>;
+
+    fn into_iter(self) -> Iter<'a> {
+        self.iter()
+    }
+}
+
+impl std::ops::Index<&str> for Entries {
+    type Output = Data;
+
+    fn index(&self, name: &str) -> &Data {
+        self.get(name).expect("the name has a value")
+    }
+}
+
+impl fmt::Debug for Entries {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_map().entries(self).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Data, Entries};
+    use proptest::prelude::*;
+    use std::collections::BTreeMap;
+
+    fn pairs() -> impl Strategy<Value = Vec<(String, Data)>> {
+        prop::collection::vec(("[a-cé]{0,2}", (0_i64..4).prop_map(Data::from)), 0..8)
+    }
+
+    proptest! {
+        #[test]
+        fn entries_behave_as_a_sorted_map(first in pairs(), more in pairs(), steps in pairs()) {
+            let mut entries = Entries::from_iter(first.clone());
+            let mut model = BTreeMap::from_iter(first);
+            entries.extend(more.clone());
+            model.extend(more);
+            for (name, value) in steps {
+                prop_assert_eq!(entries.get(&name), model.get(&name));
+                match value == Data::from(0) {
+                    true => prop_assert_eq!(entries.remove(&name), model.remove(&name)),
+                    false => {
+                        let before = entries.insert(&name, value.clone());
+                        prop_assert_eq!(before, model.insert(name, value));
+                    }
+                }
+            }
+            let expected = model.iter().map(|(name, value)| (name.as_str(), value));
+            prop_assert!(entries.iter().eq(expected));
+        }
+    }
+}
