@@ -156,9 +156,7 @@ impl Handler<Restore> for Evaluator {
     type Result = ();
 
     fn handle(&mut self, Restore(nodes): Restore, _: &mut Self::Context) {
-        for (place, settled) in nodes {
-            self.desk.enter(place, settled);
-        }
+        self.desk.restore(nodes);
     }
 }
 

@@ -10,7 +10,7 @@ use pravo_state::{Address, AttributePath, Data, Schema};
 use std::io;
 use std::sync::Arc;
 
-/// A loaded specification, on the thread of the evaluator.
+/// A loaded specification, which the evaluator owns.
 pub trait Specified: Send + 'static {
     /// The settings of the root.
     fn settings(&self) -> Settings;
@@ -57,6 +57,9 @@ pub trait Specified: Send + 'static {
 
     /// Which attributes the edges read.
     fn attribute_reads(&self) -> AttributeReads;
+
+    /// Tells which nodes and outputs are going to be asked for. Asking for others costs more.
+    fn expect(&mut self, _addresses: Vec<Address>) {}
 
     /// The configuration object of a node, with the values filled so far of all other nodes.
     ///
@@ -215,43 +218,51 @@ impl Specified for Remembered {
         Self::attribute_reads(self).clone()
     }
 
+    fn expect(&mut self, addresses: Vec<Address>) {
+        Self::expect(self, addresses);
+    }
+
     fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
-        self.specification()?.desired(address, schema)
+        self.about(address)?.desired(address, schema)
     }
 
     fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
-        self.specification()?.triggers(address)
+        self.about(address)?.triggers(address)
     }
 
     fn import(&mut self, address: &Address) -> Result<Data, SpecErrors> {
-        self.specification()?.import(address)
+        self.about(address)?.import(address)
     }
 
     fn provider_config(&mut self, key: &str, schema: &Schema) -> Result<Data, SpecErrors> {
-        self.specification()?.provider_config(key, schema)
+        self.expected()?.provider_config(key, schema)
     }
 
     fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
-        self.specification()?.output(name)
+        let address = Address::parse(name).map_err(SpecErrors::one)?;
+        self.about(&address)?.output(name)
     }
 
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors> {
-        self.specification()?.fill(address, schema, data)
+        self.about(address)?.fill(address, schema, data)
     }
 
     fn know(&mut self, address: &Address, schema: &Schema) {
         // One that cannot be evaluated says so when it is asked.
-        if let Ok(specification) = self.specification() {
+        if let Ok(specification) = self.expected() {
             specification.know(address, schema);
         }
     }
 
     fn secrets(&mut self, address: &Address) -> Result<Vec<AttributePath>, SpecErrors> {
-        Ok(self.specification()?.secrets(address))
+        Ok(self.about(address)?.secrets(address))
     }
 
     fn check_labels(&mut self, nodes: &[Address]) -> Result<(), SpecErrors> {
-        self.specification()?.check_labels(nodes)
+        for address in nodes {
+            self.about(address)?;
+        }
+        self.expected()?.check_labels(nodes)
     }
 
     fn transients(&self) -> (Vec<TransientDecl>, Needs) {
@@ -265,12 +276,12 @@ impl Specified for Remembered {
     fn provider_secrets(&mut self, key: &str) -> Result<Vec<AttributePath>, SpecErrors> {
         match self.transients().is_empty() {
             true => Ok(Vec::new()),
-            false => Ok(self.specification()?.provider_secrets(key)),
+            false => Ok(self.expected()?.provider_secrets(key)),
         }
     }
 
     fn place_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
-        self.specification().ok()?.place_of(address, path)
+        self.about(address).ok()?.place_of(address, path)
     }
 
     fn proof(&self, subject: Subject<'_>) -> Option<Proof> {

@@ -224,6 +224,15 @@ impl Desk {
         self.books.fill(Book::default());
     }
 
+    /// Takes the values that a saved plan has for its nodes.
+    pub(crate) fn restore(&mut self, nodes: Vec<(usize, Settled)>) {
+        let places = nodes.iter().map(|(place, _)| *place);
+        self.expect(self.estate.graph.reachable(places));
+        for (place, settled) in nodes {
+            self.enter(place, settled);
+        }
+    }
+
     fn take_input(&mut self, input: WalkInput) {
         self.input = input;
         self.secrets = None;

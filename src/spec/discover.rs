@@ -8,11 +8,12 @@ use crate::{Position, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::{Address, Diagnostic};
+use serde::{Deserialize, Serialize};
 
 pub(crate) use gaps::Gap;
 
 /// What a struct with `$kind` is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Kind {
     Resource,
     Data,

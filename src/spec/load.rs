@@ -50,36 +50,50 @@ impl Specification {
     ) -> Result<Self, SpecErrors> {
         let heads = pravo_load::heads(disk, &options.root);
         one_package(&heads)?;
-        let directory = options.root.to_string_lossy().into_owned();
-        let mut ev = Evaluator::new(Arc::new(StandardLibrary));
-        let request = Request {
-            dir: options.root.clone(),
-            tags: options.tags.clone(),
-            variables: options.variables.clone(),
-            modules: options.modules.clone(),
-            strict: true,
-            ..Request::default()
-        };
-        let generated = Generated {
-            given: vec![(PRAVO_IMPORT, PRAVO_TEXT)],
-            member_of,
-        };
-        let mut set = pravo_load::load_with(&mut ev, &request, &generated, disk)
-            .map_err(|reports| loading(&ev, &reports, &directory))?;
-        if set.instances.is_empty() {
-            return Err(SpecErrors::with_detail("loading .:", "no CUE files in ."));
-        }
-        let package = match set.build(&mut ev, 0) {
-            Ok(package) => package,
-            Err(error) => return Err(built(&ev, error.0, &directory)),
-        };
-        shadowed(&ev, &set, &directory).into_result()?;
+        let (mut view, set) = package(disk, options, member_of)?;
+        shadowed(&view.ev, &set, view.directory()).into_result()?;
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);
-        let mut view = View::new(ev, package, directory);
-        view.unfinished = options.unfinished;
         tags::wrong(&mut view, set.taken()).into_result()?;
         Self::of_package(view, fingerprint, options.environment)
     }
+}
+
+/// Loads the package in the root, without any check or evaluation.
+pub(crate) fn unevaluated(disk: &Disk, options: &LoadOptions) -> Result<View, SpecErrors> {
+    Ok(package(disk, options, Some(member_of))?.0)
+}
+
+fn package(
+    disk: &Disk,
+    options: &LoadOptions,
+    member_of: Option<MemberOf>,
+) -> Result<(View, Set), SpecErrors> {
+    let directory = options.root.to_string_lossy().into_owned();
+    let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+    let request = Request {
+        dir: options.root.clone(),
+        tags: options.tags.clone(),
+        variables: options.variables.clone(),
+        modules: options.modules.clone(),
+        strict: true,
+        ..Request::default()
+    };
+    let generated = Generated {
+        given: vec![(PRAVO_IMPORT, PRAVO_TEXT)],
+        member_of,
+    };
+    let mut set = pravo_load::load_with(&mut ev, &request, &generated, disk)
+        .map_err(|reports| loading(&ev, &reports, &directory))?;
+    if set.instances.is_empty() {
+        return Err(SpecErrors::with_detail("loading .:", "no CUE files in ."));
+    }
+    let package = match set.build(&mut ev, 0) {
+        Ok(package) => package,
+        Err(error) => return Err(built(&ev, error.0, &directory)),
+    };
+    let mut view = View::new(ev, package, directory);
+    view.unfinished = options.unfinished;
+    Ok((view, set))
 }
 
 /// The sources of the providers that the files of a root import, or packages of its module that

@@ -11,7 +11,7 @@ mod cache;
 pub use cache::Cache;
 
 use crate::fingerprint::Fingerprint;
-use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
+use crate::specification::{Answers, LoadOptions, Recorded, Resumable, Specification, secrets};
 use crate::{
     AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings,
     SpecErrors, Transient, TransientDecl,
@@ -65,6 +65,8 @@ pub(crate) struct Outline {
     pub(crate) counts: Counts,
     pub(crate) rules: Rules,
     pub(crate) fingerprint: Fingerprint,
+    /// Nothing where a load has to evaluate everything again.
+    pub(crate) resumable: Option<Resumable>,
 }
 
 fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
@@ -94,6 +96,11 @@ fn holds((seen, outline, _): &Saved, options: &LoadOptions) -> bool {
         && options.environment.gives(&outline.answers)
 }
 
+fn changed_in_use() -> SpecErrors {
+    let detail = "the files changed while they were in use; run the command again";
+    SpecErrors::with_detail("loading .:", detail)
+}
+
 /// A specification that is evaluated only where nothing saved stands for it.
 pub struct Remembered {
     options: LoadOptions,
@@ -101,7 +108,8 @@ pub struct Remembered {
     seen: Option<Seen>,
     outline: Option<Outline>,
     specification: Option<Specification>,
-
+    /// The nodes and outputs whose values are going to be asked for, if somebody said so.
+    expected: Option<Vec<Address>>,
     proofs: Proofs,
     /// Something was proved that is not saved.
     news: bool,
@@ -147,7 +155,7 @@ impl Remembered {
             seen: None,
             outline: None,
             specification: None,
-
+            expected: None,
             proofs: Proofs::default(),
             news: false,
             has_secrets: false,
@@ -163,10 +171,7 @@ impl Remembered {
         if let Some(outline) = &self.outline
             && outline.fingerprint != specification.fingerprint
         {
-            return Err(SpecErrors::with_detail(
-                "loading .:",
-                "the files changed while they were in use; run the command again",
-            ));
+            return Err(changed_in_use());
         }
         if self.has_secrets {
             specification.open_secrets()?;
@@ -176,15 +181,72 @@ impl Remembered {
         Ok(())
     }
 
-    /// The evaluated specification; evaluates it when it is asked for the first time.
+    /// Loads the files again and evaluates what is expected. Does nothing where the saved outline
+    /// does not allow that.
+    fn resume(&mut self) -> Result<(), SpecErrors> {
+        let (Some(expected), Some(seen)) = (self.expected.take(), &self.seen) else {
+            return Ok(());
+        };
+        let Some(rest) = self.outline.as_ref().and_then(|o| o.resumable.clone()) else {
+            return Ok(());
+        };
+        let disk = Disk::watching();
+        let view = crate::load::unevaluated(&disk, &self.options)?;
+        let is_as_seen = |(question, answer)| seen.get(&question) == Some(&answer);
+        if !disk
+            .seen()
+            .is_some_and(|now| now.into_iter().all(is_as_seen))
+        {
+            return Err(changed_in_use());
+        }
+        let outline = self.outline.clone().expect("it can be resumed");
+        let mut specification = Specification::resume(view, (outline, rest), &self.options)?;
+        specification.cover(&expected);
+        if self.has_secrets {
+            specification.open_secrets()?;
+        }
+        self.specification = Some(specification);
+        Ok(())
+    }
+
+    /// Says which nodes and outputs are going to be asked for. If the outline is a saved one, only
+    /// these and what they read are evaluated, until another one is asked for.
+    pub fn expect(&mut self, addresses: Vec<Address>) {
+        if self.specification.is_none() {
+            self.expected = Some(addresses);
+        }
+    }
+
+    /// The specification, for questions about providers, transients and the expected nodes.
     ///
     /// # Errors
     /// As for [`Specification::load`], and files that changed since this was loaded.
-    pub fn specification(&mut self) -> Result<&mut Specification, SpecErrors> {
+    pub fn expected(&mut self) -> Result<&mut Specification, SpecErrors> {
+        self.resume()?;
         if self.specification.is_none() {
             self.evaluate()?;
         }
         Ok(self.specification.as_mut().expect("it was just evaluated"))
+    }
+
+    /// The specification, for questions about the node or output at an address.
+    ///
+    /// # Errors
+    /// As for [`Remembered::expected`].
+    pub fn about(&mut self, address: &Address) -> Result<&mut Specification, SpecErrors> {
+        let specification = self.expected()?;
+        specification.cover_also(Some(address));
+        Ok(specification)
+    }
+
+    /// The specification, for any question.
+    ///
+    /// # Errors
+    /// As for [`Remembered::expected`].
+    pub fn specification(&mut self) -> Result<&mut Specification, SpecErrors> {
+        let specification = self.expected()?;
+        specification.cover_also(None);
+        Ok(specification)
     }
 
     /// As [`Specification::settings`].

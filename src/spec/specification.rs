@@ -11,6 +11,7 @@ mod mask;
 mod place;
 mod policy;
 mod query;
+mod resume;
 mod secret;
 mod secrets;
 mod settings;
@@ -24,12 +25,13 @@ pub use environment::Environment;
 pub use foreign::foreign_references;
 pub use policy::{Judgement, judge, load_rules};
 pub use query::{Given, export};
+pub(crate) use resume::Resumable;
 pub use show::Showing;
 pub(crate) use transient::secrets;
 pub use transient::{arguments, function_schema};
 
 use crate::body::Body;
-use crate::discover::Gap;
+use crate::discover::{Gap, Kind};
 use crate::fingerprint::Fingerprint;
 use crate::graph::Graph;
 use crate::refill::Refill;
@@ -42,7 +44,7 @@ use crate::{
 use pravo_cue::eval::label::Label;
 use pravo_state::policy::Rules;
 use pravo_state::{Address, Data, Schema};
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -86,7 +88,9 @@ pub struct Specification {
     environment: Environment,
     /// What the environment answered.
     answers: Answers,
-    numbers: HashMap<Address, usize>,
+    /// The variables and remote outputs.
+    outside: Vec<(Address, Kind)>,
+    numbers: FxHashMap<Address, usize>,
     links: Vec<Links>,
     /// Where it is not decided which nodes there are, or only recorded values decide it.
     open: Vec<OpenContainer>,
@@ -96,7 +100,7 @@ pub struct Specification {
     counts: Counts,
     pub(crate) fingerprint: Fingerprint,
     /// Bodies taken lately, without the values filled at their own addresses.
-    bodies: HashMap<usize, Body>,
+    bodies: FxHashMap<usize, Body>,
     /// The schemas of the types that were seen.
     schemas: values::Schemas,
 }
@@ -196,6 +200,7 @@ impl Specification {
             counts: self.counts,
             rules: self.rules.clone(),
             fingerprint: self.fingerprint.clone(),
+            resumable: Resumable::of(self),
         }
     }
 

@@ -22,7 +22,7 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::{Item, VId};
 use pravo_cue::print::{ReportStyle, position_text};
 use pravo_cue::syntax::source::Pos;
-use pravo_state::address::push_step;
+use pravo_state::address::{is_identifier, push_step};
 use pravo_state::{Address, Name, Step};
 use rustc_hash::FxHashMap;
 use std::cell::RefCell;
@@ -577,6 +577,18 @@ impl View {
         };
         let steps: Option<Vec<Step>> = path.iter().map(step).collect();
         steps.map(|steps| Address::from_steps(&steps))
+    }
+
+    /// The path that an address stands for.
+    pub(crate) fn path_of(&mut self, address: &Address) -> Path {
+        if is_identifier(address.as_str()) {
+            return vec![self.ev.string_label(address.as_str())];
+        }
+        let label = |step: Step| match step {
+            Step::Field(name) => self.ev.string_label(&name),
+            Step::Index(index) => Label::index_of(index),
+        };
+        address.steps().into_iter().map(label).collect()
     }
 
     /// The text of a label, without quotes.

@@ -2,10 +2,11 @@
 
 use super::judge::present;
 use super::{Book, Desk, Verdict, WalkInput};
+use crate::estate::transients::Reader;
 use pravo_plan::reach;
 use pravo_plan::wave::Suspicion;
 use pravo_spec::saved::Configured;
-use pravo_state::{Mode, Record};
+use pravo_state::{Address, Mode, Record};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -18,7 +19,6 @@ impl Desk {
     pub(crate) fn survey(&mut self, input: WalkInput, places: &[usize]) -> Vec<(usize, Suspicion)> {
         self.take_input(input);
         let estate = Arc::clone(&self.estate);
-        let mut in_cone = vec![false; estate.nodes.len()];
         let mut providers = BTreeMap::new();
         let mut suspects = Vec::new();
         for place in places.iter().copied() {
@@ -30,17 +30,60 @@ impl Desk {
             let provider = providers
                 .entry(key)
                 .or_insert_with(|| self.remembered_provider(key));
+            let suspicion = self.suspicion(place, provider.as_ref());
+            suspects.extend(suspicion.map(|suspicion| (place, suspicion)));
+        }
+        self.expect(
+            estate
+                .graph
+                .reachable(suspects.iter().map(|(place, _)| *place)),
+        );
+        self.check_topmost(places, suspects)
+    }
+
+    /// Evaluates the suspects that lie below no other. Answers those that are left.
+    fn check_topmost(
+        &mut self,
+        places: &[usize],
+        all: Vec<(usize, Suspicion)>,
+    ) -> Vec<(usize, Suspicion)> {
+        if all
+            .iter()
+            .all(|(_, suspicion)| *suspicion == Suspicion::Source)
+        {
+            return all;
+        }
+        let estate = Arc::clone(&self.estate);
+        let mut in_cone = vec![false; estate.nodes.len()];
+        let (mut all, mut suspects) = (all.into_iter().peekable(), Vec::new());
+        for place in places.iter().copied() {
             let is_below = estate.graph.upstream(place).iter().any(|up| in_cone[*up]);
-            let suspicion = match self.suspicion(place, provider.as_ref()) {
-                Some(Suspicion::Unchecked) if !is_below => {
+            let suspicion = match all.next_if(|(suspect, _)| *suspect == place) {
+                Some((_, Suspicion::Unchecked)) if !is_below => {
                     (!self.is_skipped(place)).then_some(Suspicion::Source)
                 }
-                other => other,
+                other => other.map(|(_, suspicion)| suspicion),
             };
             in_cone[place] = is_below || suspicion.is_some();
             suspects.extend(suspicion.map(|suspicion| (place, suspicion)));
         }
         suspects
+    }
+
+    /// Tells the specification that these nodes, by place, and the outputs that read them may be
+    /// evaluated.
+    pub(crate) fn expect(&mut self, nodes: Vec<bool>) {
+        let estate = &self.estate;
+        let is_expected = |address: &Address| estate.place(address).is_some_and(|at| nodes[at]);
+        let outputs = estate.outputs.iter().enumerate().filter(|(place, output)| {
+            output.dependencies.is_empty()
+                || output.dependencies.iter().any(is_expected)
+                || estate.transients.is_volatile(Reader::Output(*place))
+        });
+        let places = (0..nodes.len()).filter(|place| nodes[*place]);
+        let addresses = places.map(|place| estate.graph.address(place));
+        let addresses = addresses.chain(outputs.map(|(_, output)| &output.address));
+        self.spec.expect(addresses.cloned().collect());
     }
 
     /// Evaluates a node to find out whether its record stands for it.

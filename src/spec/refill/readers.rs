@@ -1,5 +1,7 @@
 //! Which units read what: the index from a path to the units that refer to it.
 
+mod around;
+
 use super::{ArcType, Graph, Label, Path, View};
 use rustc_hash::{FxHashMap, FxHashSet};
 use std::collections::BTreeSet;
@@ -9,7 +11,7 @@ struct Unit {
     path: Path,
 }
 
-/// All units, and who refers to which path.
+/// Units, and who refers to which path.
 pub(super) struct Readers {
     units: Vec<Unit>,
     children: FxHashMap<(usize, Label), usize>,
@@ -21,40 +23,51 @@ pub(super) struct Readers {
 struct Place {
     below: Vec<usize>,
     readers: Vec<usize>,
+    /// Whether the path is that of a unit which is in the index.
+    is_unit: bool,
 }
 
 impl Readers {
-    /// Looks at everything that the package says once.
-    pub(super) fn new(view: &mut View, graph: &Graph<Label>) -> Self {
-        let mut readers = Self {
+    fn empty() -> Self {
+        Self {
             units: Vec::new(),
             children: FxHashMap::default(),
             places: vec![Place::default()],
-        };
-        let root = view.root();
-        let mut stack = vec![(Path::new(), root)];
-        while let Some((path, v)) = stack.pop() {
-            let container = graph.is_container(&path);
-            let references = if container {
-                for arc in view.ev.arcs(v).to_vec() {
-                    if view.ev.arc_type(arc) == ArcType::Member {
-                        let mut below = path.clone();
-                        below.push(view.ev.label(arc));
-                        stack.push((below, arc));
-                    }
-                }
-                view.own_references(&path)
-            } else {
-                view.all_references(&path)
-            };
-            for reference in references {
-                let place = readers.place(&reference);
-                let unit = readers.units.len();
-                readers.places[place].readers.push(unit);
+        }
+    }
+
+    /// Looks at everything that an evaluated package says, once.
+    pub(super) fn new(view: &mut View, graph: &Graph<Label>) -> Self {
+        let mut readers = Self::empty();
+        let mut stack = vec![Path::new()];
+        while let Some(path) = stack.pop() {
+            if graph.is_container(&path) {
+                stack.extend(members(view, &path));
             }
-            readers.units.push(Unit { path });
+            readers.add(view, graph, path);
         }
         readers
+    }
+
+    /// Takes a unit into the index. Answers what it refers to.
+    fn add(&mut self, view: &mut View, graph: &Graph<Label>, path: Path) -> Vec<Path> {
+        let references = match graph.is_container(&path) {
+            true => view.own_references(&path),
+            false => view.all_references(&path),
+        };
+        for reference in &references {
+            let place = self.place(reference);
+            self.places[place].readers.push(self.units.len());
+        }
+        let own = self.place(&path);
+        self.places[own].is_unit = true;
+        self.units.push(Unit { path });
+        references
+    }
+
+    /// The paths of all units in the index.
+    pub(super) fn units(&self) -> Vec<Path> {
+        self.units.iter().map(|unit| unit.path.clone()).collect()
     }
 
     fn place(&mut self, path: &[Label]) -> usize {
@@ -129,4 +142,15 @@ impl Readers {
         }
         found
     }
+}
+
+/// The paths of all fields and elements of a container, hidden ones and definitions too.
+fn members(view: &View, path: &[Label]) -> Vec<Path> {
+    let arcs = view.vertex(path).map_or(&[][..], |v| view.ev.arcs(v));
+    let members = arcs
+        .iter()
+        .filter(|arc| view.ev.arc_type(**arc) == ArcType::Member);
+    members
+        .map(|arc| [path, &[view.ev.label(*arc)]].concat())
+        .collect()
 }

@@ -17,6 +17,7 @@ use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::Address;
+use rustc_hash::FxHashMap;
 use std::collections::{HashMap, HashSet};
 
 impl Specification {
@@ -95,7 +96,8 @@ impl Specification {
             links: links(&found, edges, &nodes, &is_known),
             provider_paths: paths(&|kind| kind == Kind::Provider),
             output_paths: paths(&|kind| kind == Kind::Output),
-            numbers: numbers(&nodes),
+            outside: outside(&found),
+            numbers: numbers(nodes.iter().map(|(node, _)| node)),
             nodes: nodes.into_iter().map(|(node, _)| node.into()).collect(),
             transients,
             environment,
@@ -108,8 +110,8 @@ impl Specification {
             open,
             outputs,
             fingerprint,
-            bodies: HashMap::new(),
-            schemas: HashMap::new(),
+            bodies: Default::default(),
+            schemas: Default::default(),
         })
     }
 }
@@ -214,9 +216,17 @@ pub(super) fn has_value(kind: Kind) -> bool {
     kind.is_node() || kind.is_transient()
 }
 
-fn numbers(nodes: &[(NodeDecl, bool)]) -> HashMap<Address, usize> {
-    let numbered = nodes.iter().enumerate();
-    numbered.map(|(i, (n, _))| (n.address.clone(), i)).collect()
+pub(super) fn numbers<'a>(nodes: impl Iterator<Item = &'a NodeDecl>) -> FxHashMap<Address, usize> {
+    let numbered = nodes.enumerate();
+    numbered.map(|(i, n)| (n.address.clone(), i)).collect()
+}
+
+/// The variables and remote outputs.
+fn outside(found: &[Found]) -> Vec<(Address, Kind)> {
+    let outside = found
+        .iter()
+        .filter(|f| matches!(f.kind, Kind::Env | Kind::RemoteOutputs));
+    outside.map(|f| (f.address.clone(), f.kind)).collect()
 }
 
 fn graph(found: &[Found]) -> Graph<Label> {

@@ -10,11 +10,11 @@ use crate::view::Path;
 use crate::{Mode, OutputValue, SpecErrors, Transient};
 use pravo_cue::eval::label::Label;
 use pravo_state::{Address, Block, Data, Entries, Name, Schema};
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 use std::sync::Arc;
 
 /// The schemas of the types that were seen, by mode, source and type.
-pub(super) type Schemas = HashMap<(Mode, Name, Name), Arc<Block>>;
+pub(super) type Schemas = FxHashMap<(Mode, Name, Name), Arc<Block>>;
 
 /// How many bodies are kept for the fill that follows.
 const KEPT_BODIES: usize = 1024;

@@ -1,0 +1,172 @@
+//! Makes a specification of a saved outline. The outline proves that these files are without
+//! errors and says what they declare, so only what is asked for has to be evaluated.
+
+use super::environment::Answers;
+use super::{Links, LoadOptions, Specification};
+use crate::SpecErrors;
+use crate::discover::{Found, Kind};
+use crate::graph::{Graph, Target};
+use crate::refill::Refill;
+use crate::saved::Outline;
+use crate::view::{Path, View};
+use pravo_state::Address;
+use serde::{Deserialize, Serialize};
+
+/// What an outline holds besides the declarations, for [`Specification::resume`].
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Resumable {
+    /// The numbers of the nodes that are built from other nodes.
+    copies: Vec<usize>,
+    /// The variables and remote outputs.
+    outside: Vec<(Address, Kind)>,
+}
+
+impl Resumable {
+    /// Answers nothing where a clause that is not decided may add nodes, or add to one.
+    pub(super) fn of(spec: &Specification) -> Option<Self> {
+        let links = spec.links.iter();
+        let is_decided = spec.open.is_empty() && links.clone().all(|l| l.outer.is_empty());
+        let copies = links.enumerate().filter(|(_, links)| links.copy);
+        is_decided.then(|| Self {
+            copies: copies.map(|(number, _)| number).collect(),
+            outside: spec.outside.clone(),
+        })
+    }
+}
+
+impl Specification {
+    /// Takes a package of which nothing is evaluated, and the outline of the same files.
+    /// [`Specification::cover`] has to come before any question about a value.
+    ///
+    /// # Errors
+    /// A variable or a remote output that can't be read any more.
+    pub(crate) fn resume(
+        mut view: View,
+        (outline, rest): (Outline, Resumable),
+        options: &LoadOptions,
+    ) -> Result<Self, SpecErrors> {
+        let mut refill = Refill::default();
+        fill_outside((&mut view, &mut refill), &rest.outside, options)?;
+        let mut links = links(&mut view, &outline);
+        for number in rest.copies {
+            links[number].copy = true;
+        }
+        let mut path = |address: &Address| view.path_of(address);
+        let providers = outline.providers.iter();
+        let provider_paths: Vec<Path> = providers.map(|decl| path(&decl.address)).collect();
+        let output_paths = outline.outputs.iter().map(|decl| path(&decl.address));
+        let output_paths = output_paths.collect();
+        let nodes = (0..).zip(&links);
+        let nodes = nodes.map(|(number, links)| (links.path.clone(), Target::Node(number)));
+        let providers = (0..).zip(&provider_paths);
+        let providers = providers.map(|(number, path)| (path.clone(), Target::Provider(number)));
+        Ok(Self {
+            graph: Graph::new(&nodes.chain(providers).collect::<Vec<_>>()),
+            numbers: super::build::numbers(outline.nodes.iter().map(|node| &**node)),
+            view,
+            refill,
+            provider_paths,
+            output_paths,
+            links,
+            outside: rest.outside,
+            environment: options.environment,
+            settings: outline.settings,
+            providers: outline.providers,
+            provider_dependencies: outline.provider_dependencies,
+            needs: outline.needs,
+            reads: outline.reads,
+            nodes: outline.nodes,
+            transients: outline.transients,
+            answers: outline.answers,
+            open: outline.open,
+            outputs: outline.outputs,
+            rules: outline.rules,
+            counts: outline.counts,
+            fingerprint: outline.fingerprint,
+            bodies: Default::default(),
+            schemas: Default::default(),
+        })
+    }
+
+    /// Evaluates these nodes and outputs, all providers and transients, and what they read.
+    pub(crate) fn cover(&mut self, addresses: &[Address]) {
+        let transients = self.links[self.nodes.len()..].iter();
+        let mut paths: Vec<Path> = transients.map(|links| links.path.clone()).collect();
+        paths.extend_from_slice(&self.provider_paths);
+        paths.extend(addresses.iter().map(|address| self.view.path_of(address)));
+        let units = self.refill.cover(&mut self.view, &self.graph, paths);
+        self.follow_references(&units);
+    }
+
+    /// Evaluates the whole package, unless the node or output at an address is evaluated already.
+    pub(crate) fn cover_also(&mut self, address: Option<&Address>) {
+        if self.refill.covers_all() {
+            return;
+        }
+        let path = address.map(|address| self.view.path_of(address));
+        if !path.is_some_and(|path| self.refill.covers(&self.graph, &path)) {
+            let units = self.refill.cover_all(&mut self.view, &self.graph);
+            self.follow_references(&units);
+        }
+    }
+
+    /// Lets the graph note where references lead. A load does that too before any value is filled
+    /// in, and a filled value may hide a reference.
+    fn follow_references(&mut self, units: &[Path]) {
+        for path in units {
+            if self.graph.is_in_node(path) {
+                let references = self.view.node_references(path);
+                self.graph.lead(references, &mut self.view);
+            }
+        }
+        let others = self.provider_paths.iter().chain(&self.output_paths);
+        for path in others
+            .filter(|path| self.refill.covers(&self.graph, path))
+            .collect::<Vec<_>>()
+        {
+            self.graph.reads(path, &mut self.view);
+        }
+    }
+}
+
+/// The links of the nodes, then of the transients.
+fn links(view: &mut View, outline: &Outline) -> Vec<Links> {
+    let nodes = outline.nodes.iter().map(|node| &node.address);
+    let addresses = nodes.chain(outline.transients.iter().map(|decl| &decl.address));
+    let above = |place: &u32| outline.nodes[*place as usize].address.clone();
+    let link = |(address, places): (&Address, &Vec<u32>)| Links {
+        path: view.path_of(address),
+        dependencies: places.iter().map(above).collect(),
+        outer: Vec::new(),
+        copy: false,
+        known: false,
+    };
+    addresses.zip(&outline.dependencies).map(link).collect()
+}
+
+/// Puts variables and remote outputs in place. The name of one may hold the value of another.
+fn fill_outside(
+    (view, refill): (&mut View, &mut Refill),
+    outside: &[(Address, Kind)],
+    LoadOptions { environment, .. }: &LoadOptions,
+) -> Result<(), SpecErrors> {
+    let found = outside.iter().map(|(address, kind)| Found {
+        path: view.path_of(address),
+        address: address.clone(),
+        kind: *kind,
+        position: None,
+    });
+    let (mut found, answers) = (found.collect::<Vec<_>>(), &mut Answers::default());
+    loop {
+        // One that is not there yet comes with the value of another.
+        let is_there = |thing: &mut Found| view.evaluated(&thing.path).is_some();
+        let there: Vec<Found> = found.extract_if(.., is_there).collect();
+        if !(environment.fill((view, refill), &there, answers)?
+            || environment.fill_remote((view, refill), &there, answers)?)
+        {
+            return Ok(());
+        }
+        found.extend(there);
+        refill.restart(view);
+    }
+}

@@ -1,0 +1,122 @@
+//! A specification that is resumed from its outline answers as one that was evaluated as a whole.
+
+use super::laws::{applied, load};
+use super::{Root, know_all, schema_of, unpack};
+use crate::{LoadOptions, Specification};
+use pravo_load::Disk;
+use pravo_programs::estate::estate;
+use pravo_state::Address;
+
+/// The same specification with only these nodes evaluated; nothing where it can't be resumed.
+pub(super) fn of(spec: &Specification, options: &LoadOptions, expected: &[Address]) -> Option<Specification> {
+    let outline = spec.outline();
+    let rest = outline.resumable.clone()?;
+    let view = crate::load::unevaluated(&Disk::default(), options).unwrap();
+    let mut resumed = Specification::resume(view, (outline, rest), options).unwrap();
+    resumed.cover(expected);
+    Some(resumed)
+}
+
+/// The node or output that a line of a script asks about.
+pub(super) fn subject(line: &str) -> Option<Address> {
+    let (command, rest) = line.split_once(' ')?;
+    let asks = ["desired", "fill", "triggers", "secrets", "place", "output"].contains(&command);
+    Address::parse(rest.split(' ').next().filter(|_| asks)?).ok()
+}
+
+/// Evaluates what a line of a script needs.
+pub(super) fn cover_for(spec: &mut Specification, line: &str) {
+    if !["show", "open", "provider"].contains(&line.split(' ').next().unwrap()) {
+        spec.cover_also(subject(line).as_ref());
+    }
+}
+
+fn resumed(root: &Root, spec: &Specification, expected: &[Address]) -> Option<Specification> {
+    let root = root.0.clone();
+    of(spec, &LoadOptions { root, ..LoadOptions::default() }, expected)
+}
+
+/// These nodes and all that they depend on, each after what it depends on.
+fn with_inputs(spec: &Specification, nodes: &[Address]) -> Vec<Address> {
+    let order = spec.in_order().into_iter().rev();
+    let mut all: Vec<Address> = order.map(|at| spec.nodes()[at].address.clone()).collect();
+    let mut needed = nodes.to_vec();
+    all.retain(|address| {
+        let is_needed = needed.contains(address);
+        if is_needed {
+            needed.extend_from_slice(spec.dependencies(address));
+        }
+        is_needed
+    });
+    all.reverse();
+    all
+}
+
+/// Applies nodes, then does it again with other values. Answers all that the specification says.
+fn walk(spec: &mut Specification, nodes: &[Address], seed: u64) -> Vec<String> {
+    let mut said = Vec::new();
+    know_all(spec);
+    for (address, round) in (0..2).flat_map(|round| nodes.iter().zip(std::iter::repeat(round))) {
+        for address in nodes.iter().skip_while(|other| *other != address) {
+            spec.cover_also(Some(address));
+            let schema = schema_of(spec, address);
+            let (desired, secrets) = (spec.desired(address, &schema), spec.secrets(address));
+            said.push(format!("{address}: {desired:?} {secrets:?}"));
+        }
+        if let Some(data) = applied(spec, address, seed + round) {
+            let schema = schema_of(spec, address);
+            said.push(format!("{:?}", spec.fill(address, &schema, &data)));
+        }
+    }
+    said
+}
+
+/// `PRAVO_CASES` in the environment says how many specifications are looked at.
+#[test]
+fn random_specifications_answer_the_same_in_parts() {
+    #[expect(clippy::disallowed_methods, reason = "only whoever runs the tests decides this")]
+    let cases = std::env::var("PRAVO_CASES").map_or(300, |text| text.parse().unwrap());
+    let root = unpack("resumed", &[]);
+    let (mut in_part, mut widened) = (0, 0);
+    for seed in 0..cases {
+        let files = estate(seed).declarations;
+        let Ok(mut whole) = load(&root, &files) else {
+            continue;
+        };
+        let pick = |number: u64| whole.nodes()[number as usize % whole.nodes().len()].address.clone();
+        let (expected, other) = ([pick(seed), pick(seed / 7)], [pick(seed / 3)]);
+        let Some(mut part) = resumed(&root, &whole, &expected) else {
+            continue;
+        };
+        for nodes in [&expected[..], &other] {
+            let nodes = with_inputs(&whole, nodes);
+            let said = walk(&mut part, &nodes, seed);
+            assert_eq!(said, walk(&mut whole, &nodes, seed), "seed {seed}:\n{}", files.concat());
+            *if part.refill.covers_all() { &mut widened } else { &mut in_part } += 1;
+        }
+    }
+    assert!(in_part > cases / 5 && widened > cases / 20, "{in_part}, {widened}");
+}
+
+#[test]
+fn only_what_the_expected_nodes_read_is_evaluated() {
+    let text = r#"
+        zone: [string]: net: $random.#Resource.random_pet
+        zone: {for z in ["a", "b"] {(z): {net: _, vm: $random.#Resource.random_pet & {prefix: net.id}}}}
+        _name: zone.a.vm.id
+        dns: $random.#Resource.random_pet & {prefix: _name}
+        log: $random.#Resource.random_pet & {prefix: dns.id}
+    "#;
+    let root = unpack("part", &[]);
+    let whole = load(&root, &[text.to_owned()]).unwrap();
+    let mut part = resumed(&root, &whole, &[Address::parse("dns").unwrap()]).unwrap();
+    let mut evaluated = Vec::new();
+    for node in whole.nodes() {
+        let path = part.view.path_of(&node.address);
+        if part.view.vertex(&path).is_some_and(|v| part.view.ev.is_final(v)) {
+            evaluated.push(node.address.as_str());
+        }
+    }
+    evaluated.sort_unstable();
+    assert_eq!(evaluated, ["dns", "zone.a.net", "zone.a.vm"]);
+}
