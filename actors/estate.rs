@@ -2,6 +2,7 @@
 
 use crate::node::ask::Wanted;
 use crate::run::RunError;
+use crate::secrets::Secrets;
 use pravo_plan::Age;
 use pravo_plan::order::Graph;
 use pravo_spec::{AttributeReads, NodeDecl, OutputDecl, ProviderDecl};
@@ -29,6 +30,8 @@ pub(crate) struct Typed {
     /// The block of the schema, for those who keep it.
     pub(crate) block: Arc<Block>,
     pub(crate) kind: Type,
+    /// Whether the schema has sensitive attributes.
+    pub(crate) has_secrets: bool,
     digest: OnceLock<[u8; 32]>,
 }
 
@@ -36,10 +39,16 @@ impl Typed {
     pub(crate) fn new(schema: &Schema) -> Arc<Self> {
         Arc::new(Self {
             kind: schema.block.implied_type(),
+            has_secrets: Secrets::are_in(&schema.block),
             block: Arc::new(schema.block.clone()),
             schema: schema.clone(),
             digest: OnceLock::new(),
         })
+    }
+
+    /// What the answers of a provider are checked by.
+    pub(crate) fn contract(&self) -> pravo_provider::contract::Typed<'_> {
+        (&self.schema.block, &self.kind)
     }
 
     /// The digest of the schema.
@@ -120,6 +129,8 @@ pub(crate) struct Estate {
     pub(crate) fingerprint: String,
     /// The secrets of the environment, to keep them out of texts.
     pub(crate) secrets: Vec<String>,
+    /// The places of the nodes whose types have sensitive attributes.
+    pub(crate) with_secrets: Vec<usize>,
     pub(crate) transients: Transients,
 }
 
@@ -188,8 +199,9 @@ impl Estate {
         open::settle(spec, records, &types)?;
         let secrets = spec.open_secrets()?;
         let default_age = age(&spec.settings().refresh);
-        let mut nodes = Vec::new();
-        for (decl, dependencies) in spec.nodes().into_iter().zip(spec.all_dependencies()) {
+        let declared = spec.nodes();
+        let mut nodes = Vec::with_capacity(declared.len());
+        for (decl, dependencies) in declared.into_iter().zip(spec.all_dependencies()) {
             let typed = find_type(&decl, &installed, &types)?;
             let own = decl.refresh.as_ref().map(age);
             nodes.push(Declared {
@@ -233,6 +245,9 @@ impl Estate {
         }
         Ok(Self {
             open: Open::new(spec.open_containers(), &nodes, &graph),
+            with_secrets: (0..nodes.len())
+                .filter(|at| nodes[*at].typed.has_secrets)
+                .collect(),
             nodes,
             graph,
             sorted,

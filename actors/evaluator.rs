@@ -1,17 +1,22 @@
-//! The evaluator: owns the specification, on a thread of its own.
+//! The evaluator: owns the specification.
 //!
 //! Started by the session, asked by the planner and by nodes. It talks to nobody. Its end means
 //! that the run fails before anything more is applied.
 //!
 //! It holds the values that nodes have settled on ([`desk::Desk`]) and answers what follows from
 //! them for the nodes it is asked about. Whose turn it is, the messages of a wave decide.
+//!
+//! It shares the thread of the other actors, as most answers take less time than waking another
+//! thread. Only the pass over all nodes runs elsewhere, so that an interrupt is heard meanwhile.
 
 pub(crate) mod desk;
 pub(crate) mod errands;
 
 use crate::secrets::Secrets;
 use crate::supervision::{EndGuard, Who};
-use actix::{Actor, Context, Handler, Message, MessageResult};
+use actix::{
+    Actor, ActorFutureExt, AtomicResponse, Context, Handler, Message, MessageResult, WrapFuture,
+};
 use desk::{Desk, Settled, Verdict, WalkInput};
 use pravo_plan::wave::{Outcome, Suspicion};
 use pravo_plan::{OutputValue, Triggers};
@@ -105,7 +110,8 @@ pub(crate) struct KnownSecrets;
 pub(crate) struct PlaceOf(pub(crate) Address, pub(crate) AttributePath);
 
 pub(crate) struct Evaluator {
-    desk: Desk,
+    /// Lent to another thread for a survey, during which no other message is handled.
+    desk: Option<Box<Desk>>,
     _guard: EndGuard,
 }
 
@@ -113,9 +119,13 @@ impl Evaluator {
     pub(crate) fn new(desk: Desk, guard: EndGuard) -> Self {
         debug_assert_eq!(guard.who(), &Who::Evaluator);
         Self {
-            desk,
+            desk: Some(Box::new(desk)),
             _guard: guard,
         }
+    }
+
+    fn desk(&mut self) -> &mut Desk {
+        self.desk.as_mut().expect("no survey runs")
     }
 }
 
@@ -124,10 +134,18 @@ impl Actor for Evaluator {
 }
 
 impl Handler<Survey> for Evaluator {
-    type Result = MessageResult<Survey>;
+    type Result = AtomicResponse<Self, Vec<(usize, Suspicion)>>;
 
     fn handle(&mut self, Survey(input, places): Survey, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.survey(input, &places))
+        let mut desk = self.desk.take().expect("no survey runs");
+        let survey = tokio::task::spawn_blocking(move || (desk.survey(input, &places), desk));
+        AtomicResponse::new(Box::pin(survey.into_actor(self).map(
+            |done, evaluator, _| {
+                let (suspects, desk) = done.expect("a survey ends with its result");
+                evaluator.desk = Some(desk);
+                suspects
+            },
+        )))
     }
 }
 
@@ -138,7 +156,7 @@ impl Handler<Check> for Evaluator {
         MessageResult(
             places
                 .into_iter()
-                .map(|place| self.desk.is_skipped(place))
+                .map(|place| self.desk().is_skipped(place))
                 .collect(),
         )
     }
@@ -148,7 +166,7 @@ impl Handler<Judge> for Evaluator {
     type Result = MessageResult<Judge>;
 
     fn handle(&mut self, Judge(place): Judge, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.judge(place))
+        MessageResult(self.desk().judge(place))
     }
 }
 
@@ -156,7 +174,7 @@ impl Handler<Restore> for Evaluator {
     type Result = ();
 
     fn handle(&mut self, Restore(nodes): Restore, _: &mut Self::Context) {
-        self.desk.restore(nodes);
+        self.desk().restore(nodes);
     }
 }
 
@@ -164,7 +182,7 @@ impl Handler<Load> for Evaluator {
     type Result = ();
 
     fn handle(&mut self, load: Load, _: &mut Self::Context) {
-        self.desk.load(load.0);
+        self.desk().load(load.0);
     }
 }
 
@@ -173,7 +191,7 @@ impl Handler<Settle> for Evaluator {
 
     fn handle(&mut self, settle: Settle, _: &mut Self::Context) -> Self::Result {
         MessageResult(
-            self.desk
+            self.desk()
                 .settle(settle.place, settle.settled, settle.reached),
         )
     }
@@ -183,7 +201,7 @@ impl Handler<Keep> for Evaluator {
     type Result = ();
 
     fn handle(&mut self, keep: Keep, _: &mut Self::Context) {
-        self.desk.keep(&keep.address, keep.object);
+        self.desk().keep(&keep.address, keep.object);
     }
 }
 
@@ -191,7 +209,7 @@ impl Handler<Desire> for Evaluator {
     type Result = Result<Data, SpecErrors>;
 
     fn handle(&mut self, desire: Desire, _: &mut Self::Context) -> Self::Result {
-        self.desk.desire(&desire.0)
+        self.desk().desire(&desire.0)
     }
 }
 
@@ -199,7 +217,7 @@ impl Handler<EvaluateTriggers> for Evaluator {
     type Result = Result<Triggers, SpecErrors>;
 
     fn handle(&mut self, asked: EvaluateTriggers, _: &mut Self::Context) -> Self::Result {
-        self.desk.triggers(&asked.0)
+        self.desk().triggers(&asked.0)
     }
 }
 
@@ -207,7 +225,7 @@ impl Handler<Configure> for Evaluator {
     type Result = Result<desk::ProviderNow, SpecErrors>;
 
     fn handle(&mut self, configure: Configure, _: &mut Self::Context) -> Self::Result {
-        self.desk.provider(&configure.0)
+        self.desk().provider(&configure.0)
     }
 }
 
@@ -215,7 +233,7 @@ impl Handler<ConfigureForRecorded> for Evaluator {
     type Result = Result<desk::ProviderNow, SpecErrors>;
 
     fn handle(&mut self, configure: ConfigureForRecorded, _: &mut Self::Context) -> Self::Result {
-        self.desk.provider_of_recorded(&configure.0)
+        self.desk().provider_of_recorded(&configure.0)
     }
 }
 
@@ -223,7 +241,7 @@ impl Handler<EvaluateOutputs> for Evaluator {
     type Result = MessageResult<EvaluateOutputs>;
 
     fn handle(&mut self, asked: EvaluateOutputs, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.outputs(&asked.0))
+        MessageResult(self.desk().outputs(&asked.0))
     }
 }
 
@@ -231,7 +249,7 @@ impl Handler<FindSecrets> for Evaluator {
     type Result = Result<Vec<Vec<AttributePath>>, SpecErrors>;
 
     fn handle(&mut self, asked: FindSecrets, _: &mut Self::Context) -> Self::Result {
-        self.desk.made_of_secrets(&asked.0)
+        self.desk().made_of_secrets(&asked.0)
     }
 }
 
@@ -239,7 +257,7 @@ impl Handler<KnownSecrets> for Evaluator {
     type Result = MessageResult<KnownSecrets>;
 
     fn handle(&mut self, _: KnownSecrets, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.secrets())
+        MessageResult(self.desk().secrets())
     }
 }
 
@@ -247,6 +265,6 @@ impl Handler<PlaceOf> for Evaluator {
     type Result = MessageResult<PlaceOf>;
 
     fn handle(&mut self, PlaceOf(address, path): PlaceOf, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk.place_of(&address, &path))
+        MessageResult(self.desk().place_of(&address, &path))
     }
 }

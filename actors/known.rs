@@ -3,6 +3,7 @@
 use crate::estate::Estate;
 use pravo_state::{Address, Record};
 use pravo_store::{Kept, Records};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Records by address, and by the place of their node. Cloning is cheap; a clone does not see
@@ -12,22 +13,19 @@ pub(crate) struct Known {
     estate: Arc<Estate>,
     declared: Arc<Vec<Option<Arc<Kept<Record>>>>>,
     undeclared: Arc<Records>,
+    with_secrets: Arc<BTreeSet<usize>>,
 }
 
 impl Known {
     pub(crate) fn new(estate: &Arc<Estate>, records: Records) -> Self {
-        let (mut declared, mut undeclared) = (vec![None; estate.nodes.len()], Records::new());
-        for (address, kept) in records {
-            match estate.place(&address) {
-                Some(place) => declared[place] = Some(kept),
-                None => drop(undeclared.insert(address, kept)),
-            }
-        }
-        Self {
+        let mut known = Self {
             estate: Arc::clone(estate),
-            declared: Arc::new(declared),
-            undeclared: Arc::new(undeclared),
-        }
+            declared: Arc::new(vec![None; estate.nodes.len()]),
+            undeclared: Arc::default(),
+            with_secrets: Arc::default(),
+        };
+        records.into_values().for_each(|kept| known.put(kept));
+        known
     }
 
     pub(crate) fn get(&self, address: &Address) -> Option<&Kept<Record>> {
@@ -42,11 +40,25 @@ impl Known {
         self.declared[place].as_deref()
     }
 
+    /// The same, to be kept.
+    pub(crate) fn shared(&self, place: usize) -> Option<Arc<Kept<Record>>> {
+        self.declared[place].clone()
+    }
+
+    /// The places of the declared nodes whose records name sensitive attributes, or did.
+    pub(crate) fn with_secrets(&self) -> impl Iterator<Item = usize> {
+        self.with_secrets.iter().copied()
+    }
+
     /// Takes a record as it is now.
-    pub(crate) fn put(&mut self, kept: Kept<Record>) {
-        let kept = Arc::new(kept);
+    pub(crate) fn put(&mut self, kept: Arc<Kept<Record>>) {
         match self.estate.place(&kept.addr) {
-            Some(place) => Arc::make_mut(&mut self.declared)[place] = Some(kept),
+            Some(place) => {
+                if !kept.sensitive.is_empty() {
+                    Arc::make_mut(&mut self.with_secrets).insert(place);
+                }
+                Arc::make_mut(&mut self.declared)[place] = Some(kept);
+            }
             None => drop(Arc::make_mut(&mut self.undeclared).insert(kept.addr.clone(), kept)),
         }
     }

@@ -3,7 +3,7 @@
 //! | Actor | How many | Asked by | Its end means |
 //! |---|---|---|---|
 //! | `Planner` | 1 | the session | the run fails; what it wrote is recorded |
-//! | `Evaluator` | 1, on its own thread | planner, nodes | the run fails before more is applied |
+//! | `Evaluator` | 1 | planner, nodes | the run fails before more is applied |
 //! | `Node` | 1 for each reached node and wave | nobody; reached by a message | this node failed, what depends on it is blocked |
 //! | `Provider` | 1 for each instance that is needed | nodes | calls in flight fail; results are unknown and read first |
 //! | `Lock` | 1 for each node that an apply writes | its node, planner | the whole apply makes no further change |

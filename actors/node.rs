@@ -39,14 +39,14 @@ pub(crate) struct Node {
     world: Rc<World>,
     wave: u64,
     work: Option<Work>,
-    _guard: EndGuard,
+    guard: EndGuard,
 }
 
 impl Node {
     /// Starts the actor of a node that a wave reached.
     pub(crate) fn reach(address: Address, world: &Rc<World>, wave: u64, work: Work) {
         let node = Self {
-            _guard: world.guard(Who::Node(address.clone(), wave)),
+            guard: world.guard(Who::Node(address.clone(), wave)),
             address,
             world: Rc::clone(world),
             wave,
@@ -58,18 +58,18 @@ impl Node {
     }
 
     /// Tells the planner, and ends.
-    fn report<M>(&self, report: M, ctx: &mut Context<Self>)
+    fn report<M>(&mut self, report: M, ctx: &mut Context<Self>)
     where
         M: Message<Result = ()> + Send + 'static,
         planner::Planner: Handler<M>,
     {
-        let told = self.world.planner.send(report);
-        ctx.spawn(told.into_actor(self).map(|told, _, ctx| {
-            if told.is_err() {
-                tracing::debug!("the planner ended before its nodes");
-            }
-            ctx.stop();
-        }));
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "the planner limits how many nodes can report"
+        )]
+        self.world.planner.do_send(report);
+        self.guard.dismiss();
+        ctx.stop();
     }
 }
 
@@ -87,14 +87,14 @@ impl Handler<Reach> for Node {
         let (world, address) = (Rc::clone(&self.world), self.address.clone());
         match work {
             Work::Plan(work) => {
-                let done = async move { turn::run(&world, work).await }.into_actor(self);
+                let done = Box::pin(async move { turn::run(&world, work).await }).into_actor(self);
                 ctx.spawn(done.map(|report, node, ctx| {
                     let wave = node.wave;
                     node.report(planner::Reached { wave, report }, ctx);
                 }));
             }
             Work::Apply(work) => {
-                let done = async move { apply::run(&world, &address, *work).await };
+                let done = Box::pin(async move { apply::run(&world, &address, *work).await });
                 ctx.spawn(done.into_actor(self).map(|report, node, ctx| {
                     let wave = node.wave;
                     node.report(planner::Applied { wave, report }, ctx);

@@ -125,7 +125,7 @@ impl Planner {
         self.waves += 1 << 32;
         let (world, first) = (self.world.clone(), self.waves);
         let work = async move {
-            let world = world.ok_or_else(|| RunError::failed("the session is closed"))?;
+            let world = world.ok_or_else(|| RunError::failed("the session has not begun"))?;
             let result = run(&world, inbox, first).await;
             world.end_errands().await;
             result
@@ -262,7 +262,6 @@ impl Handler<Close> for Planner {
 
     fn handle(&mut self, _: Close, _: &mut Self::Context) -> Self::Result {
         let providers = self.providers();
-        self.world = None;
         Box::pin(async move {
             let stops = providers.iter().map(|provider| provider.send(Stop));
             for stopped in stops.collect::<Vec<_>>() {

@@ -278,13 +278,24 @@ impl Session {
         self.shut();
     }
 
+    /// Ends every plugin process, in a program that is about to end. The actors stay, as freeing
+    /// their memory would take a tenth of a plan's time.
+    pub fn leave(mut self) {
+        self.close_plugins();
+        self.thread = None;
+    }
+
+    fn close_plugins(&self) {
+        if let Err(error) = self.ask(Close) {
+            tracing::debug!(%error, "the engine was closed already");
+        }
+    }
+
     fn shut(&mut self) {
         let Some(thread) = self.thread.take() else {
             return;
         };
-        if let Err(error) = self.ask(Close) {
-            tracing::debug!(%error, "the engine was closed already");
-        }
+        self.close_plugins();
         self.arbiter.spawn(async { System::current().stop() });
         if thread.join().is_err() {
             tracing::error!("the thread of the engine ended by a panic");
@@ -303,9 +314,7 @@ fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
     let planner = Planner::new().start();
     let guard = EndGuard::new(Who::Evaluator, planner.clone().recipient());
     let desk = Desk::new(job.specification, Arc::clone(&estate));
-    let thread = Arbiter::new();
-    let evaluator =
-        Evaluator::start_in_arbiter(&thread.handle(), move |_| Evaluator::new(desk, guard));
+    let evaluator = Evaluator::new(desk, guard).start();
     let (locker, outside) = (job.locker, job.outside);
     let plugins = Arc::new(Masking {
         plugins: job.plugins,

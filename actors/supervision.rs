@@ -29,12 +29,19 @@ pub(crate) struct Ended {
 /// Reports the end of the actor that holds it.
 pub(crate) struct EndGuard {
     who: Who,
-    reply_to: Recipient<Ended>,
+    /// Nothing once the actor has reported by itself.
+    reply_to: Option<Recipient<Ended>>,
 }
 
 impl EndGuard {
     pub(crate) fn new(who: Who, reply_to: Recipient<Ended>) -> Self {
+        let reply_to = Some(reply_to);
         Self { who, reply_to }
+    }
+
+    /// Says nothing of the end of an actor that has sent its report.
+    pub(crate) fn dismiss(&mut self) {
+        self.reply_to = None;
     }
 
     pub(crate) fn who(&self) -> &Who {
@@ -44,11 +51,14 @@ impl EndGuard {
 
 impl Drop for EndGuard {
     fn drop(&mut self) {
+        let Some(reply_to) = &self.reply_to else {
+            return;
+        };
         let ended = Ended {
             who: self.who.clone(),
             panicked: std::thread::panicking(),
         };
         // Also into a full mailbox: whoever waits for the actor would wait for ever.
-        self.reply_to.do_send(ended);
+        reply_to.do_send(ended);
     }
 }

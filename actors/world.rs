@@ -161,7 +161,7 @@ impl World {
         ) else {
             return;
         };
-        if known.is_empty() && !Secrets::are_in(&typed.block) {
+        if known.is_empty() && !typed.has_secrets {
             return;
         }
         let Ok(object) = typed.object(record) else {

@@ -3,6 +3,7 @@
 use crate::tfplugin6::{DynamicValue, RawState};
 use crate::{ValueError, json, msgpack};
 use pravo_state::{Data, Type};
+use std::borrow::Cow;
 
 /// A value in msgpack, the form every plugin reads.
 ///
@@ -41,6 +42,38 @@ pub fn raw_state(json: Vec<u8>) -> RawState {
 ///
 /// # Errors
 /// When the value does not fit the type.
-pub fn canonical(value: &Data, kind: &Type) -> Result<Data, ValueError> {
-    msgpack::decode(&msgpack::encode(value, kind)?, kind)
+pub fn canonical<'a>(value: &'a Data, kind: &Type) -> Result<Cow<'a, Data>, ValueError> {
+    if is_plain(value, kind, PLAIN_DEPTH) {
+        return Ok(Cow::Borrowed(value));
+    }
+    msgpack::decode(&msgpack::encode(value, kind)?, kind).map(Cow::Owned)
+}
+
+/// How deep [`is_plain`] looks.
+const PLAIN_DEPTH: usize = 16;
+
+/// Whether a value is so simple that it is known to come back from the wire as it is.
+fn is_plain(value: &Data, kind: &Type, levels: usize) -> bool {
+    let inside = |value, kind| levels > 0 && is_plain(value, kind, levels - 1);
+    match (value, kind) {
+        (Data::Null | Data::Unknown, _) | (Data::Bool(_), Type::Bool) => true,
+        (Data::String(text), Type::String) => text.is_ascii(),
+        (Data::Number(number), Type::Number) => number.as_i64().is_some(),
+        (Data::List(items), Type::List(kind)) => items.iter().all(|item| inside(item, kind)),
+        (Data::List(items), Type::Set(kind)) => {
+            items.len() < 2 && items.iter().all(|item| inside(item, kind))
+        }
+        (Data::Map(entries), Type::Map(kind)) => {
+            let mut entries = entries.iter();
+            entries.all(|(key, value)| key.is_ascii() && inside(value, kind))
+        }
+        (Data::Map(entries), Type::Object(kinds, _)) => {
+            let mut pairs = entries.iter().zip(kinds);
+            entries.len() == kinds.len()
+                && pairs.all(|((key, value), (name, kind))| {
+                    key == name && key.is_ascii() && inside(value, kind)
+                })
+        }
+        _ => false,
+    }
 }

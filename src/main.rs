@@ -1,5 +1,8 @@
 //! The `pravo` binary.
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> std::process::ExitCode {
     std::process::ExitCode::from(pravo_cli::main())
 }

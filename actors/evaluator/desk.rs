@@ -373,13 +373,19 @@ impl Desk {
 
     /// The configuration of a node.
     pub(crate) fn desire(&mut self, address: &Address) -> Result<Data, SpecErrors> {
+        self.desire_at(self.place(address)?)
+    }
+
+    fn place(&self, address: &Address) -> Result<usize, SpecErrors> {
+        let place = self.estate.place(address);
+        place.ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))
+    }
+
+    fn desire_at(&mut self, place: usize) -> Result<Data, SpecErrors> {
         let estate = Arc::clone(&self.estate);
-        let Some(place) = estate.place(address) else {
-            return Err(SpecErrors::one(format!("{address} is not declared")));
-        };
         self.fill(estate.graph.upstream(place))?;
         let node = &estate.nodes[place];
-        let config = self.spec.desired(address, &node.typed.schema);
+        let config = self.spec.desired(&node.decl.address, &node.typed.schema);
         let config = self.discreet(config)?;
         Ok(pravo_plan::normal::canonical(
             &node.typed.schema.block,
@@ -389,17 +395,18 @@ impl Desk {
 
     /// What a node is to be replaced for.
     pub(crate) fn triggers(&mut self, address: &Address) -> Result<Triggers, SpecErrors> {
+        self.triggers_at(self.place(address)?)
+    }
+
+    fn triggers_at(&mut self, place: usize) -> Result<Triggers, SpecErrors> {
         let estate = Arc::clone(&self.estate);
-        let Some(place) = estate.place(address) else {
-            return Err(SpecErrors::one(format!("{address} is not declared")));
-        };
         let names = &estate.nodes[place].decl.lifecycle.triggers;
         if names.is_empty() {
             return Ok(Triggers::default());
         }
         self.fill(estate.graph.upstream(place))?;
         let mut values = Vec::new();
-        let triggers = self.spec.triggers(address);
+        let triggers = self.spec.triggers(estate.graph.address(place));
         for (name, value) in names.iter().zip(self.discreet(triggers)?) {
             values.push((name, value.map_or_else(|| self.values_in(name), Ok)?));
         }

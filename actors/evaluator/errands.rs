@@ -29,7 +29,7 @@ impl Handler<AskErrand> for Evaluator {
     type Result = Result<Option<Errand>, SpecErrors>;
 
     fn handle(&mut self, asked: AskErrand, _: &mut Self::Context) -> Self::Result {
-        self.desk.errand(asked.0)
+        self.desk().errand(asked.0)
     }
 }
 
@@ -37,7 +37,7 @@ impl Handler<Give> for Evaluator {
     type Result = Result<(), SpecErrors>;
 
     fn handle(&mut self, give: Give, _: &mut Self::Context) -> Self::Result {
-        self.desk.give(give.place, &give.value)
+        self.desk().give(give.place, &give.value)
     }
 }
 
@@ -45,6 +45,6 @@ impl Handler<Forget> for Evaluator {
     type Result = ();
 
     fn handle(&mut self, _: Forget, _: &mut Self::Context) {
-        self.desk.forget_transients();
+        self.desk().forget_transients();
     }
 }

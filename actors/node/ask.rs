@@ -192,7 +192,7 @@ impl Asked<'_> {
             kind: self.kind.to_owned(),
             proposed: proposed_new(block, &prior.data, &config),
             prior: prior.data.clone(),
-            config: config.clone(),
+            config,
             private: prior.private.clone(),
             identity: prior.identity.clone(),
         };
@@ -201,7 +201,12 @@ impl Asked<'_> {
         if answer.legacy && !prior.data.is_null() && !wanted.ignored.is_empty() {
             answer.planned = put_back(block, &prior.data, &answer.planned, wanted.ignored);
         }
-        let violations = check_plan(block, &prior.data, &config, &answer.planned);
+        let violations = check_plan(
+            self.typed.contract(),
+            &prior.data,
+            &request.config,
+            &answer.planned,
+        );
         if violations.is_empty() {
             return Ok(answer);
         }

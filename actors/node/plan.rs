@@ -39,7 +39,7 @@ struct Refreshed {
     imported: Option<Object>,
     /// The configuration that was written after it.
     written: Option<Data>,
-    kept: Option<Kept<Record>>,
+    kept: Option<Arc<Kept<Record>>>,
     warnings: Vec<String>,
     unrecorded: Option<String>,
 }
@@ -85,7 +85,10 @@ async fn work_on(
             )));
         }
     };
-    adopt::adopt(world, work, plugin.as_ref(), refreshed).await?;
+    // Rare work is boxed here and below, as every node carries the room for the largest.
+    if matches!(&work.aim, Aim::Declared(task) if task.import.is_some()) {
+        Box::pin(adopt::adopt(world, work, plugin.as_ref(), refreshed)).await?;
+    }
     let work = &*work;
     let named = world.estate.named(&work.source);
     let asked = Asked {
@@ -96,7 +99,7 @@ async fn work_on(
     };
     let result = match (&work.aim, work.mode) {
         (Aim::Declared(task), Mode::Data) => {
-            look_up::look_up(world, work, task, &asked, refreshed).await
+            Box::pin(look_up::look_up(world, work, task, &asked, refreshed)).await
         }
         (Aim::Declared(task), Mode::Managed) => {
             declared(world, work, task, &asked, refreshed).await
@@ -119,7 +122,7 @@ async fn work_on(
             _,
         ) => {
             let about = (read.as_ref(), provider);
-            delete(world, work, &asked, (causes, about), refreshed).await
+            Box::pin(delete(world, work, &asked, (causes, about), refreshed)).await
         }
     };
     result.map_err(|problem| told(world, work, problem))
@@ -290,11 +293,31 @@ async fn known(
         return Ok(Object::default());
     };
     let stored = asked.stored(kept).await?;
-    if read.is_none() {
+    match read {
+        Some(_) => {
+            Box::pin(read_again(
+                (world, work),
+                asked,
+                (kept, stored),
+                provider,
+                refreshed,
+            ))
+            .await
+        }
         // Of a gone object nothing is left that belongs to a new one.
-        let gone = kept.gone;
-        return Ok(if gone { Object::default() } else { stored });
+        None if kept.gone => Ok(Object::default()),
+        None => Ok(stored),
     }
+}
+
+/// Reads the object of a record, and writes what that found.
+async fn read_again(
+    (world, work): (&World, &PlanWork),
+    asked: &Asked<'_>,
+    (kept, stored): (&Kept<Record>, Object),
+    provider: &ProviderNow,
+    refreshed: &mut Refreshed,
+) -> Result<Object, Problem> {
     let about = (&work.address, Operation::Refresh);
     let id = shown_id(&work.typed, &stored.data);
     let (object, warnings) = world
@@ -378,7 +401,7 @@ async fn write(
         touched,
     };
     match work.transaction.send(message).await {
-        Ok(Ok(Back::Written(kept))) => refreshed.kept = Some(*kept),
+        Ok(Ok(Back::Written(kept))) => refreshed.kept = Some(Arc::from(kept)),
         Ok(Ok(Back::Held)) => refreshed.kept = Some(unwritten(kept, next)),
         Ok(Ok(Back::Moved)) => {
             refreshed.kept = Some(unwritten(kept, next));
@@ -401,11 +424,11 @@ async fn write(
 
 /// A record that could not be written. The plan goes on with it; if the read changed its
 /// revision, the apply will find the plan stale.
-fn unwritten(kept: &Kept<Record>, next: Record) -> Kept<Record> {
-    Kept {
+fn unwritten(kept: &Kept<Record>, next: Record) -> Arc<Kept<Record>> {
+    Arc::new(Kept {
         value: next,
         version: kept.version.clone(),
-    }
+    })
 }
 
 /// Causes, then what the read says, then consequences.
@@ -415,7 +438,8 @@ fn reasons(
     found: Option<Found>,
     recorded: bool,
 ) -> Vec<Reason> {
-    let mut reasons = causes.to_vec();
+    let mut reasons = Vec::with_capacity(causes.len() + 1);
+    reasons.extend_from_slice(causes);
     let drift = found.is_some_and(Found::is_drift);
     if drift {
         reasons.retain(|r| !matches!(r, Reason::DriftEarlier(_)));

@@ -161,7 +161,7 @@ fn jobs(plan: &mut Plan) -> Vec<Job> {
     let jobs = changes.into_iter().map(|change| Job {
         address: change.address.clone(),
         subject: Some(Subject {
-            frozen: Arc::new(frozen.remove(&change.address).unwrap_or_default()),
+            frozen: Arc::from(frozen.remove(&change.address).unwrap_or_default()),
             change: Arc::new(change),
             record: None,
         }),

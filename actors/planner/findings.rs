@@ -24,7 +24,7 @@ pub(super) struct Findings {
     /// The nodes whose objects were imported in this plan.
     pub(super) imported: BTreeSet<Address>,
     /// Entries of declared nodes, by place.
-    pub(super) entries: HashMap<usize, Box<Entry>>,
+    pub(super) entries: BTreeMap<usize, Box<Entry>>,
     /// Entries of nodes that go, by address.
     pub(super) gone: BTreeMap<Address, Entry>,
     /// Nodes at which a provider looked and that stay as they are, with the reasons.
@@ -34,6 +34,8 @@ pub(super) struct Findings {
     pub(super) unrecorded: Option<(usize, String)>,
     /// Nodes and records of which only an apply decides whether they are wanted.
     pub(super) held: BTreeSet<Address>,
+    /// The nodes that may have a cause of their own, once a survey has looked at all.
+    pub(super) suspects: Option<Vec<usize>>,
 }
 
 impl Findings {
@@ -50,12 +52,13 @@ impl Findings {
             outputs,
             reads: HashMap::new(),
             imported: BTreeSet::new(),
-            entries: HashMap::new(),
+            entries: BTreeMap::new(),
             gone: BTreeMap::new(),
             same: HashMap::new(),
             warnings: BTreeMap::new(),
             unrecorded: None,
             held: BTreeSet::new(),
+            suspects: None,
         }
     }
 

@@ -134,18 +134,16 @@ fn as_declared<'a>(estate: &Estate, nodes: impl Iterator<Item = &'a Address>) ->
         .collect()
 }
 
-type Changes = (Vec<Change>, BTreeMap<Address, Frozen>, usize);
+type Changes = (Vec<Change>, BTreeMap<Address, Box<Frozen>>, usize);
 
 /// The entries of the plan, and their blast radius.
 fn changes(estate: &Estate, findings: &mut Findings) -> Changes {
     if findings.entries.is_empty() && findings.gone.is_empty() {
         return Changes::default();
     }
-    let mut frozen = BTreeMap::new();
     let mut changes = Vec::with_capacity(findings.entries.len() + findings.gone.len());
-    let mut entries = Vec::from_iter(std::mem::take(&mut findings.entries));
-    entries.sort_unstable_by_key(|(place, _)| *place);
-    for (place, entry) in entries {
+    let mut frozen = Vec::with_capacity(changes.capacity());
+    for (place, entry) in std::mem::take(&mut findings.entries) {
         changes.push(declared_change(
             estate,
             findings,
@@ -154,14 +152,15 @@ fn changes(estate: &Estate, findings: &mut Findings) -> Changes {
             &mut frozen,
         ));
     }
-    let edges = RecordedEdges::new(estate, &findings.records);
-    for (address, entry) in std::mem::take(&mut findings.gone) {
+    let gone = std::mem::take(&mut findings.gone);
+    let edges = RecordedEdges::new(estate, findings);
+    for (address, entry) in gone {
         let known = (&*findings, &edges);
         changes.push(gone_change(estate, known, address, entry, &mut frozen));
     }
     let changed = changes.iter().filter(|change| change.is_change());
     let blast_radius = edges.blast_radius(changed.map(|change| &change.address));
-    (changes, frozen, blast_radius)
+    (changes, frozen.into_iter().collect(), blast_radius)
 }
 
 fn header(world: &World, findings: &Findings, input: &Options) -> Header {
@@ -254,8 +253,9 @@ pub(super) fn declared_change(
     findings: &Findings,
     place: usize,
     entry: Entry,
-    frozen: &mut BTreeMap<Address, Frozen>,
+    frozen: &mut Vec<(Address, Box<Frozen>)>,
 ) -> Change {
+    let record = findings.records.at(place).map(|kept| &kept.value);
     let node = &estate.nodes[place];
     let address = node.decl.address.clone();
     let mut dependents: Vec<Address> = estate
@@ -265,7 +265,7 @@ pub(super) fn declared_change(
         .map(|down| estate.nodes[*down].decl.address.clone())
         .collect();
     dependents.sort();
-    frozen.insert(address.clone(), entry.frozen);
+    frozen.push((address.clone(), Box::new(entry.frozen)));
     Change {
         mode: node.decl.mode,
         type_name: node.decl.kind.to_string(),
@@ -286,12 +286,9 @@ pub(super) fn declared_change(
         removed: false,
         dependencies: node.dependencies.clone(),
         dependents,
-        order: order(estate, findings, (&address, entry.action)),
-        deposed: deposed(estate, findings, &address),
-        imported: findings
-            .records
-            .get(&address)
-            .and_then(|r| r.imported.clone()),
+        order: order(estate, (place, record), entry.action),
+        deposed: deposed(estate, record),
+        imported: record.and_then(|r| r.imported.clone()),
         heir: None,
         applied: None,
         warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
@@ -300,8 +297,8 @@ pub(super) fn declared_change(
 }
 
 /// Lists the objects of a node that others took the place of, each by its `id`.
-fn deposed(estate: &Estate, findings: &Findings, address: &Address) -> Vec<Option<String>> {
-    let Some(record) = findings.records.get(address) else {
+fn deposed(estate: &Estate, record: Option<&Record>) -> Vec<Option<String>> {
+    let Some(record) = record else {
         return Vec::new();
     };
     let objects = record.deposed.iter().map(|old| record.of_deposed(old));
@@ -313,15 +310,13 @@ fn deposed(estate: &Estate, findings: &Findings, address: &Address) -> Vec<Optio
 }
 
 /// Chooses what happens to the old object of a replaced node.
-fn order(estate: &Estate, findings: &Findings, (address, action): (&Address, Action)) -> Order {
-    let replaced = action == Action::Replace;
-    let record = findings.records.get(address).filter(|_| replaced);
+fn order(estate: &Estate, (place, record): (usize, Option<&Record>), action: Action) -> Order {
+    let record = record.filter(|_| action == Action::Replace);
     let promises = record.map(|record| estate.promises(record));
-    let renewed = estate.place(address).is_some_and(|at| estate.renewed[at]);
     match promises {
         None => Order::DeleteFirst,
         Some(promises) if promises.forget => Order::LeaveOld,
-        Some(_) if renewed => Order::CreateFirst,
+        Some(_) if estate.renewed[place] => Order::CreateFirst,
         Some(_) => Order::DeleteFirst,
     }
 }
@@ -331,14 +326,14 @@ fn gone_change(
     (findings, edges): (&Findings, &RecordedEdges<'_>),
     address: Address,
     entry: Entry,
-    frozen: &mut BTreeMap<Address, Frozen>,
+    frozen: &mut Vec<(Address, Box<Frozen>)>,
 ) -> Change {
     let record = findings.records.get(&address).map(|kept| &kept.value);
     let typed = record.and_then(|record| estate.type_of(record));
     let mut dependents: Vec<Address> = edges.dependents(&address).cloned().collect();
     dependents.sort();
     dependents.dedup();
-    frozen.insert(address.clone(), entry.frozen);
+    frozen.push((address.clone(), Box::new(entry.frozen)));
     Change {
         mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
         type_name: record
@@ -368,7 +363,7 @@ fn gone_change(
         order: Order::DeleteFirst,
         deposed: match entry.action {
             Action::Forget if !entry.gone => Vec::new(),
-            _ => deposed(estate, findings, &address),
+            _ => deposed(estate, record),
         },
         imported: record.and_then(|record| record.imported.clone()),
         heir: None,
@@ -380,6 +375,9 @@ fn gone_change(
 
 /// Another actor's reservation stands against a plan that changes its node.
 fn refuse_reserved(world: &World, findings: &Findings, changes: &[Change]) -> Result<(), RunError> {
+    if findings.locks.is_empty() {
+        return Ok(());
+    }
     let changed: BTreeSet<&Address> = changes
         .iter()
         .filter(|c| c.is_change() || c.deferred())
@@ -457,7 +455,9 @@ fn expectations(estate: &Estate, findings: &Findings, changes: &[Change]) -> Exp
         .iter()
         .filter(|c| !c.removed)
         .filter_map(|c| estate.place(&c.address));
-    let needed = estate.graph.needed(places);
+    let places: Vec<usize> = places.collect();
+    let mut needed = estate.graph.needed(places.iter().copied());
+    places.into_iter().for_each(|place| needed[place] = false);
     let reads = needed
         .iter()
         .enumerate()

@@ -196,7 +196,7 @@ impl<'a> Walk<'a> {
         let address = &self.world.estate.nodes[place].decl.address;
         Ticket {
             place,
-            record: self.findings.records.at(place).cloned(),
+            record: self.findings.records.shared(place),
             earlier: self.findings.reads.get(address).cloned(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),

@@ -22,6 +22,10 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+/// The allocator of the binary.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     let sizes = process::sizes(&[1000, 100_000, 1_000_000]);
     let named = |(name, _): &&(&str, _)| std::env::args().any(|word| word == *name);

@@ -373,6 +373,26 @@ proptest! {
         prop_assert_eq!(&msgpack::decode(&encoded, &kind).unwrap(), &value);
     }
 
+    /// Values of other types and in other forms are among them.
+    #[test]
+    fn the_canonical_form_is_the_one_that_comes_back(
+        (kind, value) in typed(),
+        other in any_type(),
+        text in "[e\u{301}]{0,3}",
+    ) {
+        let list = Data::List(vec![value.clone(), text.as_str().into(), value.clone()]);
+        let map = Data::Map([(text.clone(), value.clone())].into());
+        let inner = || Box::new(kind.clone());
+        let kinds = [Type::List(inner()), Type::Set(inner()), Type::Map(inner()), kind.clone(), other];
+        for value in [&value, &list, &map, &text.into(), &Data::Map([].into())] {
+            for kind in &kinds {
+                let back = msgpack::encode(value, kind).and_then(|bytes| msgpack::decode(&bytes, kind));
+                let canonical = crate::value::canonical(value, kind);
+                prop_assert_eq!(canonical.ok().map(|form| form.into_owned()), back.ok());
+            }
+        }
+    }
+
     #[test]
     fn known_values_come_back_from_json((kind, value) in typed()) {
         prop_assume!(value.is_wholly_known());

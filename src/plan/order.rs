@@ -1,23 +1,28 @@
 //! In which order nodes are worked on: along the edges, and against them for what is destroyed.
 
+mod edges;
 mod heirs;
 mod steps;
 
 pub use heirs::{Heir, Making, Turn, heirs};
 pub use steps::{Fate, Order, Step, Task, apply_order};
 
+use edges::Edges;
+use hashbrown::HashTable;
 use pravo_state::Address;
-use rustc_hash::FxHashMap;
+use rustc_hash::FxBuildHasher;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::hash::BuildHasher;
 
 /// Nodes and the edges between them. A node is meant by its place in the list it was made of.
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     addresses: Vec<Address>,
-    places: FxHashMap<Address, usize>,
-    upstream: Vec<Vec<usize>>,
-    downstream: Vec<Vec<usize>>,
+    /// The places, by the hash of their addresses.
+    places: HashTable<u32>,
+    upstream: Edges,
+    downstream: Edges,
 }
 
 impl Graph {
@@ -27,38 +32,25 @@ impl Graph {
     where
         D: IntoIterator<Item = &'a Address>,
     {
-        let mut addresses = Vec::new();
-        let mut wanted = Vec::new();
-        for (address, dependencies) in nodes {
-            addresses.push(address);
-            wanted.push(dependencies);
+        let (addresses, wanted): (Vec<Address>, Vec<D>) = nodes.into_iter().unzip();
+        let mut places = HashTable::with_capacity(addresses.len());
+        for (at, address) in (0_u32..).zip(&addresses) {
+            places.insert_unique(hash(address), at, |at| hash(&addresses[*at as usize]));
         }
-        let places: FxHashMap<Address, usize> = addresses
-            .iter()
-            .enumerate()
-            .map(|(at, a)| (a.clone(), at))
-            .collect();
-        let mut upstream: Vec<Vec<usize>> = Vec::with_capacity(addresses.len());
-        let mut downstream = vec![Vec::new(); addresses.len()];
-        for (at, dependencies) in wanted.into_iter().enumerate() {
-            let mut edges: Vec<usize> = dependencies
-                .into_iter()
-                .filter_map(|d| places.get(d).copied())
-                .collect();
-            edges.sort_unstable();
-            edges.dedup();
-            edges.retain(|up| *up != at);
-            for up in &edges {
-                downstream[*up].push(at);
-            }
-            upstream.push(edges);
-        }
-        Self {
+        let mut graph = Self {
             addresses,
             places,
-            upstream,
-            downstream,
+            ..Self::default()
+        };
+        let mut edges = Vec::new();
+        for (at, dependencies) in wanted.into_iter().enumerate() {
+            edges.extend(dependencies.into_iter().filter_map(|d| graph.place(d)));
+            edges.sort_unstable();
+            edges.dedup();
+            graph.upstream.push(edges.drain(..).filter(|up| *up != at));
         }
+        graph.downstream = graph.upstream.reversed();
+        graph
     }
 
     /// How many nodes there are.
@@ -78,7 +70,9 @@ impl Graph {
 
     /// The place of an address.
     pub fn place(&self, address: &Address) -> Option<usize> {
-        self.places.get(address).copied()
+        let is_at = |at: &u32| self.addresses[*at as usize] == *address;
+        let found = self.places.find(hash(address), is_at)?;
+        Some(*found as usize)
     }
 
     /// What a node depends on directly, by place.
@@ -126,9 +120,13 @@ impl Graph {
     }
 }
 
+fn hash(address: &Address) -> u64 {
+    FxBuildHasher.hash_one(address)
+}
+
 /// Every node after those above it; nothing when there are cycles.
-fn sorted(upstream: &[Vec<usize>], downstream: &[Vec<usize>]) -> Option<Vec<usize>> {
-    let mut waiting: Vec<usize> = upstream.iter().map(Vec::len).collect();
+fn sorted(upstream: &Edges, downstream: &Edges) -> Option<Vec<usize>> {
+    let mut waiting: Vec<usize> = (0..upstream.len()).map(|at| upstream[at].len()).collect();
     let mut ready: BinaryHeap<Reverse<usize>> = (0..waiting.len())
         .filter(|at| waiting[*at] == 0)
         .map(Reverse)
@@ -148,7 +146,7 @@ fn sorted(upstream: &[Vec<usize>], downstream: &[Vec<usize>]) -> Option<Vec<usiz
 
 /// A number for each node; two nodes that lie on one cycle have the same. Source: Kosaraju's
 /// algorithm.
-fn knots(upstream: &[Vec<usize>], downstream: &[Vec<usize>]) -> Vec<usize> {
+fn knots(upstream: &Edges, downstream: &Edges) -> Vec<usize> {
     let mut left = Vec::with_capacity(upstream.len());
     let mut seen = vec![false; upstream.len()];
     for start in 0..upstream.len() {
@@ -182,7 +180,7 @@ fn knots(upstream: &[Vec<usize>], downstream: &[Vec<usize>]) -> Vec<usize> {
     knots
 }
 
-fn spread(edges: &[Vec<usize>], from: impl IntoIterator<Item = usize>) -> Vec<bool> {
+fn spread(edges: &Edges, from: impl IntoIterator<Item = usize>) -> Vec<bool> {
     let mut seen = vec![false; edges.len()];
     let mut open: Vec<usize> = from.into_iter().collect();
     for at in &open {

@@ -158,7 +158,7 @@ pub struct Plan {
     /// The record of everything that those read, transitively.
     pub reads: BTreeMap<Address, Revision>,
     /// What the apply needs of each change.
-    pub frozen: BTreeMap<Address, Frozen>,
+    pub frozen: BTreeMap<Address, Box<Frozen>>,
     /// For each node that is changed or read, those that a part of the plan has to take with it.
     /// Filled only for a plan that is to be saved.
     pub needs: BTreeMap<Address, Vec<Address>>,

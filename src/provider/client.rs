@@ -12,6 +12,7 @@ mod provider;
 mod resource;
 
 use crate::error::CallError;
+use crate::launch::connect::Channel;
 use crate::launch::process::Process;
 use crate::launch::{self, Ended, LaunchError, LaunchOptions, Protocol};
 use crate::wire::{self, Names};
@@ -21,11 +22,10 @@ use pravo_proto::schema::Offer;
 use pravo_state::Type;
 use std::collections::HashMap;
 use std::error::Error;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{OnceCell, Semaphore};
-use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 /// Calls in flight. More gain nothing and cost the plugin memory.
@@ -48,6 +48,8 @@ struct Shared {
     slots: Arc<Semaphore>,
     calls: AtomicU64,
     offer: OnceCell<Arc<Offer>>,
+    /// The types of the resources that were asked about, by name.
+    types: Mutex<HashMap<String, Arc<Type>>>,
     identities: OnceCell<HashMap<String, (i64, Type)>>,
 }
 
@@ -78,6 +80,7 @@ impl Client {
             slots: Arc::new(Semaphore::new(IN_FLIGHT)),
             calls: AtomicU64::new(0),
             offer: OnceCell::new_with(provider::known(located)),
+            types: Mutex::default(),
             identities: OnceCell::new(),
         }));
         client.drain_prints(options.log);
@@ -148,7 +151,8 @@ impl Client {
         A: prost::Message + Default + 'static,
     {
         let path = format!("{}{name}", self.names().service);
-        let answer = wire::unary(self.0.channel.clone(), path, request);
+        // The future is large, and would be copied into the task and into each caller.
+        let answer = Box::pin(wire::unary(self.0.channel.clone(), path, request));
         self.guarded(name, answer).await
     }
 
@@ -172,7 +176,7 @@ impl Client {
         });
         match task.await {
             Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(status)) => Err(self.explain(name, status).await),
+            Ok(Err(status)) => Err(Box::pin(self.explain(name, status)).await),
             Err(_) => Err(self.lost(self.ended())),
         }
     }
@@ -223,8 +227,9 @@ impl Client {
         let channel = self.0.channel.clone();
         let plugin = self.0.plugin.clone();
         tokio::spawn(async move {
-            let mut client = plugin::grpc_stdio_client::GrpcStdioClient::new(channel)
-                .max_decoding_message_size(usize::MAX);
+            let mut client =
+                plugin::grpc_stdio_client::GrpcStdioClient::with_origin(channel, wire::origin())
+                    .max_decoding_message_size(usize::MAX);
             let Ok(stream) = client.stream_stdio(()).await else {
                 return;
             };

@@ -36,6 +36,9 @@ impl fmt::Display for Violation {
     }
 }
 
+/// The block of a schema, and its implied type.
+pub type Typed<'a> = (&'a pravo_state::Block, &'a pravo_state::Type);
+
 /// Collects what is wrong.
 #[derive(Default)]
 struct Report(Vec<Violation>);

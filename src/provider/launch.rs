@@ -15,6 +15,7 @@ pub use process::Ended;
 
 use crate::Located;
 use crate::find::Running;
+use connect::Channel;
 use handshake::Handshake;
 use process::Process;
 use std::ffi::OsString;
@@ -26,7 +27,6 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tokio::io::BufReader;
 use tokio::process::{ChildStdout, Command};
-use tonic::transport::Channel;
 
 /// How long a plugin may take to print its handshake.
 const HANDSHAKE: Duration = Duration::from_secs(60);

@@ -12,7 +12,7 @@ use pravo_cue::eval::label::Label;
 use pravo_cue::eval::reference::Undecided;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::Number;
-use std::collections::HashSet;
+use rustc_hash::FxHashSet;
 
 /// How deep a value may be nested. What providers take is far flatter; a limit keeps the recursion
 /// over it bounded.
@@ -228,7 +228,7 @@ impl Extract<'_> {
     /// Follows references to their nodes, also through other attributes of this node.
     fn through_own(&mut self, references: Vec<Reference<Label>>) -> Vec<Hit<Label>> {
         let (mut hits, _) = self.graph.lead(references, self.view);
-        let mut seen: HashSet<Hit<Label>> = hits.iter().cloned().collect();
+        let mut seen: FxHashSet<Hit<Label>> = hits.iter().cloned().collect();
         let mut next = 0;
         while let Some(hit) = hits.get(next) {
             next += 1;

@@ -7,7 +7,8 @@ mod index;
 
 use index::{Held, Index, Place};
 use pravo_cue::syntax::source::Pos;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
+use rustc_hash::{FxHashMap, FxHashSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::Hash;
 use std::sync::Arc;
 
@@ -97,7 +98,7 @@ pub(crate) struct Graph<S> {
 }
 
 /// What paths lead to, each as a whole or, by the second part, only its shape.
-type Known<S> = HashMap<(Vec<S>, bool), Arc<[Hit<S>]>>;
+type Known<S> = FxHashMap<(Vec<S>, bool), Arc<[Hit<S>]>>;
 
 /// References that values flow from: names are none.
 struct Flowing<'a, S>(&'a mut dyn References<S>);
@@ -135,23 +136,26 @@ impl<S: Step> Graph<S> {
     /// A graph over what was found.
     pub(crate) fn new(found: &[(Vec<S>, Target)]) -> Self {
         let mut index = Index::default();
-        let mut nodes = BTreeMap::new();
-        let mut providers = BTreeMap::new();
+        let (mut nodes, mut providers) = (Vec::new(), Vec::new());
         for (path, target) in found {
             index.insert(path, *target);
             match target {
-                Target::Node(number) => nodes.insert(*number, path.clone()),
-                Target::Provider(number) => providers.insert(*number, path.clone()),
-                Target::Gap(_) => None,
-            };
+                Target::Node(number) => nodes.push((*number, path.clone())),
+                Target::Provider(number) => providers.push((*number, path.clone())),
+                Target::Gap(_) => {}
+            }
         }
+        let by_number = |mut all: Vec<(usize, Vec<S>)>| {
+            all.sort_by_key(|(number, _)| *number);
+            all.into_iter().map(|(_, path)| path).collect()
+        };
         Self {
             index,
             count: nodes.len(),
-            nodes: nodes.into_values().collect(),
-            providers: providers.into_values().collect(),
-            plain: HashMap::new(),
-            flowing: HashMap::new(),
+            nodes: by_number(nodes),
+            providers: by_number(providers),
+            plain: FxHashMap::default(),
+            flowing: FxHashMap::default(),
         }
     }
 
@@ -232,9 +236,9 @@ impl<S: Step> Graph<S> {
         references: Vec<Reference<S>>,
         source: &mut dyn References<S>,
     ) -> (Vec<Hit<S>>, BTreeMap<usize, Pos>) {
-        let mut hits = HashSet::new();
+        let mut hits = FxHashSet::default();
         let mut positions = BTreeMap::new();
-        let mut seen = HashSet::new();
+        let mut seen = FxHashSet::default();
         for reference in references {
             let read = (reference.path, reference.shape);
             if seen.contains(&read) {
@@ -260,7 +264,7 @@ impl<S: Step> Graph<S> {
     ) -> (Vec<usize>, bool) {
         let mut found = BTreeSet::new();
         let mut copy = false;
-        let mut seen: HashSet<Vec<S>> = HashSet::from([path.to_vec()]);
+        let mut seen: FxHashSet<Vec<S>> = FxHashSet::from_iter([path.to_vec()]);
         let mut stack = vec![path.to_vec()];
         while let Some(next) = stack.pop() {
             for reference in source.references(&next).into_iter().filter(|r| r.own) {
@@ -293,7 +297,7 @@ impl<S: Step> Graph<S> {
         references: Vec<Reference<S>>,
         source: &mut dyn References<S>,
     ) -> Vec<Vec<S>> {
-        let mut seen: HashSet<Vec<S>> = HashSet::new();
+        let mut seen: FxHashSet<Vec<S>> = FxHashSet::default();
         let mut order = Vec::new();
         let mut queue = VecDeque::from([references]);
         while let Some(references) = queue.pop_front() {
@@ -377,8 +381,8 @@ impl<S: Step> Graph<S> {
         if let Some(hits) = self.plain.get(read) {
             return Arc::clone(hits);
         }
-        let mut hits = HashSet::new();
-        let mut seen = HashSet::from([read.clone()]);
+        let mut hits = FxHashSet::default();
+        let mut seen = FxHashSet::from_iter([read.clone()]);
         let mut stack = vec![(read.clone(), false)];
         while let Some((read, by_provider)) = stack.pop() {
             if let Some(known) = self.plain.get(&read) {

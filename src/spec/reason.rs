@@ -10,7 +10,7 @@ use pravo_cue::eval::label::Label;
 use pravo_cue::eval::reference::{Part, Undecided};
 use pravo_cue::eval::vertex::VId;
 use pravo_cue::syntax::source::Pos;
-use std::collections::HashSet;
+use rustc_hash::FxHashSet;
 
 /// Whoever asks for reasons.
 pub(crate) struct Reasons<'a> {
@@ -70,7 +70,7 @@ impl Reasons<'_> {
     /// Whether an apply may still change what is read: give it a value, or bring it or take it away
     /// with a clause that was decided by a test for something else that may change.
     pub(crate) fn may_change(&mut self, hit: &Hit<Label>) -> bool {
-        let mut seen: HashSet<Path> = HashSet::new();
+        let mut seen: FxHashSet<Path> = FxHashSet::default();
         let mut stack = vec![hit.clone()];
         while let Some(hit) = stack.pop() {
             // Which nodes there are does not change with what an apply gives them.
@@ -221,7 +221,7 @@ impl Reasons<'_> {
     /// default that was chosen, an alternative that was dropped, a test whether a field is there;
     /// in the value itself or in one that it is made of.
     pub(crate) fn may_differ(&mut self, path: &[Label]) -> bool {
-        let mut seen: HashSet<Path> = HashSet::from([path.to_vec()]);
+        let mut seen: FxHashSet<Path> = FxHashSet::from_iter([path.to_vec()]);
         let mut stack = vec![path.to_vec()];
         while let Some(next) = stack.pop() {
             let Some(v) = self.view.evaluated(&next) else {
@@ -254,7 +254,7 @@ impl Reasons<'_> {
 
     /// Whether a list or struct is taken from a node as a whole, and an apply gives it.
     pub(crate) fn is_given(&mut self, path: &[Label]) -> bool {
-        let mut seen: HashSet<Path> = HashSet::from([path.to_vec()]);
+        let mut seen: FxHashSet<Path> = FxHashSet::from_iter([path.to_vec()]);
         let mut stack = vec![path.to_vec()];
         while let Some(next) = stack.pop() {
             let references = self.made_of(&next, next == path).into_iter();

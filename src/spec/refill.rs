@@ -75,7 +75,7 @@ impl Refill {
     }
 
     /// Evaluates the units at some paths and all that they read, in a package of which nothing is
-    /// evaluated yet. Nothing else may be asked for before [`Refill::cover_all`]. Answers the units.
+    /// evaluated yet. Ask for nothing else before [`Refill::cover_all`]. Answers the units.
     pub(crate) fn cover(
         &mut self,
         view: &mut View,

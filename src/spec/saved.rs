@@ -12,6 +12,7 @@ pub use cache::Cache;
 
 use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Resumable, Specification, secrets};
+use crate::view::View;
 use crate::{
     AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings,
     SpecErrors, Transient, TransientDecl,
@@ -23,6 +24,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::thread::JoinHandle;
 
 /// A digest, made of an evaluation's inputs and its outcome: the same inputs have the same outcome.
 pub type Proof = [u8; 32];
@@ -96,6 +98,14 @@ fn holds((seen, outline, _): &Saved, options: &LoadOptions) -> bool {
         && options.environment.gives(&outline.answers)
 }
 
+/// A package of which nothing is evaluated, and what its load asked of the disk.
+type Again = Result<(View, Option<Seen>), SpecErrors>;
+
+fn load_again(options: &LoadOptions) -> Again {
+    let disk = Disk::watching();
+    Ok((crate::load::unevaluated(&disk, options)?, disk.seen()))
+}
+
 fn changed_in_use() -> SpecErrors {
     let detail = "the files changed while they were in use; run the command again";
     SpecErrors::with_detail("loading .:", detail)
@@ -110,6 +120,8 @@ pub struct Remembered {
     specification: Option<Specification>,
     /// The nodes and outputs whose values are going to be asked for, if somebody said so.
     expected: Option<Vec<Address>>,
+    /// The thread of [`Remembered::load_ahead`].
+    ahead: Option<JoinHandle<Again>>,
     proofs: Proofs,
     /// Something was proved that is not saved.
     news: bool,
@@ -156,6 +168,7 @@ impl Remembered {
             outline: None,
             specification: None,
             expected: None,
+            ahead: None,
             proofs: Proofs::default(),
             news: false,
             has_secrets: false,
@@ -181,6 +194,19 @@ impl Remembered {
         Ok(())
     }
 
+    /// Begins to load the files on another thread, if some node has no proof: a plan is going to
+    /// evaluate that one, and can open the state meanwhile.
+    pub fn load_ahead(&mut self) {
+        let can_resume = self.outline.as_ref().is_some_and(|o| o.resumable.is_some());
+        if can_resume && self.specification.is_none() && self.proofs.nodes.contains(&None) {
+            let options = self.options.clone();
+            // Without a thread they are loaded when they are needed.
+            self.ahead = std::thread::Builder::new()
+                .spawn(move || load_again(&options))
+                .ok();
+        }
+    }
+
     /// Loads the files again and evaluates what is expected. Does nothing where the saved outline
     /// does not allow that.
     fn resume(&mut self) -> Result<(), SpecErrors> {
@@ -190,13 +216,12 @@ impl Remembered {
         let Some(rest) = self.outline.as_ref().and_then(|o| o.resumable.clone()) else {
             return Ok(());
         };
-        let disk = Disk::watching();
-        let view = crate::load::unevaluated(&disk, &self.options)?;
+        let (view, now) = match self.ahead.take().map(JoinHandle::join) {
+            Some(loaded) => loaded.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?,
+            None => load_again(&self.options)?,
+        };
         let is_as_seen = |(question, answer)| seen.get(&question) == Some(&answer);
-        if !disk
-            .seen()
-            .is_some_and(|now| now.into_iter().all(is_as_seen))
-        {
+        if !now.is_some_and(|now| now.into_iter().all(is_as_seen)) {
             return Err(changed_in_use());
         }
         let outline = self.outline.clone().expect("it can be resumed");

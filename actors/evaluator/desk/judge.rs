@@ -37,7 +37,7 @@ impl Desk {
         let estate = Arc::clone(&self.estate);
         let node = &estate.nodes[place];
         let address = &node.decl.address;
-        let config = self.desire(address)?;
+        let config = self.desire_at(place)?;
         let block = &node.typed.schema.block;
         // What is written only is no part of the hash.
         let is_known = config.is_wholly_known()
@@ -51,7 +51,7 @@ impl Desk {
         } else {
             None
         };
-        let triggers = self.triggers(address)?;
+        let triggers = self.triggers_at(place)?;
         let triggered = |record: &Record| !triggers.are_of(record);
         if let Some(hash) = &hash
             && !self.record(place).is_some_and(triggered)

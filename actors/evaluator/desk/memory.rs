@@ -62,7 +62,10 @@ impl Desk {
     /// be applied first.
     pub(super) fn inputs(&self, place: usize) -> Option<Proof> {
         let node = &self.estate.nodes[place];
-        if self.estate.transients.is_volatile(Reader::Node(place)) {
+        let mut upstream = self.estate.graph.upstream(place).iter();
+        if self.estate.transients.is_volatile(Reader::Node(place))
+            || upstream.any(|up| self.books[*up].is_pending())
+        {
             return None;
         }
         let mut tally = Tally::default();

@@ -15,16 +15,13 @@ impl Desk {
             return Arc::clone(secrets);
         }
         let mut secrets = self.hidden.clone();
-        for (place, node) in self.estate.nodes.iter().enumerate() {
-            let block = &node.typed.schema.block;
-            if Secrets::are_in(block)
-                && let Ok(Some(object)) = self.value(place)
-            {
-                secrets.take(block, &object);
+        for place in self.estate.with_secrets.iter().copied() {
+            if let Ok(Some(object)) = self.value(place) {
+                secrets.take(&self.estate.nodes[place].typed.schema.block, &object);
             }
-            if let Some(record) = self.record(place).filter(|r| !r.sensitive.is_empty())
-                && let Ok(Some(object)) = self.recorded(place)
-            {
+        }
+        for place in self.input.records.with_secrets() {
+            if let (Some(record), Ok(Some(object))) = (self.record(place), self.recorded(place)) {
                 secrets.take_recorded(record, &object);
             }
         }
@@ -46,10 +43,6 @@ impl Desk {
         &mut self,
         nodes: &[Address],
     ) -> Result<Vec<Vec<AttributePath>>, SpecErrors> {
-        let mut blocks = self.estate.nodes.iter().map(|n| &n.typed.schema.block);
-        if self.estate.secrets.is_empty() && !blocks.any(Secrets::are_in) {
-            return Ok(vec![Vec::new(); nodes.len()]);
-        }
         for node in &self.estate.nodes {
             self.spec.know(&node.decl.address, &node.typed.schema);
         }

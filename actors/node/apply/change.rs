@@ -94,7 +94,7 @@ impl Run<'_> {
         let found = now.action;
         let planned = &self.work.subject.frozen.planned;
         if found == Action::NoOp && agreed != Action::Create {
-            let violations = check_result(block, planned, &prior.data);
+            let violations = check_result(node.typed.contract(), planned, &prior.data);
             return match violations.first() {
                 None => Ok(true),
                 Some(v) => Err(Stopped::Differs(format!("nothing is left to do, but {v}"))),
@@ -105,7 +105,7 @@ impl Run<'_> {
             let what = format!("the provider now plans {now} instead of {then}");
             return Err(Stopped::Differs(what));
         }
-        let violations = check_result(block, planned, &now.planned);
+        let violations = check_result(node.typed.contract(), planned, &now.planned);
         let Some(v) = violations.first() else {
             return Ok(false);
         };
@@ -283,7 +283,7 @@ impl Run<'_> {
     /// breaks the rules is an error, as the provider's own are.
     pub(super) fn judge(&mut self, asked: &Asked<'_>, planned: &Data, answer: Applied) -> Made {
         let block = &asked.typed.schema.block;
-        let settled = settle(block, planned, &answer);
+        let settled = settle(asked.typed.contract(), planned, &answer);
         for violation in &settled.tolerated {
             tracing::debug!(address = %self.address, %violation, "an old plugin answers freely");
         }

@@ -12,6 +12,7 @@ use pravo_plan::decide::differing;
 use pravo_plan::written::configurations;
 use pravo_plan::{Reason, Triggers};
 use pravo_state::{Data, Operation, Severity};
+use std::sync::Arc;
 
 /// Finds the object of a node that says which one it is, and records it. From then on the node is
 /// planned as any other that has a record.
@@ -70,7 +71,7 @@ pub(super) async fn adopt(
     };
     record.imported = Some(shown.clone());
     let kept = work.transaction.send(Adopt(record)).await;
-    let kept = kept.map_err(|_| RunError::failed("the transaction ended"))??;
+    let kept = Arc::new(kept.map_err(|_| RunError::failed("the transaction ended"))??);
     refreshed.written = match task.write {
         true => Some(write(&asked, &object).await),
         false => None,

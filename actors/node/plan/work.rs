@@ -10,7 +10,7 @@ use actix::Addr;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, Frozen, Path, ReadKind, Reason};
-use pravo_state::{Address, Data, Mode, Record, Time, TransactionId};
+use pravo_state::{Address, Data, Mode, Name, Record, Time, TransactionId};
 use pravo_store::Kept;
 use std::sync::Arc;
 
@@ -20,11 +20,11 @@ pub(crate) struct PlanWork {
     /// The place of a declared node.
     pub(crate) place: Option<usize>,
     pub(crate) mode: Mode,
-    pub(crate) kind: String,
-    pub(crate) source: String,
+    pub(crate) kind: Name,
+    pub(crate) source: Name,
     pub(crate) typed: Arc<Typed>,
     pub(crate) age: Age,
-    pub(crate) record: Option<Kept<Record>>,
+    pub(crate) record: Option<Arc<Kept<Record>>>,
     /// An earlier walk of this plan read the record, because of this, and found this.
     pub(crate) earlier: Option<(ReadCause, Found)>,
     pub(crate) aim: Aim,
@@ -37,7 +37,7 @@ pub(crate) struct PlanWork {
 /// What the planner knows of a declared node when it starts its actor.
 pub(crate) struct Ticket {
     pub(crate) place: usize,
-    pub(crate) record: Option<Kept<Record>>,
+    pub(crate) record: Option<Arc<Kept<Record>>>,
     pub(crate) earlier: Option<(ReadCause, Found)>,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
@@ -52,8 +52,8 @@ impl Ticket {
             address: node.decl.address.clone(),
             place: Some(self.place),
             mode: node.decl.mode,
-            kind: node.decl.kind.to_string(),
-            source: node.decl.source.to_string(),
+            kind: node.decl.kind.clone(),
+            source: node.decl.source.clone(),
             typed: Arc::clone(&node.typed),
             age: node.age.clone(),
             record: self.record,
@@ -112,7 +112,7 @@ pub(crate) struct Report {
     /// The configuration that was written after it.
     pub(crate) written: Option<Data>,
     /// The record as a read left it, where it was written.
-    pub(crate) kept: Option<Kept<Record>>,
+    pub(crate) kept: Option<Arc<Kept<Record>>>,
     pub(crate) warnings: Vec<String>,
     /// Why the state did not take what was read.
     pub(crate) unrecorded: Option<String>,

@@ -18,8 +18,11 @@ pub(super) fn note(
     estate: &Estate,
     findings: &Findings,
     changes: &mut [Change],
-    frozen: &BTreeMap<Address, Frozen>,
+    frozen: &BTreeMap<Address, Box<Frozen>>,
 ) -> Vec<String> {
+    if !changes.iter().any(ends) {
+        return Vec::new();
+    }
     let turns: Vec<Turn<'_>> = changes
         .iter()
         .map(|change| Turn {
@@ -89,7 +92,7 @@ fn old<'a>(findings: &'a Findings, change: &Change) -> Option<Making<'a>> {
 /// Describes the object that a change makes, where its configuration is wholly known.
 fn new<'a>(
     estate: &'a Estate,
-    frozen: &'a BTreeMap<Address, Frozen>,
+    frozen: &'a BTreeMap<Address, Box<Frozen>>,
     change: &Change,
 ) -> Option<Making<'a>> {
     if !makes(change) {

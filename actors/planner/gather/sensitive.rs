@@ -20,7 +20,8 @@ pub(in crate::planner) async fn mark(
         }
     }
     let mut wanted: Vec<&mut Change> = changes.iter_mut().filter(|c| !c.removed).collect();
-    if !wanted.is_empty() {
+    let has_secrets = !world.estate.secrets.is_empty() || !world.estate.with_secrets.is_empty();
+    if has_secrets && !wanted.is_empty() {
         let addresses = wanted.iter().map(|change| change.address.clone()).collect();
         let found = world.evaluator.send(FindSecrets(addresses)).await;
         let found = found.map_err(|_| ended())?;
@@ -43,6 +44,9 @@ async fn mark_repeated(world: &World, changes: &mut [Change]) -> Result<(), RunE
         if let Some(object) = &change.before {
             secrets.take(&change.schema, object);
         }
+    }
+    if secrets.is_empty() {
+        return Ok(());
     }
     for change in changes {
         let kind = change.schema.implied_type();

@@ -12,7 +12,6 @@ use crate::transaction::Close;
 use crate::world::World;
 use pravo_plan::Reason;
 use pravo_state::{Data, Mode, Status, TransactionKind};
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -98,7 +97,7 @@ impl Walk<'_> {
             Err(error) => Err(error),
             Ok(Planned::Same { .. }) => Ok(None),
             Ok(Planned::Entry(entry)) => {
-                let mut frozen = BTreeMap::new();
+                let mut frozen = Vec::new();
                 let change =
                     gather::declared_change(&estate, &self.findings, place, *entry, &mut frozen);
                 let mut changes = [change];

@@ -8,7 +8,7 @@ use crate::run::RunError;
 use crate::supervision::Who;
 use crate::world::World;
 use pravo_state::Address;
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 use std::rc::Rc;
 
 /// What an actor was started for; a declared node is meant by its place.
@@ -28,7 +28,7 @@ pub(super) struct Crew<'a> {
     /// The numbers of the first actor and of the next. A node may get several actors in one plan.
     first: u64,
     next: u64,
-    at_work: HashMap<u64, Role>,
+    at_work: FxHashMap<u64, Role>,
 }
 
 impl<'a> Crew<'a> {
@@ -38,7 +38,7 @@ impl<'a> Crew<'a> {
             inbox,
             first,
             next: first,
-            at_work: HashMap::new(),
+            at_work: FxHashMap::default(),
         }
     }
 

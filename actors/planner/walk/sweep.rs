@@ -13,6 +13,7 @@ use pravo_plan::{Reason, reach};
 use pravo_state::{Mode, Record, TransactionKind};
 use pravo_store::Kept;
 use std::rc::Rc;
+use std::sync::Arc;
 
 /// Reads at most `limit` records. Answers what that found, and warnings.
 pub(in crate::planner) async fn sweep(
@@ -105,11 +106,11 @@ impl Walk<'_> {
             address: address.clone(),
             place: estate.place(address),
             mode: kept.mode,
-            kind: kept.kind.to_string(),
-            source: kept.provider.to_string(),
+            kind: kept.kind.clone(),
+            source: kept.provider.clone(),
             typed: removed::usable_type(self.world, kept, &provider)?,
             age: estate.age_of(address).clone(),
-            record: Some(kept.clone()),
+            record: Some(Arc::new(kept.clone())),
             earlier: None,
             provider: self.world.provider(&provider, &kept.provider),
             aim: Aim::Read(provider),

@@ -13,7 +13,8 @@ use pravo_plan::Refresh;
 use pravo_plan::reach::{Look, read_cause};
 use pravo_plan::wave::{Outcome, Turn, Wave};
 use pravo_state::Mode;
-use std::collections::{HashSet, VecDeque};
+use rustc_hash::FxHashSet;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// What waits for an actor in one wave.
@@ -24,7 +25,7 @@ struct Queue {
     /// Inputs of planned nodes, whose records may be due.
     inputs: VecDeque<usize>,
     /// All that ever stood in `inputs`.
-    seen: HashSet<usize>,
+    seen: FxHashSet<usize>,
 }
 
 impl Walk<'_> {
@@ -41,6 +42,9 @@ impl Walk<'_> {
                     record.and_then(|record| record.refreshed_at)
                 });
             }
+            self.findings
+                .suspects
+                .get_or_insert_with(|| suspects.iter().map(|(place, _)| *place).collect());
             wave.begin(&suspects, &changed);
             changed = self.run(&mut wave).await?;
             self.messages = wave.messages();
@@ -153,11 +157,7 @@ impl Walk<'_> {
             lock: None,
             provider_config: None,
         };
-        read_cause(
-            self.findings.records.get(address)?,
-            &look,
-            self.findings.now,
-        )?;
+        read_cause(self.findings.records.at(place)?, &look, self.findings.now)?;
         let key = &node.decl.provider_key;
         self.world.run_errands(Reader::Instance(key)).await.ok()?;
         let provider = self

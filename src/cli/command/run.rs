@@ -44,7 +44,8 @@ pub(super) enum Footing<'a> {
 pub(super) struct Run {
     session: Option<Arc<Session>>,
     screen: Option<JoinHandle<()>>,
-    settle: Sender<Sender<bool>>,
+    /// The screen ends when this is gone.
+    settle: Option<Sender<Sender<bool>>>,
     question: Question,
     pub(super) locker: Locker,
     pub(super) seal: Option<Arc<Sealed>>,
@@ -77,6 +78,9 @@ impl Run {
         options: Options,
         footing: Footing<'_>,
     ) -> Result<Self, Failure> {
+        if !matches!(footing, Footing::Unfinished) {
+            specification.load_ahead();
+        }
         let outside = context.outside();
         let started = std::time::Instant::now();
         let (found, seal) = context.open_with_seal(&specification.settings().state)?;
@@ -136,7 +140,7 @@ impl Run {
         Ok(Self {
             session: Some(session),
             screen: Some(printer),
-            settle,
+            settle: Some(settle),
             question,
             locker,
             seal,
@@ -227,7 +231,8 @@ impl Run {
     /// Waits until all progress so far is printed, and ends it with an empty line if there is any.
     pub(super) fn settle(&self, screen: Screen) {
         let (answer, answered) = crossbeam_channel::bounded(1);
-        if self.settle.send(answer).is_ok() && answered.recv().unwrap_or(false) {
+        let is_asked = self.settle.as_ref().is_some_and(|s| s.send(answer).is_ok());
+        if is_asked && answered.recv().unwrap_or(false) {
             screen.progress("");
         }
     }
@@ -238,8 +243,12 @@ impl Run {
     }
 
     fn end(&mut self) {
-        drop(self.session.take());
+        // The thread that hears signals may hold the session at this moment, and ends it then.
+        if let Some(session) = self.session.take().and_then(Arc::into_inner) {
+            session.leave();
+        }
         if let Some(screen) = self.screen.take() {
+            self.settle = None;
             // A screen that panicked has nothing more to print.
             let _ = screen.join();
         }

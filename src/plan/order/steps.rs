@@ -1,6 +1,6 @@
 //! The steps of an apply, and who waits for whom.
 
-use super::{Graph, knots, sorted};
+use super::{Edges, Graph, knots, sorted};
 use pravo_state::Address;
 use std::collections::HashMap;
 
@@ -133,8 +133,8 @@ pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Addr
     steps.resize(count, Step::Pass);
     Ok(Order {
         steps,
-        waits: before.iter().map(Vec::len).collect(),
-        followers,
+        waits: (0..count).map(|at| before[at].len()).collect(),
+        followers: (0..count).map(|at| followers[at].to_vec()).collect(),
     })
 }
 
@@ -224,11 +224,8 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
 }
 
 /// For each step, those before it and those after it.
-fn neighbours(count: usize, edges: &[Edge]) -> (Vec<Vec<usize>>, Vec<Vec<usize>>) {
-    let (mut before, mut after) = (vec![Vec::new(); count], vec![Vec::new(); count]);
-    for edge in edges {
-        before[edge.then].push(edge.first);
-        after[edge.first].push(edge.then);
-    }
-    (before, after)
+fn neighbours(count: usize, edges: &[Edge]) -> (Edges, Edges) {
+    let pairs = edges.iter().map(|edge| (edge.first, edge.then));
+    let after = Edges::of(count, pairs);
+    (after.reversed(), after)
 }

@@ -9,7 +9,7 @@ use pravo_proto::tfplugin6 as wire;
 use pravo_proto::types;
 use pravo_state::{Data, Diagnostic, Schema, Type};
 use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 /// The version that plugins are told their host has. They decide by it what the host can do, so it
 /// is that of a host with the same abilities.
@@ -22,6 +22,13 @@ impl Client {
     /// # Errors
     /// When the call fails, or a schema breaks the protocol's rules.
     pub async fn schema(&self) -> Result<Arc<Offer>, CallError> {
+        match self.0.offer.get() {
+            Some(offer) => Ok(Arc::clone(offer)),
+            None => Box::pin(self.ask_schema()).await,
+        }
+    }
+
+    async fn ask_schema(&self) -> Result<Arc<Offer>, CallError> {
         let offer = self.0.offer.get_or_try_init(|| async {
             let channel = self.0.channel.clone();
             let answer = match self.0.protocol {
@@ -57,7 +64,16 @@ impl Client {
             };
             answer.identity_schemas.into_iter().map(one).collect()
         };
-        self.0.identities.get_or_try_init(ask).await
+        Box::pin(self.0.identities.get_or_try_init(ask)).await
+    }
+
+    /// The type of the objects of a resource. It is kept, as a large one is slow to make.
+    pub(super) fn type_of(&self, name: &str, schema: &Schema) -> Arc<Type> {
+        let mut types = self.0.types.lock().unwrap_or_else(PoisonError::into_inner);
+        if !types.contains_key(name) {
+            types.insert(name.to_owned(), Arc::new(schema.block.implied_type()));
+        }
+        Arc::clone(&types[name])
     }
 
     /// The schema of a type, out of the table that `word` names.

@@ -23,7 +23,7 @@ impl Client {
     ) -> Result<Vec<Diagnostic>, CallError> {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = schema.block.implied_type();
+        let of = self.type_of(kind, schema);
         let request = wire::validate_resource_config::Request {
             type_name: kind.to_owned(),
             config: to_wire("the configuration", config, &of)?,
@@ -47,7 +47,7 @@ impl Client {
     ) -> Result<Upgraded, CallError> {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = schema.block.implied_type();
+        let of = self.type_of(kind, schema);
         if version > schema.version {
             return Err(CallError::Newer {
                 plugin: self.0.plugin.clone(),
@@ -86,7 +86,7 @@ impl Client {
         let offer = self.schema().await?;
         let kind = request.kind.as_str();
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = schema.block.implied_type();
+        let of = self.type_of(kind, schema);
         let identity = request.identity.as_ref();
         let request = wire::read_resource::Request {
             type_name: kind.to_owned(),
@@ -122,7 +122,7 @@ impl Client {
         let offer = self.schema().await?;
         let kind = request.kind.as_str();
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = schema.block.implied_type();
+        let of = self.type_of(kind, schema);
         let identity = request.identity.as_ref();
         let request = wire::plan_resource_change::Request {
             type_name: kind.to_owned(),
@@ -161,7 +161,7 @@ impl Client {
         let offer = self.schema().await?;
         let kind = request.kind.as_str();
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = schema.block.implied_type();
+        let of = self.type_of(kind, schema);
         let identity = request.identity.as_ref();
         let request = wire::apply_resource_change::Request {
             type_name: kind.to_owned(),
@@ -215,7 +215,7 @@ impl Client {
             let other = imported.type_name;
             return Err(self.breach(format!("gave a {other:?} for the import of a {kind}")));
         }
-        let of = schema.block.implied_type();
+        let of = self.type_of(kind, schema);
         let state = self.read_value("an object", imported.state.as_ref(), &of)?;
         if state.is_null() {
             return Err(self.breach("gave no object for an import"));

@@ -1,9 +1,9 @@
 //! What is to be recorded after a change, whatever the plugin answered.
 
 use super::values::{check_result, clear_write_only, report_write_only, unknowns};
-use super::{Report, Violation};
+use super::{Report, Typed, Violation};
 use crate::Applied;
-use pravo_state::{AttributePath, Block, Data, Severity};
+use pravo_state::{AttributePath, Data, Severity};
 
 /// An answer to a change, made fit to be recorded.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,10 +18,9 @@ pub struct Settled {
 
 /// Judges the answer to a change by its plan. The caller then records, by whether there were
 /// errors of the plugin or of this, the object, the prior one, or nothing.
-pub fn settle(block: &Block, planned: &Data, answer: &Applied) -> Settled {
+pub fn settle((block, of): Typed<'_>, planned: &Data, answer: &Applied) -> Settled {
     let mut errors = Report::default();
-    let of = block.implied_type();
-    for path in unknowns(&answer.state, &of) {
+    for path in unknowns(&answer.state, of) {
         errors.add(&path, "is still unknown after the change");
     }
     let mut state = without_unknowns(answer.state.clone());
@@ -36,7 +35,7 @@ pub fn settle(block: &Block, planned: &Data, answer: &Applied) -> Settled {
     };
     let mut tolerated = Vec::new();
     if !failed(&errors) && !planned.is_null() && !state.is_null() {
-        let broken = check_result(block, planned, &state);
+        let broken = check_result((block, of), planned, &state);
         match answer.legacy {
             true => tolerated = broken,
             false => errors.0.extend(broken),

@@ -1,18 +1,22 @@
 //! What a planned object may hold.
 
 use super::equal::{at, at_index, at_key, element, is_null, items, keys, part};
-use super::{Report, Violation};
+use super::{Report, Typed, Violation};
 use pravo_proto::value::canonical;
 use pravo_state::{Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting};
 
 /// What a plan breaks: it may set what the configuration leaves to the provider, and keep a prior
 /// value that means the same as the configured one; everything else must be as configured. Neither
 /// configuration nor plan is null: a delete has no such plan.
-pub fn check_plan(block: &Block, prior: &Data, config: &Data, planned: &Data) -> Vec<Violation> {
+pub fn check_plan(
+    (block, of): Typed<'_>,
+    prior: &Data,
+    config: &Data,
+    planned: &Data,
+) -> Vec<Violation> {
     let mut report = Report::default();
     let root = AttributePath::default();
-    let of = block.implied_type();
-    let all = [prior, config, planned].map(|value| canonical(value, &of));
+    let all = [prior, config, planned].map(|value| canonical(value, of));
     match all {
         [Ok(prior), Ok(config), Ok(planned)] => {
             report.block(&root, block, [&prior, &config, &planned]);

@@ -262,7 +262,12 @@ const PLANS: &[(&str, &str, &str, &str)] = &[
 #[test]
 fn plans_keep_to_the_configuration() {
     for (prior, config, planned, expected) in PLANS {
-        let broken = check_plan(&block(), &full(prior), &full(config), &full(planned));
+        let broken = check_plan(
+            (&block(), &block().implied_type()),
+            &full(prior),
+            &full(config),
+            &full(planned),
+        );
         let expected = expected.replace("DIFFERS", DIFFERS).replace("UNSET", UNSET);
         assert_eq!(lines(&broken), expected, "{prior} {config} {planned}");
     }
@@ -395,7 +400,11 @@ const RESULTS: &[(&str, &str, &str)] = &[
 #[test]
 fn results_keep_to_the_plan() {
     for (planned, actual, expected) in RESULTS {
-        let broken = check_result(&block(), &full(planned), &full(actual));
+        let broken = check_result(
+            (&block(), &block().implied_type()),
+            &full(planned),
+            &full(actual),
+        );
         assert_eq!(lines(&broken), *expected, "{planned} {actual}");
     }
 }
@@ -439,14 +448,22 @@ fn open_parts_of_a_type_take_anything() {
             differs,
         ),
     ] {
-        let broken = check_result(&block(), &planned, &actual);
+        let broken = check_result((&block(), &block().implied_type()), &planned, &actual);
         assert_eq!(lines(&broken), expected, "{planned:?} {actual:?}");
     }
     // A plan may say more of a type than the configuration does.
     let config = full(r#"{"any":{"a":"?","b":null}}"#);
     let typed = r#"["object",{"a":"string","b":"number"}]"#;
     let planned = any(typed, r#"{"a":"?","b":null}"#);
-    assert_eq!(check_plan(&block(), &Data::Null, &config, &planned), []);
+    assert_eq!(
+        check_plan(
+            (&block(), &block().implied_type()),
+            &Data::Null,
+            &config,
+            &planned
+        ),
+        []
+    );
 }
 
 fn applied(state: Data, legacy: bool, failed: bool) -> Applied {
@@ -514,7 +531,7 @@ fn answers_are_settled() {
         ),
     ] {
         let answer = applied(full(state), legacy, failed);
-        let settled = settle(&block(), &full(planned), &answer);
+        let settled = settle((&block(), &block().implied_type()), &full(planned), &answer);
         assert_eq!(lines(&settled.errors), errors, "{planned} {state}");
         assert_eq!(lines(&settled.tolerated), tolerated, "{planned} {state}");
         assert!(settled.state.is_wholly_known());
@@ -536,8 +553,17 @@ fn unknown_places_are_found() {
 fn violations_show_no_values() {
     let secret = r#"{"b":"hunter2","map":{"k":"hunter2"}}"#;
     let other = r#"{"b":"hunter3","map":{"k":"hunter3"}}"#;
-    let plan = check_plan(&block(), &Data::Null, &full(secret), &full(other));
-    let result = check_result(&block(), &full(secret), &full(other));
+    let plan = check_plan(
+        (&block(), &block().implied_type()),
+        &Data::Null,
+        &full(secret),
+        &full(other),
+    );
+    let result = check_result(
+        (&block(), &block().implied_type()),
+        &full(secret),
+        &full(other),
+    );
     assert_eq!(plan.len() + result.len(), 4);
     assert!(!(lines(&plan) + &lines(&result)).contains("hunter"));
 }

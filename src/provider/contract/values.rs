@@ -2,7 +2,7 @@
 
 use super::equal::{at, at_index, at_key, element, is_null, items, keys, own_type, part};
 use super::sets::match_up;
-use super::{Report, Violation};
+use super::{Report, Typed, Violation};
 use pravo_proto::value::canonical;
 use pravo_state::{
     Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting, Type,
@@ -10,10 +10,9 @@ use pravo_state::{
 
 /// Where an object differs from the planned one: what was known must be the same, what was unknown
 /// may be anything. It compares a result with its plan, and a plan made again with the first one.
-pub fn check_result(block: &Block, planned: &Data, actual: &Data) -> Vec<Violation> {
+pub fn check_result((block, of): Typed<'_>, planned: &Data, actual: &Data) -> Vec<Violation> {
     let mut report = Report::default();
-    let of = block.implied_type();
-    match (canonical(planned, &of), canonical(actual, &of)) {
+    match (canonical(planned, of), canonical(actual, of)) {
         (Ok(planned), Ok(actual)) => {
             report.result_block(&AttributePath::default(), block, &planned, &actual);
         }

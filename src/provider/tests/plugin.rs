@@ -210,7 +210,12 @@ async fn an_object_lives_and_dies_in_both_versions() {
         };
         let planned = client.plan(&request).await.unwrap();
         assert_eq!(planned.private, (0..=255).collect::<Vec<u8>>());
-        let broken = contract::check_plan(&schema.block, &Data::Null, &config, &planned.planned);
+        let broken = contract::check_plan(
+            (&schema.block, &schema.block.implied_type()),
+            &Data::Null,
+            &config,
+            &planned.planned,
+        );
         assert_eq!(broken, []);
         let request = ApplyRequest {
             kind: KIND.into(),
@@ -228,7 +233,11 @@ async fn an_object_lives_and_dies_in_both_versions() {
         let expected = "nulls=[true, false, false] private=256 identity=3 \
                         secret=String(\"token\")";
         assert_eq!(seen, expected);
-        let settled = contract::settle(&schema.block, &planned.planned, &applied);
+        let settled = contract::settle(
+            (&schema.block, &schema.block.implied_type()),
+            &planned.planned,
+            &applied,
+        );
         assert_eq!((settled.errors, settled.tolerated), (vec![], vec![]));
         let request = ReadRequest {
             kind: KIND.into(),
@@ -485,7 +494,11 @@ async fn errors_and_objects_come_together() {
     };
     let applied = client.apply(&request).await.unwrap();
     assert_eq!(applied.diagnostics[0].summary, "Half done");
-    let settled = contract::settle(&schema.block, &config, &applied);
+    let settled = contract::settle(
+        (&schema.block, &schema.block.implied_type()),
+        &config,
+        &applied,
+    );
     assert_eq!(
         settled.errors[0].to_string(),
         "seen: is still unknown after the change"

@@ -1,11 +1,11 @@
 //! Which found thing a path leads to: a tree of all their paths.
 
 use super::{Step, Target};
-use std::collections::HashMap;
+use rustc_hash::FxHashMap;
 
 /// The paths of all found things, as a tree.
 pub(super) struct Index<S> {
-    children: HashMap<(usize, S), usize>,
+    children: FxHashMap<(usize, S), usize>,
     /// Per tree node: what was found there, and the tree nodes below it in order.
     nodes: Vec<Entry>,
 }
@@ -53,7 +53,7 @@ pub(super) enum Held {
 impl<S> Default for Index<S> {
     fn default() -> Self {
         Self {
-            children: HashMap::new(),
+            children: FxHashMap::default(),
             nodes: Vec::new(),
         }
     }

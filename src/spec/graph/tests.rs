@@ -6,7 +6,7 @@ use pravo_state::{Address, Step as AddressStep};
 
 /// `PATH: TARGET, TARGET` a line: what the value at a path refers to; `=` before a target that it
 /// is built from.
-struct Written(HashMap<Vec<AddressStep>, Vec<Reference<AddressStep>>>);
+struct Written(FxHashMap<Vec<AddressStep>, Vec<Reference<AddressStep>>>);
 
 fn path(text: &str) -> Vec<AddressStep> {
     let steps = text

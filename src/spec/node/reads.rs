@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub struct AttributeReads {
     names: Vec<String>,
     /// The reader, the node that is read, and a place in `names`; sorted by the first two.
-    edges: Vec<[usize; 3]>,
+    edges: Vec<[u32; 3]>,
 }
 
 impl AttributeReads {
@@ -19,6 +19,7 @@ impl AttributeReads {
             self.names.push(attribute.to_owned());
             self.names.len() - 1
         });
+        let [reader, read, name] = [reader, read, name].map(|number| number as u32);
         let at = self
             .edges
             .partition_point(|[a, b, _]| (*a, *b) <= (reader, read));
@@ -27,6 +28,7 @@ impl AttributeReads {
 
     /// Whether the edge reads everything, or an attribute that passes the test.
     pub fn any(&self, reader: usize, read: usize, test: impl Fn(&str) -> bool) -> bool {
+        let (reader, read) = (reader as u32, read as u32);
         let first = self
             .edges
             .partition_point(|[a, b, _]| (*a, *b) < (reader, read));
@@ -34,6 +36,6 @@ impl AttributeReads {
         let mut own = edges
             .take_while(|[a, b, _]| (*a, *b) == (reader, read))
             .peekable();
-        own.peek().is_none() || own.any(|[.., name]| test(&self.names[*name]))
+        own.peek().is_none() || own.any(|[.., name]| test(&self.names[*name as usize]))
     }
 }

@@ -19,7 +19,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(25);
 const LONGEST_PAUSE: Duration = Duration::from_millis(400);
 
 /// How many locks are taken or given back at once.
-const AT_ONCE: usize = 16;
+const AT_ONCE: usize = 32;
 
 /// The locks got so far, and why there are not more.
 type Attempt = (Vec<HeldLock>, Option<Refusal>);

@@ -14,6 +14,9 @@ use std::time::{Duration, Instant};
 /// How often the live view is drawn.
 const FRAME: Duration = Duration::from_millis(200);
 
+/// How long events gather after one was shown. Waking this thread for each would slow the engine.
+const PAUSE: Duration = Duration::from_millis(2);
+
 pub(super) struct Printer {
     screen: Screen,
     verbose: bool,
@@ -40,8 +43,8 @@ impl Printer {
         }
     }
 
-    /// Prints events until the engine has ended. Whoever sends through `asked` hears, once all
-    /// events so far are printed, whether there were lines.
+    /// Prints events until the engine has ended or nobody can ask any more. Whoever sends through
+    /// `asked` hears, once all events so far are printed, whether there were lines.
     pub(super) fn run(mut self, events: &Receiver<Event>, asked: &Receiver<Sender<bool>>) {
         let frames = if self.live.is_some() {
             tick(FRAME)
@@ -51,7 +54,11 @@ impl Printer {
         loop {
             select! {
                 recv(events) -> event => match event {
-                    Ok(event) => self.show(&event),
+                    Ok(event) => {
+                        self.show(&event);
+                        std::thread::sleep(PAUSE);
+                        events.try_iter().take(events.len()).for_each(|event| self.show(&event));
+                    }
                     Err(_) => break,
                 },
                 recv(frames) -> _ => self.draw(),

@@ -8,7 +8,11 @@ use pravo_programs::estate::estate;
 use pravo_state::Address;
 
 /// The same specification with only these nodes evaluated; nothing where it can't be resumed.
-pub(super) fn of(spec: &Specification, options: &LoadOptions, expected: &[Address]) -> Option<Specification> {
+pub(super) fn of(
+    spec: &Specification,
+    options: &LoadOptions,
+    expected: &[Address],
+) -> Option<Specification> {
     let outline = spec.outline();
     let rest = outline.resumable.clone()?;
     let view = crate::load::unevaluated(&Disk::default(), options).unwrap();
@@ -33,7 +37,14 @@ pub(super) fn cover_for(spec: &mut Specification, line: &str) {
 
 fn resumed(root: &Root, spec: &Specification, expected: &[Address]) -> Option<Specification> {
     let root = root.0.clone();
-    of(spec, &LoadOptions { root, ..LoadOptions::default() }, expected)
+    of(
+        spec,
+        &LoadOptions {
+            root,
+            ..LoadOptions::default()
+        },
+        expected,
+    )
 }
 
 /// These nodes and all that they depend on, each after what it depends on.
@@ -74,7 +85,10 @@ fn walk(spec: &mut Specification, nodes: &[Address], seed: u64) -> Vec<String> {
 /// `PRAVO_CASES` in the environment says how many specifications are looked at.
 #[test]
 fn random_specifications_answer_the_same_in_parts() {
-    #[expect(clippy::disallowed_methods, reason = "only whoever runs the tests decides this")]
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "only whoever runs the tests decides this"
+    )]
     let cases = std::env::var("PRAVO_CASES").map_or(300, |text| text.parse().unwrap());
     let root = unpack("resumed", &[]);
     let (mut in_part, mut widened) = (0, 0);
@@ -83,7 +97,11 @@ fn random_specifications_answer_the_same_in_parts() {
         let Ok(mut whole) = load(&root, &files) else {
             continue;
         };
-        let pick = |number: u64| whole.nodes()[number as usize % whole.nodes().len()].address.clone();
+        let pick = |number: u64| {
+            whole.nodes()[number as usize % whole.nodes().len()]
+                .address
+                .clone()
+        };
         let (expected, other) = ([pick(seed), pick(seed / 7)], [pick(seed / 3)]);
         let Some(mut part) = resumed(&root, &whole, &expected) else {
             continue;
@@ -91,11 +109,23 @@ fn random_specifications_answer_the_same_in_parts() {
         for nodes in [&expected[..], &other] {
             let nodes = with_inputs(&whole, nodes);
             let said = walk(&mut part, &nodes, seed);
-            assert_eq!(said, walk(&mut whole, &nodes, seed), "seed {seed}:\n{}", files.concat());
-            *if part.refill.covers_all() { &mut widened } else { &mut in_part } += 1;
+            assert_eq!(
+                said,
+                walk(&mut whole, &nodes, seed),
+                "seed {seed}:\n{}",
+                files.concat()
+            );
+            *if part.refill.covers_all() {
+                &mut widened
+            } else {
+                &mut in_part
+            } += 1;
         }
     }
-    assert!(in_part > cases / 5 && widened > cases / 20, "{in_part}, {widened}");
+    assert!(
+        in_part > cases / 5 && widened > cases / 20,
+        "{in_part}, {widened}"
+    );
 }
 
 #[test]
@@ -113,7 +143,11 @@ fn only_what_the_expected_nodes_read_is_evaluated() {
     let mut evaluated = Vec::new();
     for node in whole.nodes() {
         let path = part.view.path_of(&node.address);
-        if part.view.vertex(&path).is_some_and(|v| part.view.ev.is_final(v)) {
+        if part
+            .view
+            .vertex(&path)
+            .is_some_and(|v| part.view.ev.is_final(v))
+        {
             evaluated.push(node.address.as_str());
         }
     }
