@@ -115,11 +115,10 @@ fn random_specifications_answer_the_same_in_parts() {
                 "seed {seed}:\n{}",
                 files.concat()
             );
-            *if part.refill.covers_all() {
-                &mut widened
-            } else {
-                &mut in_part
-            } += 1;
+            match part.refill.covers_all() {
+                true => widened += 1,
+                false => in_part += 1,
+            }
         }
     }
     assert!(
