@@ -36,6 +36,7 @@ fn trace() {
     tracing_subscriber::fmt()
         .with_env_filter(tracing_subscriber::EnvFilter::new(filter))
         .with_writer(std::io::stderr)
+        .with_ansi(outside::stderr_is_terminal() && outside::variable("NO_COLOR").is_none())
         .finish()
         .with(without_sdk)
         .init();

@@ -138,6 +138,7 @@ fn secrets_stand_in_no_text_no_log_and_no_readable_file() {
         let output = command.output().unwrap();
         let (out, err) = (text(&output.stdout), text(&output.stderr));
         assert_eq!(output.status.success(), !may_fail, "{words}\n{out}{err}");
+        assert!(!err.contains('\x1b'), "{words}: colours in a pipe");
         printed.push((words, format!("{out}{err}")));
         if *words == "apply -auto-approve" {
             secrets = passwords(&world);
