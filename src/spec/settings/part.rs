@@ -157,7 +157,9 @@ impl File {
                         import.pos
                     };
                     let end = at(spec.path_pos) + tree.text(spec.path).len();
-                    unused.push(at(start)..end);
+                    let after = text[end..].trim_start_matches([' ', '\t']);
+                    let with_comma = after.strip_prefix(',').unwrap_or(after);
+                    unused.push(at(start)..text.len() - with_comma.len());
                 }
             }
         }

@@ -97,6 +97,27 @@ fn settings_are_read_whatever_is_wrong_elsewhere() {
 }
 
 #[test]
+fn settings_are_read_however_the_imports_of_the_rest_are_written() {
+    for imports in [
+        "import (LIST, MATH, PRAVO)",
+        "import (PRAVO, LIST , MATH,)",
+        "import (\n\tLIST, // sorts\n\tPRAVO,\n\tMATH,\n)",
+        "import (\r\n\tLIST\r\n\tMATH\r\n\tPRAVO\r\n)",
+        "import LIST, import PRAVO, import MATH",
+        "import (LIST, MATH), import PRAVO",
+    ] {
+        let imports = imports
+            .replace("LIST", "\"list\"")
+            .replace("MATH", "m \"math\"")
+            .replace("PRAVO", "\"pravo.dev/pravo\"");
+        let (form, rest) = (FORMS[2], "net: list.Sum([m.Pi]) & 1");
+        let text = format!("package root\n{imports}\n{form}\n{rest}\n");
+        let (_folder, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
+        assert_eq!(place(loaded), Ok("kept".to_owned()), "{text}");
+    }
+}
+
+#[test]
 fn a_fault_in_what_settings_need_is_an_error_and_never_another_place() {
     for text in [
         "$settings: state: path: \"kept\nnet: 1",
