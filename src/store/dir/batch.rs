@@ -110,10 +110,7 @@ impl Root {
         let is_synced = self.sync_batch(puts.len());
         let name = |(put, staged): (&Put, Option<Staged<'_>>)| match staged? {
             Staged::New(file) if is_synced => unnamed::link(&file, &self.path_of(&put.key)).map(Ok),
-            Staged::Over(mut swap) if is_synced => {
-                let named = swap.name(true);
-                Some(swap.end().and(named))
-            }
+            Staged::Over(swap) if is_synced => Some(swap.run(|swap| swap.name(true))),
             Staged::New(_) => None,
             Staged::Over(swap) => swap.end().err().map(Err),
         };

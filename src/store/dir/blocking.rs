@@ -231,14 +231,9 @@ impl Root {
             .is_local()
             .then(|| Swap::hold_linked(self, target.clone()));
         let done = match linked.flatten() {
-            Some(mut swap) => {
-                let done = swap
-                    .finds(version)
-                    .and_then(|finds| Ok(finds && unlink(&mut swap)?));
-                swap.end()
-                    .and(done)
-                    .map_err(|error| self.unwritten(key, error))?
-            }
+            Some(swap) => swap
+                .run(|swap| Ok(swap.finds(version)? && unlink(swap)?))
+                .map_err(|error| self.unwritten(key, error))?,
             None => self.if_match(key, version, unlink)?,
         };
         // A lock that comes back after a power cut is stale: its process is gone.

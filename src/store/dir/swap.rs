@@ -38,9 +38,7 @@ pub(super) fn under<T>(
     target: PathBuf,
     work: impl FnOnce(&mut Swap<'_>) -> io::Result<T>,
 ) -> io::Result<T> {
-    let mut swap = Swap::hold(root, target, PATIENCE)?;
-    let done = work(&mut swap);
-    swap.end().and(done)
+    Swap::hold(root, target, PATIENCE)?.run(work)
 }
 
 impl<'a> Swap<'a> {
@@ -68,6 +66,12 @@ impl<'a> Swap<'a> {
             file,
             is_renamed: false,
         })
+    }
+
+    /// Does the work, then ends the swap, also if the work failed.
+    pub(super) fn run<T>(mut self, work: impl FnOnce(&mut Self) -> io::Result<T>) -> io::Result<T> {
+        let done = work(&mut self);
+        self.end().and(done)
     }
 
     /// Removes the file unless it got its name.
