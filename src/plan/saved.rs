@@ -35,10 +35,14 @@ pub struct Inputs {
 impl Inputs {
     /// Names the files that are not as they were, a line each.
     pub fn changed_files(&self, now: &BTreeMap<String, String>) -> Vec<String> {
+        // A plan of an earlier release names no files.
+        if self.files.is_empty() {
+            return Vec::new();
+        }
         let paths = BTreeSet::from_iter(self.files.keys().chain(now.keys()));
         let line = |path: &String| {
             let what = match (self.files.get(path), now.get(path)) {
-                (was, is) if was == is || self.files.is_empty() => return None,
+                (was, is) if was == is => return None,
                 (None, _) => "was added",
                 (_, None) => "was removed",
                 _ => "changed",
