@@ -46,7 +46,7 @@ impl Typed {
         })
     }
 
-    /// What the answers of a provider are checked by.
+    /// Returns the block and the type, which the checks of a provider's answers need.
     pub(crate) fn contract(&self) -> pravo_provider::contract::Typed<'_> {
         (&self.schema.block, &self.kind)
     }

@@ -6,8 +6,9 @@
 //! It holds the values that nodes have settled on ([`desk::Desk`]) and answers what follows from
 //! them for the nodes it is asked about. Whose turn it is, the messages of a wave decide.
 //!
-//! It shares the thread of the other actors, as most answers take less time than waking another
-//! thread. Only the pass over all nodes runs elsewhere, so that an interrupt is heard meanwhile.
+//! The evaluator runs on the thread of the other actors, because waking another thread takes
+//! longer than most answers. Only the survey runs on a second thread, so that it blocks no
+//! interrupt.
 
 pub(crate) mod desk;
 pub(crate) mod errands;

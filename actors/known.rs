@@ -40,7 +40,7 @@ impl Known {
         self.declared[place].as_deref()
     }
 
-    /// The same, to be kept.
+    /// Returns a shared pointer to the record of the node at a place.
     pub(crate) fn shared(&self, place: usize) -> Option<Arc<Kept<Record>>> {
         self.declared[place].clone()
     }

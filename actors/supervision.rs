@@ -29,7 +29,7 @@ pub(crate) struct Ended {
 /// Reports the end of the actor that holds it.
 pub(crate) struct EndGuard {
     who: Who,
-    /// Nothing once the actor has reported by itself.
+    /// The receiver of [`Ended`]; `None` after [`EndGuard::dismiss`].
     reply_to: Option<Recipient<Ended>>,
 }
 

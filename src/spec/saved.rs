@@ -67,7 +67,7 @@ pub(crate) struct Outline {
     pub(crate) counts: Counts,
     pub(crate) rules: Rules,
     pub(crate) fingerprint: Fingerprint,
-    /// Nothing where a load has to evaluate everything again.
+    /// The data for evaluating only a part; `None` if a load has to evaluate everything.
     pub(crate) resumable: Option<Resumable>,
 }
 

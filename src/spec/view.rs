@@ -55,7 +55,7 @@ pub(crate) struct View {
     guards: Guards,
     builders: Vec<Label>,
     directory: String,
-    /// How messages name each file. Every attribute that is extracted asks for that.
+    /// The name of each file in messages. Cached, because every extracted attribute needs it.
     files: RefCell<FxHashMap<Arc<str>, Option<Name>>>,
     /// Whether resources may lack required fields.
     pub(crate) unfinished: bool,

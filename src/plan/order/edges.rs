@@ -5,7 +5,7 @@ use std::ops::Index;
 /// For each node, by its place, the places of its neighbours.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Edges {
-    /// Where the neighbours of each node end in `to`.
+    /// The index in `to` behind the last neighbour of each node.
     ends: Vec<usize>,
     to: Vec<usize>,
 }
@@ -17,12 +17,12 @@ impl Edges {
         self.ends.push(self.to.len());
     }
 
-    /// How many nodes there are.
+    /// Counts the nodes.
     pub(super) fn len(&self) -> usize {
         self.ends.len()
     }
 
-    /// The edges between so many nodes, each from one to another. Neighbours keep their order.
+    /// Builds the edges of `count` nodes from pairs `(from, to)`, and keeps their order.
     pub(super) fn of(count: usize, edges: impl Iterator<Item = (usize, usize)> + Clone) -> Self {
         let mut next = vec![0; count];
         edges.clone().for_each(|(from, _)| next[from] += 1);

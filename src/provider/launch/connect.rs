@@ -54,7 +54,7 @@ pub(crate) async fn connect(place: Place, tls: Option<TlsConnector>) -> Result<C
         .handshake(stream)
         .await;
     let (sender, connection) = opened.map_err(|error| innermost(&error))?;
-    // Each call hears by itself of a connection that broke.
+    // Ignores the result, because each call gets its own error when the connection breaks.
     tokio::spawn(connection);
     Ok(Channel(sender))
 }

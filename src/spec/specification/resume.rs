@@ -12,7 +12,7 @@ use crate::view::{Path, View};
 use pravo_state::Address;
 use serde::{Deserialize, Serialize};
 
-/// What an outline holds besides the declarations, for [`Specification::resume`].
+/// The part of an outline that only [`Specification::resume`] needs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Resumable {
     /// The numbers of the nodes that are built from other nodes.
@@ -158,7 +158,7 @@ fn fill_outside(
     });
     let (mut found, answers) = (found.collect::<Vec<_>>(), &mut Answers::default());
     loop {
-        // One that is not there yet comes with the value of another.
+        // Skips those whose names need the value of another; a later round fills them.
         let is_there = |thing: &mut Found| view.evaluated(&thing.path).is_some();
         let there: Vec<Found> = found.extract_if(.., is_there).collect();
         if !(environment.fill((view, refill), &there, answers)?

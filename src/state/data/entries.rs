@@ -74,7 +74,7 @@ impl Entries {
         self.0.retain(|(name, value)| keeps(name, value));
     }
 
-    /// How many there are.
+    /// Counts the entries.
     pub fn len(&self) -> usize {
         self.0.len()
     }
@@ -112,7 +112,7 @@ impl Entries {
     }
 }
 
-/// Of entries with one name the last counts.
+/// Sorts the entries by name, and keeps the last value of a repeated name.
 impl<K: Into<Name>> FromIterator<(K, Data)> for Entries {
     fn from_iter<I: IntoIterator<Item = (K, Data)>>(entries: I) -> Self {
         let entries = entries.into_iter().map(|(key, value)| (key.into(), value));

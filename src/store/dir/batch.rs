@@ -45,9 +45,9 @@ enum Staged<'a> {
 #[derive(Default)]
 pub(super) struct Batches {
     pub(super) queue: Queue<Waiting>,
-    /// How many were asked for.
+    /// The number of writes so far.
     count: AtomicUsize,
-    /// How many wait for the disk by themselves.
+    /// The number of writes that are running outside a batch.
     pub(super) alone: AtomicUsize,
     /// No batch is begun before this moment.
     paused_until: Mutex<Option<Instant>>,

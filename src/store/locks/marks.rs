@@ -17,7 +17,7 @@ const CREATING: &str = "creating";
 /// The field that says that this holds only if the journal of the transaction names the node.
 const JOURNALED: &str = "journaled";
 
-/// How many creates are worth a journal.
+/// The number of creates from which an apply uses a journal.
 const MANY: usize = 128;
 
 /// The journal of an apply, and the nodes that the apply is going to create.
@@ -82,7 +82,7 @@ impl Locker {
     /// The note outlives a power cut. Answers whether the lock was renewed for it.
     ///
     /// # Errors
-    /// That the lock is lost, or that nobody knows.
+    /// Fails if the lock is lost, or if the state does not confirm the write.
     pub async fn mark_create(
         &self,
         held: &mut HeldLock,

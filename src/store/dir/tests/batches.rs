@@ -85,7 +85,7 @@ fn a_write_that_fails_leaves_the_others_of_its_batch_alone() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..Default::default() })]
 
-    /// Of the writes to one key, each is made exactly if its condition holds, so one at most.
+    /// Checks that exactly one write to a key succeeds if any has the right condition, else none.
     #[test]
     fn conditions_hold_in_a_batch(writes in prop::collection::vec((0_usize..4, 0_usize..3), 1..12)) {
         let folder = tempfile::tempdir().unwrap();
