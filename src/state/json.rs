@@ -1,12 +1,14 @@
 //! JSON: the canonical text that everything kept is written in, and provider values as JSON.
 
 mod canonical;
+mod direct;
 mod fields;
 mod plain;
 mod typed;
 mod types;
 
 pub use canonical::{canonical, depth, pretty};
+pub(crate) use direct::from_text;
 pub use fields::{Fields, Writer};
 pub use plain::{from_plain, infer_type, to_document, to_plain};
 pub use typed::{from_json, to_json};

@@ -190,6 +190,17 @@ impl Block {
         self.blocks.iter().find(|b| b.name == name)
     }
 
+    /// Whether an attribute of it is write-only, at any depth.
+    pub fn has_write_only(&self) -> bool {
+        fn any(attributes: &[Attribute]) -> bool {
+            attributes.iter().any(|attribute| match &attribute.kind {
+                AttributeKind::Nested(_, inner) => attribute.write_only || any(inner),
+                AttributeKind::Value(_) => attribute.write_only,
+            })
+        }
+        any(&self.attributes) || self.blocks.iter().any(|b| b.block.has_write_only())
+    }
+
     /// The type of an object that holds the block: what the wire and records encode.
     ///
     /// Blocks that occur often and hold an attribute of any type are of any type themselves: their

@@ -1,6 +1,7 @@
 //! Objects that are kept: known fields one by one, unknown ones held for the next write.
 
 use super::{MAX_DEPTH, canonical, is_deeper, pretty};
+use crate::Name;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -98,17 +99,20 @@ struct Key<'a>(#[serde(borrow)] Cow<'a, str>);
 
 /// The fields of a JSON object that is being written, in the order in which they are put.
 #[derive(Default)]
-pub struct Writer(Map<String, Value>);
+pub struct Writer(Vec<(Name, Value)>);
 
 impl Writer {
     /// An object without fields.
     pub fn new() -> Self {
-        Self::default()
+        Self(Vec::with_capacity(24))
     }
 
     /// Puts a field.
     pub fn put(&mut self, name: &str, value: impl Into<Value>) -> &mut Self {
-        self.0.insert(name.to_owned(), value.into());
+        match self.0.iter_mut().find(|(known, _)| known == name) {
+            Some((_, old)) => *old = value.into(),
+            None => self.0.push((name.into(), value.into())),
+        }
         self
     }
 
@@ -136,7 +140,7 @@ impl Writer {
     /// Puts fields that were unknown when the object was read; none of them replaces a known one.
     pub fn put_rest(&mut self, rest: &Map<String, Value>) -> &mut Self {
         for (name, value) in rest {
-            if !self.0.contains_key(name) {
+            if self.0.iter().all(|(known, _)| known != name) {
                 self.put(name, canonical(value.clone()));
             }
         }
@@ -145,11 +149,17 @@ impl Writer {
 
     /// The object.
     pub fn value(self) -> Value {
-        Value::Object(self.0)
+        self.0.into_iter().collect()
     }
 
     /// The canonical text of the object.
     pub fn text(self) -> String {
-        pretty(&self.value())
+        pretty(&self)
+    }
+}
+
+impl serde::Serialize for Writer {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|(name, value)| (name, value)))
     }
 }

@@ -257,6 +257,16 @@ proptest! {
     }
 
     #[test]
+    fn a_text_is_read_as_its_tree_is((kind, data) in typed(), (other, _) in typed()) {
+        let value = to_json(&data, &kind).unwrap();
+        let text = value.to_string();
+        prop_assert_eq!(from_text(&text, &kind), Some(from_json(&value, &kind).unwrap()));
+        if let Some(read) = from_text(&text, &other) {
+            prop_assert_eq!(Ok(read), from_json(&value, &other));
+        }
+    }
+
+    #[test]
     fn no_text_makes_it_panic(text in ".{0,60}", (kind, data) in typed()) {
         let _ = Fields::parse(text.as_bytes());
         let value = to_json(&data, &kind).unwrap();

@@ -64,6 +64,9 @@ impl Attributes {
     /// # Errors
     /// A part that does not fit the type: another schema version has to be upgraded first.
     pub fn data(&self, kind: &Type) -> Result<Data, json::Error> {
+        if let Some(data) = json::from_text(&self.0, kind) {
+            return Ok(data);
+        }
         let value: Value =
             serde_json::from_str(&self.0).expect("the text was checked when it was taken");
         json::from_json(&value, kind)
