@@ -10,9 +10,10 @@ mod ephemeral;
 mod function;
 mod provider;
 mod resource;
+mod unbroken;
 
 use crate::error::CallError;
-use crate::launch::connect::Channel;
+use crate::launch::channel::Channel;
 use crate::launch::process::Process;
 use crate::launch::{self, Ended, LaunchError, LaunchOptions, Protocol};
 use crate::wire::{self, Names};
@@ -22,11 +23,11 @@ use pravo_proto::schema::Offer;
 use pravo_state::Type;
 use std::collections::HashMap;
 use std::error::Error;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{OnceCell, Semaphore};
 use tonic::{Code, Status};
+use unbroken::Unbroken;
 
 /// Calls in flight. More gain nothing and cost the plugin memory.
 const IN_FLIGHT: usize = 64;
@@ -46,7 +47,6 @@ struct Shared {
     channel: Channel,
     process: Process,
     slots: Arc<Semaphore>,
-    calls: AtomicU64,
     offer: OnceCell<Arc<Offer>>,
     /// The types of the resources that were asked about, by name.
     types: Mutex<HashMap<String, Arc<Type>>>,
@@ -78,7 +78,6 @@ impl Client {
             channel: launched.channel,
             process: launched.process,
             slots: Arc::new(Semaphore::new(IN_FLIGHT)),
-            calls: AtomicU64::new(0),
             offer: OnceCell::new_with(provider::known(located)),
             types: Mutex::default(),
             identities: OnceCell::new(),
@@ -92,10 +91,10 @@ impl Client {
         self.0.protocol
     }
 
-    /// How many calls were made. A plugin made with the newer kit keeps some 20 KB of each until
-    /// it ends, so one that runs for long should be replaced after some 2,000.
-    pub fn calls(&self) -> u64 {
-        self.0.calls.load(Ordering::Relaxed)
+    /// Measures the memory of the process that answers, in bytes, where the system tells it. That
+    /// may be a child of the one that was started.
+    pub fn memory(&self) -> Option<u64> {
+        launch::memory::of_process(self.0.channel.peer?)
     }
 
     /// Waits for the end of the process, however it comes.
@@ -151,12 +150,12 @@ impl Client {
         A: prost::Message + Default + 'static,
     {
         let path = format!("{}{name}", self.names().service);
-        // The future is large, and would be copied into the task and into each caller.
+        // The future is large, and would be copied into each caller.
         let answer = Box::pin(wire::unary(self.0.channel.clone(), path, request));
         self.guarded(name, answer).await
     }
 
-    /// Runs a call to its end in a task of its own, among at most [`IN_FLIGHT`].
+    /// Runs a call to its end, among at most [`IN_FLIGHT`].
     async fn guarded<A: Send + 'static>(
         &self,
         name: &str,
@@ -166,18 +165,16 @@ impl Client {
         if let Some(end) = self.ended() {
             return Err(self.lost(Some(end)));
         }
-        self.0.calls.fetch_add(1, Ordering::Relaxed);
         // The copy keeps the process alive for as long as the call runs.
         let client = self.clone();
-        let task = tokio::spawn(async move {
+        let call = Unbroken::new(async move {
             let answer = call.await;
             drop((client, slot));
             answer
         });
-        match task.await {
-            Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(status)) => Err(Box::pin(self.explain(name, status)).await),
-            Err(_) => Err(self.lost(self.ended())),
+        match call.await {
+            Ok(answer) => Ok(answer),
+            Err(status) => Err(Box::pin(self.explain(name, status)).await),
         }
     }
 

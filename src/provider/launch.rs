@@ -1,10 +1,12 @@
 //! The start of a plugin: its process, its environment, the line it prints, and the connection.
 
+pub(crate) mod channel;
 pub(crate) mod connect;
 pub(crate) mod environment;
 mod exec;
 pub(crate) mod handshake;
 mod machine;
+pub(crate) mod memory;
 pub(crate) mod output;
 pub(crate) mod process;
 mod tls;
@@ -15,7 +17,7 @@ pub use process::Ended;
 
 use crate::Located;
 use crate::find::Running;
-use connect::Channel;
+use channel::Channel;
 use handshake::Handshake;
 use process::Process;
 use std::ffi::OsString;

@@ -1,6 +1,6 @@
 //! What is different in version 5 of the protocol: names of calls, and the schema.
 
-use crate::launch::connect::Channel;
+use crate::launch::channel::Channel;
 use crate::wire::{self, Names};
 use pravo_proto::{schema, tfplugin5, tfplugin6};
 

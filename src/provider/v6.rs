@@ -1,6 +1,6 @@
 //! What is different in version 6 of the protocol: names of calls, and the schema.
 
-use crate::launch::connect::Channel;
+use crate::launch::channel::Channel;
 use crate::wire::{self, Names};
 use pravo_proto::tfplugin6;
 

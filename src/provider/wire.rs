@@ -1,10 +1,10 @@
 //! One call on the wire. The messages of both versions have the same bytes, but for the schema;
 //! what differs is the name of a call.
 
-use crate::launch::connect::Channel;
-use hyper::Uri;
+use crate::launch::channel::Channel;
 use std::marker::PhantomData;
 use tonic::codec::{BufferSettings, Codec};
+use tonic::codegen::http::Uri;
 use tonic_prost::{ProstDecoder, ProstEncoder};
 
 /// The paths of the calls that have other names in the other version.
@@ -67,11 +67,6 @@ where
     let mut client = tonic::client::Grpc::with_origin(channel, origin())
         .max_decoding_message_size(usize::MAX)
         .max_encoding_message_size(usize::MAX);
-    client.ready().await.map_err(|error| {
-        let mut status = tonic::Status::unavailable("the connection was lost");
-        status.set_source(std::sync::Arc::new(error));
-        status
-    })?;
     let codec = Small(PhantomData::<(Q, A)>);
     let answer = client.unary(tonic::Request::new(request), path, codec);
     Ok(answer.await?.into_inner())

@@ -20,10 +20,13 @@ pub struct Settled {
 /// errors of the plugin or of this, the object, the prior one, or nothing.
 pub fn settle((block, of): Typed<'_>, planned: &Data, answer: &Applied) -> Settled {
     let mut errors = Report::default();
-    for path in unknowns(&answer.state, of) {
-        errors.add(&path, "is still unknown after the change");
+    let mut state = answer.state.clone();
+    if !state.is_wholly_known() {
+        for path in unknowns(&state, of) {
+            errors.add(&path, "is still unknown after the change");
+        }
+        state = without_unknowns(state);
     }
-    let mut state = without_unknowns(answer.state.clone());
     report_write_only(&mut errors, block, &state);
     clear_write_only(block, &mut state);
     let failed = |errors: &Report| {

@@ -55,8 +55,7 @@ impl Report {
             (false, false) => {}
         }
         for attribute in &block.attributes {
-            let name = &attribute.name;
-            self.attribute(&at(path, name), attribute, parts(three, name));
+            self.attribute(path, attribute, three);
         }
         for nested in &block.blocks {
             let name = &nested.name;
@@ -64,13 +63,16 @@ impl Report {
         }
     }
 
-    fn attribute(&mut self, path: &AttributePath, attribute: &Attribute, three: Three<'_>) {
+    /// Checks one attribute of the object at a path.
+    fn attribute(&mut self, path: &AttributePath, attribute: &Attribute, object: Three<'_>) {
+        let three = parts(object, &attribute.name);
         let [prior, config, planned] = three;
         let kept = planned.means(prior) && !is_null(prior) && !is_null(config);
         let free = attribute.computed && (!attribute.optional || is_null(config));
         if planned.means(config) || kept || free {
             return;
         }
+        let path = &at(path, &attribute.name);
         if is_null(config) {
             return self.add(
                 path,
@@ -110,8 +112,7 @@ impl Report {
         }
         let object = |report: &mut Self, path: &AttributePath, three: Three<'_>| {
             for attribute in attributes {
-                let name = &attribute.name;
-                report.attribute(&at(path, name), attribute, parts(three, name));
+                report.attribute(path, attribute, three);
             }
         };
         match nesting {

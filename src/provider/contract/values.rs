@@ -31,13 +31,12 @@ impl Report {
             return;
         }
         for attribute in &block.attributes {
-            let (name, of) = (&attribute.name, attribute.kind.implied_type());
-            self.value(
-                &at(path, name),
-                &of,
-                part(planned, name),
-                part(actual, name),
-            );
+            let name = &attribute.name;
+            let (planned, actual) = (part(planned, name), part(actual, name));
+            if planned != actual && *planned != Data::Unknown {
+                let of = attribute.kind.implied_type();
+                self.value(&at(path, name), &of, planned, actual);
+            }
         }
         for nested in &block.blocks {
             let name = &nested.name;
@@ -200,6 +199,9 @@ impl Report {
 /// The places of write-only attributes that hold a value. An answer of a plugin has none.
 pub fn write_only(block: &Block, value: &Data) -> Vec<AttributePath> {
     let mut found = Vec::new();
+    if !block.has_write_only() {
+        return found;
+    }
     let mut value = value.clone();
     visit_block(
         &AttributePath::default(),
@@ -216,8 +218,10 @@ pub fn write_only(block: &Block, value: &Data) -> Vec<AttributePath> {
 
 /// Makes write-only attributes null, as they are everywhere but in a configuration.
 pub fn clear_write_only(block: &Block, value: &mut Data) {
-    let root = AttributePath::default();
-    visit_block(&root, block, value, &mut |_, value| *value = Data::Null);
+    if block.has_write_only() {
+        let root = AttributePath::default();
+        visit_block(&root, block, value, &mut |_, value| *value = Data::Null);
+    }
 }
 
 pub(super) fn report_write_only(report: &mut Report, block: &Block, value: &Data) {

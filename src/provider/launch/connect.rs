@@ -1,77 +1,94 @@
 //! The connection to a plugin. There is one for the life of the process: when it breaks it is not
 //! made again, since the calls that were in flight are lost.
 
+use super::channel::Channel;
 use super::handshake::Place;
-use hyper::body::Incoming;
-use hyper::client::conn::http2::{Builder, SendRequest};
-use hyper::{Request, Response};
-use hyper_util::rt::{TokioExecutor, TokioIo};
 use rustls::pki_types::ServerName;
 use std::error::Error;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, UnixStream};
 use tokio_rustls::TlsConnector;
-use tonic::body::Body;
 
 /// The largest text of an error, in bytes, that is still read. Errors travel in headers.
 const MAX_HEADERS: u32 = 4 << 20;
 
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
-type Boxed = TokioIo<Box<dyn Stream>>;
+/// How many bytes a plugin may send before they are read: in one answer, and in all.
+const WINDOWS: (u32, u32) = (2 << 20, 8 << 20);
 
-/// One HTTP/2 connection. The channel of tonic would add a queue, a task and reconnects to it,
-/// which cost a tenth of a call.
-#[derive(Clone)]
-pub(crate) struct Channel(SendRequest<Body>);
+trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 
-impl tonic::codegen::Service<Request<Body>> for Channel {
-    type Response = Response<Incoming>;
-    type Error = hyper::Error;
-    type Future = Pin<Box<dyn Future<Output = hyper::Result<Self::Response>> + Send>>;
-
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<hyper::Result<()>> {
-        self.0.poll_ready(context)
-    }
-
-    fn call(&mut self, request: Request<Body>) -> Self::Future {
-        Box::pin(self.0.send_request(request))
-    }
-}
+/// A socket, with or without TLS. It offers no vectored writes, so that HTTP/2 gathers small
+/// messages in its buffer and writes them together.
+struct Stream(Box<dyn Duplex>);
 
 /// Connects to a plugin, with TLS where it has a certificate.
 ///
 /// # Errors
 /// The innermost reason, such as a certificate that is not the announced one.
 pub(crate) async fn connect(place: Place, tls: Option<TlsConnector>) -> Result<Channel, String> {
-    let stream = open(place, tls).await.map_err(|error| innermost(&error))?;
-    let mut builder = Builder::new(TokioExecutor::new());
-    let opened = builder
+    let (stream, peer) = open(place, tls).await.map_err(|error| innermost(&error))?;
+    let opened = h2::client::Builder::new()
         .max_header_list_size(MAX_HEADERS)
-        .handshake(stream)
-        .await;
-    let (sender, connection) = opened.map_err(|error| innermost(&error))?;
+        .initial_window_size(WINDOWS.0)
+        .initial_connection_window_size(WINDOWS.1)
+        .enable_push(false)
+        .handshake(stream);
+    let (sender, connection) = opened.await.map_err(|error| innermost(&error))?;
     // Ignores the result, because each call gets its own error when the connection breaks.
     tokio::spawn(connection);
-    Ok(Channel(sender))
+    Ok(Channel { sender, peer })
 }
 
-async fn open(place: Place, tls: Option<TlsConnector>) -> io::Result<Boxed> {
-    let raw: Box<dyn Stream> = match place {
-        Place::Unix(path) => Box::new(UnixStream::connect(path).await?),
-        Place::Tcp(address) => Box::new(TcpStream::connect(address).await?),
+/// Opens the socket. Answers the process at its other end too, if that is known.
+async fn open(place: Place, tls: Option<TlsConnector>) -> io::Result<(Stream, Option<u32>)> {
+    let (raw, peer): (Box<dyn Duplex>, _) = match place {
+        Place::Unix(path) => {
+            let socket = UnixStream::connect(path).await?;
+            let peer = socket.peer_cred().ok().and_then(|peer| peer.pid());
+            (Box::new(socket), peer.and_then(|pid| pid.try_into().ok()))
+        }
+        Place::Tcp(address) => (Box::new(TcpStream::connect(address).await?), None),
     };
-    let stream: Box<dyn Stream> = match tls {
+    let stream: Box<dyn Duplex> = match tls {
         None => raw,
         Some(tls) => {
             let name = ServerName::try_from("localhost").map_err(io::Error::other)?;
             Box::new(tls.connect(name, raw).await?)
         }
     };
-    Ok(TokioIo::new(stream))
+    Ok((Stream(stream), peer))
+}
+
+impl AsyncRead for Stream {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_read(context, buffer)
+    }
+}
+
+impl AsyncWrite for Stream {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.0).poll_write(context, bytes)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_shutdown(context)
+    }
 }
 
 /// The text of an error's innermost cause, which says more than the outer ones.

@@ -379,6 +379,16 @@ async fn failures_have_kinds() {
     client.plan(&plan_request(&client, "").await).await.unwrap();
 }
 
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn the_memory_of_a_plugin_is_that_of_its_own_process() {
+    let (client, other) = (start("large", "6").await, start("", "6").await);
+    schema(&client).await;
+    assert!(client.memory().unwrap() > other.memory().unwrap() + (1 << 20));
+    client.close().await;
+    assert_eq!(client.memory(), None);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn chatter_and_large_answers_pass() {
     let client = start("large", "6").await;
