@@ -30,6 +30,10 @@ fn resource_shape() -> Shape {
 }
 
 impl Resource for NullResource {
+    fn is_quick(&self) -> bool {
+        true
+    }
+
     fn create(&self, planned: Object) -> Result<Object, Faults> {
         Ok(planned.with("id", secure::decimal()?))
     }

@@ -75,7 +75,7 @@ pub(super) fn metadata(plugin: &Plugin) -> wire::get_metadata::Response {
 /// `UpgradeResourceState`.
 pub(super) fn upgrade(
     plugin: &Plugin,
-    request: &wire::upgrade_resource_state::Request,
+    request: wire::upgrade_resource_state::Request,
 ) -> wire::upgrade_resource_state::Response {
     let name = &request.type_name;
     let upgraded = || {

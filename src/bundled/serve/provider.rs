@@ -22,6 +22,19 @@ impl Provider {
         Self { plugin }
     }
 
+    /// Answers a call about a resource: in place if its type is quick, else on a thread.
+    async fn about<Q: Send + 'static, A: Send + 'static>(
+        &self,
+        request: Request<Q>,
+        type_name: fn(&Q) -> &str,
+        answer: fn(&Plugin, Q) -> A,
+    ) -> Answer<A> {
+        match self.plugin.is_quick(type_name(request.get_ref())) {
+            true => Ok(Response::new(answer(&self.plugin, request.into_inner()))),
+            false => self.apart(request, answer).await,
+        }
+    }
+
     /// Answers on a thread that may block.
     async fn apart<Q: Send + 'static, A: Send + 'static>(
         &self,
@@ -105,8 +118,7 @@ impl provider_server::Provider for Provider {
         &self,
         request: Request<wire::upgrade_resource_state::Request>,
     ) -> Answer<wire::upgrade_resource_state::Response> {
-        self.apart(request, |plugin, request| calls::upgrade(plugin, &request))
-            .await
+        self.about(request, |r| &r.type_name, calls::upgrade).await
     }
 
     async fn upgrade_resource_identity(
@@ -125,7 +137,7 @@ impl provider_server::Provider for Provider {
         &self,
         request: Request<wire::read_resource::Request>,
     ) -> Answer<wire::read_resource::Response> {
-        self.apart(request, calls::read).await
+        self.about(request, |r| &r.type_name, calls::read).await
     }
 
     async fn plan_resource_change(
@@ -139,7 +151,7 @@ impl provider_server::Provider for Provider {
         &self,
         request: Request<wire::apply_resource_change::Request>,
     ) -> Answer<wire::apply_resource_change::Response> {
-        self.apart(request, calls::apply).await
+        self.about(request, |r| &r.type_name, calls::apply).await
     }
 
     async fn import_resource_state(
