@@ -74,6 +74,11 @@ pub trait Plugin: Send + Sync + 'static {
     /// Whether a delete is planned with the provider. Known once it is configured.
     fn plans_destroy(&self) -> bool;
 
+    /// Measures the memory of its process, in bytes, if that can be done.
+    fn memory(&self) -> Option<u64> {
+        None
+    }
+
     /// Checks a configuration; answers warnings.
     fn validate<'a>(
         &'a self,
@@ -238,6 +243,10 @@ impl Plugin for Process {
 
     fn plans_destroy(&self) -> bool {
         self.plans_destroy.load(Ordering::Relaxed)
+    }
+
+    fn memory(&self) -> Option<u64> {
+        self.client.memory()
     }
 
     fn validate<'a>(

@@ -31,9 +31,12 @@ pub(crate) struct Stop;
 
 type Started = Result<Arc<dyn Plugin>, Problem>;
 
-/// How many nodes one process serves before another takes its place: some plugins keep a little
-/// memory with every call, which a long run would feel.
-pub(crate) const NODES_PER_PROCESS: usize = 1000;
+/// The number of nodes after which a process is measured. Some plugins keep 20 KB of every call, so
+/// one that has grown, or that can't be measured, is replaced.
+pub(crate) const NODES_PER_CHECK: usize = 1000;
+
+/// The bytes by which a process may grow after it is configured.
+pub(crate) const GROWTH: u64 = 16 << 20;
 
 pub(crate) struct Provider {
     key: String,
@@ -43,8 +46,10 @@ pub(crate) struct Provider {
     plugins: Arc<dyn Plugins>,
     events: Sender<Event>,
     started: Option<Started>,
-    /// How many nodes the process has served.
+    /// The number of nodes that the process has served since it was measured.
     served: usize,
+    /// The memory of the process when it was configured.
+    first_memory: Option<u64>,
     /// Processes that nodes may still use, though another took their place.
     retired: Vec<Arc<dyn Plugin>>,
     starting: bool,
@@ -70,6 +75,7 @@ impl Provider {
             events,
             started: None,
             served: 0,
+            first_memory: None,
             retired: Vec::new(),
             starting: false,
             waiting: Vec::new(),
@@ -109,6 +115,7 @@ impl Provider {
             _ => true,
         };
         let started = started.map(|(plugin, warnings)| {
+            self.first_memory = plugin.memory();
             let (key, source, version) =
                 (self.key.clone(), self.source.clone(), self.version.clone());
             self.tell(Event::ProviderStarted {
@@ -129,6 +136,17 @@ impl Provider {
             let _ = waiting.send(started.clone());
         }
         self.started = Some(started);
+    }
+
+    /// Counts a node. Answers whether another process is to take the place of this one.
+    fn is_worn(&mut self, plugin: &dyn Plugin) -> bool {
+        self.served += 1;
+        if self.served < NODES_PER_CHECK || self.starting {
+            return false;
+        }
+        self.served = 0;
+        let memory = self.first_memory.zip(plugin.memory());
+        memory.is_none_or(|(first, now)| now > first + GROWTH)
     }
 
     /// Takes the retired processes that no node uses any more.
@@ -173,8 +191,9 @@ impl Handler<Ready> for Provider {
 
     fn handle(&mut self, _: Ready, ctx: &mut Self::Context) -> Self::Result {
         if let Some(started) = self.started.clone() {
-            self.served += 1;
-            if self.served >= NODES_PER_PROCESS && started.is_ok() && !self.starting {
+            if let Ok(plugin) = &started
+                && self.is_worn(plugin.as_ref())
+            {
                 self.start_process(ctx);
             }
             let unused = self.unused();

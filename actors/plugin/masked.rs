@@ -104,6 +104,10 @@ impl Plugin for Masked {
         self.plugin.plans_destroy()
     }
 
+    fn memory(&self) -> Option<u64> {
+        self.plugin.memory()
+    }
+
     fn validate<'a>(
         &'a self,
         mode: Mode,

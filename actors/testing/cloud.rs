@@ -55,6 +55,8 @@ pub(crate) struct Inner {
     pub(crate) calls: Vec<String>,
     pub(crate) launched: usize,
     pub(crate) closed: usize,
+    /// The bytes that a plugin keeps of each thing; nothing if its memory can't be measured.
+    pub(crate) leak: Option<u64>,
     pub(crate) at_work: usize,
     pub(crate) most_at_work: usize,
     /// The plugin was asked to stop.
@@ -325,6 +327,11 @@ impl Inner {
 }
 
 impl Plugin for CloudPlugin {
+    fn memory(&self) -> Option<u64> {
+        let inner = self.cloud.lock();
+        Some((1 << 30) + inner.leak? * inner.things.len() as u64)
+    }
+
     fn configure<'a>(&'a self, config: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
         Box::pin(async {
             let endpoint = config.get("endpoint").cloned().unwrap_or_default();

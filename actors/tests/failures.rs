@@ -2,7 +2,7 @@
 
 use super::{actions, chain, texts};
 use crate::Class;
-use crate::provider::NODES_PER_PROCESS;
+use crate::provider::{GROWTH, NODES_PER_CHECK};
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
@@ -265,15 +265,19 @@ fn no_more_calls_at_once_than_allowed() {
 }
 
 #[test]
-fn a_plugin_that_served_many_nodes_is_replaced_and_ends_with_its_last_call() {
-    let world = World::new();
-    let count = NODES_PER_PROCESS + 20;
+fn a_plugin_that_may_have_grown_is_replaced_and_ends_with_its_last_call() {
+    let count = 2 * NODES_PER_CHECK + 20;
     let sketch = Sketch::new((0..count).map(|n| Sketched::thing(format!("n{n}"))));
-    let applied = world.apply(&sketch).unwrap();
-    assert_eq!((applied.added, applied.error), (count, None));
-    let inner = world.cloud.lock();
-    assert!(inner.launched > 1, "{}", inner.launched);
-    assert_eq!(inner.closed, inner.launched);
+    let too_much = GROWTH / NODES_PER_CHECK as u64;
+    for (leak, is_replaced) in [(None, true), (Some(too_much), true), (Some(100), false)] {
+        let world = World::new();
+        world.cloud.lock().leak = leak;
+        let applied = world.apply(&sketch).unwrap();
+        assert_eq!((applied.added, applied.error), (count, None));
+        let inner = world.cloud.lock();
+        assert_eq!(inner.launched > 1, is_replaced, "{leak:?}");
+        assert_eq!(inner.closed, inner.launched);
+    }
 }
 
 #[test]
