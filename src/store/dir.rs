@@ -24,8 +24,9 @@ mod unnamed;
 
 pub use index::IndexOptions;
 
+use crate::objects::LOCKS_AT_ONCE;
 use crate::{Answer, Error, Indexed, Journal, Lasting, Object, Objects, Version, Written};
-use blocking::{Put, Root};
+use blocking::{Put, Reply, Root};
 use journal::DirJournal;
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
@@ -36,7 +37,10 @@ use tokio::sync::oneshot;
 const WRITERS: usize = 2;
 
 /// How many delete them. A delete may wait for the disk to free a block.
-const DELETERS: usize = 8;
+const DELETERS: usize = 16;
+
+/// The most jobs that such a thread does before it answers them. Each answer may wake the caller.
+const JOBS: usize = 16;
 
 /// A directory, private to its user (0700, files 0600).
 pub struct DirObjects(Arc<Root>);
@@ -79,12 +83,17 @@ impl DirObjects {
             return self.run(work).await;
         }
         let (caller, answer) = oneshot::channel();
-        let job = move |root: &Root| drop(caller.send(work(root)));
+        let job = move |root: &Root| -> Reply {
+            let done = work(root);
+            Box::new(move || drop(caller.send(done)))
+        };
         if self.0.jobs.push(Box::new(job), threads) {
             let root = Arc::clone(&self.0);
             tokio::task::spawn_blocking(move || {
-                while let Some(jobs) = root.jobs.next_batch(1) {
-                    jobs.into_iter().for_each(|job| job(&root));
+                let share = || (root.jobs.len() / threads).clamp(1, JOBS);
+                while let Some(jobs) = root.jobs.next_batch(share()) {
+                    let replies: Vec<Reply> = jobs.into_iter().map(|job| job(&root)).collect();
+                    replies.into_iter().for_each(|reply| reply());
                 }
             });
         }
@@ -176,6 +185,13 @@ impl Objects for DirObjects {
 
     fn writes_at_once(&self) -> usize {
         self.0.writes_at_once()
+    }
+
+    fn locks_at_once(&self) -> usize {
+        match self.0.is_local() {
+            true => 2 * DELETERS * JOBS,
+            false => LOCKS_AT_ONCE,
+        }
     }
 
     fn journal<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Box<dyn Journal>>> {

@@ -8,6 +8,9 @@ use std::pin::Pin;
 /// The answer of a place, when it comes.
 pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
 
+/// The number of locks that a place works on at once, unless it says otherwise.
+pub(crate) const LOCKS_AT_ONCE: usize = 32;
+
 /// Which bytes of an object are meant: an entity tag, or a digest of the bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Version(Name);
@@ -155,6 +158,11 @@ pub trait Objects: Send + Sync + 'static {
     /// How many writes are worth having under way at once; 0 where the place has no preference.
     fn writes_at_once(&self) -> usize {
         0
+    }
+
+    /// How many locks are taken or given back at once.
+    fn locks_at_once(&self) -> usize {
+        LOCKS_AT_ONCE
     }
 
     /// Makes an empty journal, if the place has journals. [`Objects::get`] reads one.

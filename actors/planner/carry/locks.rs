@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// How many locks are taken from their actors before they are given back.
-const AT_ONCE: usize = 1024;
+const AT_ONCE: usize = 4096;
 
 impl Carry<'_> {
     /// Takes all locks or none, and starts their actors.

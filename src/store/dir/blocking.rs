@@ -38,8 +38,11 @@ impl Put {
     }
 }
 
-/// Work on files that tells its caller the result.
-type Job = Box<dyn FnOnce(&Root) + Send>;
+/// Work on files.
+type Job = Box<dyn FnOnce(&Root) -> Reply + Send>;
+
+/// Tells the caller of a job its result.
+pub(super) type Reply = Box<dyn FnOnce()>;
 
 /// The directory.
 pub(super) struct Root {

@@ -18,9 +18,6 @@ const FIRST_PAUSE: Duration = Duration::from_millis(25);
 /// The longest pause between two looks.
 const LONGEST_PAUSE: Duration = Duration::from_millis(400);
 
-/// How many locks are taken or given back at once.
-const AT_ONCE: usize = 32;
-
 /// The locks got so far, and why there are not more.
 type Attempt = (Vec<HeldLock>, Option<Refusal>);
 
@@ -75,7 +72,7 @@ impl Locker {
                     (addr, got)
                 }
             };
-            each(addrs, take, |(addr, got)| {
+            each((addrs, self.at_once()), take, |(addr, got)| {
                 match got {
                     Ok(lock) => held.push(lock),
                     Err(refusal) => {
@@ -94,6 +91,10 @@ impl Locker {
         }
         held.sort_by(|a, b| a.lock.addr.cmp(&b.lock.addr));
         (held, None)
+    }
+
+    fn at_once(&self) -> usize {
+        self.state.objects().locks_at_once()
     }
 
     /// Whether the command behind a lock changes things already, so that it will not give the lock
@@ -143,7 +144,7 @@ impl Locker {
             let locker = self.clone();
             async move { locker.release(lock, ending).await }
         };
-        each(held, release, |released| {
+        each((held, self.at_once()), release, |released| {
             if failed.is_none() {
                 failed = released.err();
             }
@@ -215,7 +216,7 @@ impl Locker {
 /// Does the work for one thing after the other, some at once, and hands over each result. Nothing
 /// new is begun once `go_on` says no; what runs is waited for.
 async fn each<T, R: Send + 'static, Work: Future<Output = R> + Send + 'static>(
-    things: Vec<T>,
+    (things, at_once): (Vec<T>, usize),
     work: impl Fn(T) -> Work,
     mut go_on: impl FnMut(R) -> bool,
 ) {
@@ -223,7 +224,7 @@ async fn each<T, R: Send + 'static, Work: Future<Output = R> + Send + 'static>(
     let mut running = JoinSet::new();
     let mut begins = true;
     loop {
-        while begins && running.len() < AT_ONCE {
+        while begins && running.len() < at_once {
             let Some(thing) = things.next() else { break };
             running.spawn(work(thing));
         }
