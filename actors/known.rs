@@ -29,7 +29,12 @@ impl Known {
     }
 
     pub(crate) fn get(&self, address: &Address) -> Option<&Kept<Record>> {
-        match self.estate.place(address) {
+        self.of(self.estate.place(address), address)
+    }
+
+    /// The record of an address whose place is known, or known to be none.
+    pub(crate) fn of(&self, place: Option<usize>, address: &Address) -> Option<&Kept<Record>> {
+        match place {
             Some(place) => self.at(place),
             None => self.undeclared.get(address).map(Arc::as_ref),
         }

@@ -546,7 +546,10 @@ fn entry(
         reasons.push(Reason::RequiresReplace(proposal.requires_replace.clone()));
     }
     let block = &work.typed.schema.block;
-    let (_, write_only_set) = pravo_plan::normal::without_write_only(block, task.config.clone());
+    let write_only_set = match block.has_write_only() {
+        true => pravo_plan::normal::without_write_only(block, task.config.clone()).1,
+        false => Vec::new(),
+    };
     let before = (!prior.data.is_null()).then(|| Arc::new(prior.data.clone()));
     let planned = Arc::new(proposal.planned);
     let gone = record.is_some() && prior.data.is_null();

@@ -50,31 +50,25 @@ pub(super) async fn gather(
     let mut outputs = outputs(world, findings, input.destroy).await?;
     outputs
         .retain(|name, change| change.action != OutputAction::Delete || !open::is_in(&open, name));
-    let (mut changes, frozen, blast_radius) = changes(estate, findings);
-    sensitive::mark(world, findings, &mut changes).await?;
+    let (mut entries, blast_radius) = entries(estate, findings);
+    sensitive::mark(world, &mut entries.changes).await?;
     if !input.drift {
-        refuse_reserved(world, findings, &changes)?;
+        refuse_reserved(world, findings, &entries.changes)?;
     }
-    let renamed = renamed::note(estate, findings, &mut changes, &frozen);
+    let renamed = renamed::note(estate, findings, &mut entries);
+    let (expects, reads, named) = expectations(estate, findings, &entries);
+    let (changes, frozen) = entries.into_parts();
     let mut summary = summary::count(estate, findings, &changes, input);
     summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = world.errands.counts();
-    let (expects, reads) = expectations(estate, findings, &changes);
     let lists_all = (input.explain || input.full) && !input.destroy;
     let left_alone = match lists_all {
         true => left_alone(estate, findings, &expects),
         false => Vec::new(),
     };
-    let order = match (lists_all, input.destroy) {
-        (true, _) => estate
-            .nodes
-            .iter()
-            .map(|n| n.decl.address.clone())
-            .collect(),
-        (_, true) => Vec::new(),
-        _ => as_declared(estate, expects.keys().chain(reads.keys())),
-    };
+    let listed = (0..named.len()).filter(|place| !input.destroy && (lists_all || named[*place]));
+    let order = listed.map(|at| estate.graph.address(at).clone()).collect();
     let locks = findings.locks.iter();
     let stopped = locks.filter_map(|lock| world.locker.trace(lock));
     let open: Vec<String> = open.into_iter().map(open::announce).collect();
@@ -124,43 +118,61 @@ async fn clear_left_locks(
     Ok(())
 }
 
-/// The declared nodes among these, in the order of the specification.
-fn as_declared<'a>(estate: &Estate, nodes: impl Iterator<Item = &'a Address>) -> Vec<Address> {
-    let mut places: Vec<usize> = nodes.filter_map(|node| estate.place(node)).collect();
-    places.sort_unstable();
-    places
-        .iter()
-        .map(|at| estate.graph.address(*at).clone())
-        .collect()
+/// The entries of a plan. The three lists have one order.
+#[derive(Default)]
+struct Entries {
+    changes: Vec<Change>,
+    /// The places of their nodes, where these are declared. They spare a search by address.
+    places: Vec<Option<usize>>,
+    #[expect(clippy::vec_box, reason = "the plan takes the boxes")]
+    frozen: Vec<Box<Frozen>>,
 }
 
-type Changes = (Vec<Change>, BTreeMap<Address, Box<Frozen>>, usize);
+impl Entries {
+    fn push(&mut self, place: Option<usize>, (change, frozen): (Change, Frozen)) {
+        self.changes.push(change);
+        self.places.push(place);
+        self.frozen.push(Box::new(frozen));
+    }
+
+    /// Each change with the place of its node.
+    fn placed(&self) -> impl Iterator<Item = (Option<usize>, &Change)> + Clone {
+        self.places.iter().copied().zip(&self.changes)
+    }
+
+    fn into_parts(self) -> (Vec<Change>, BTreeMap<Address, Box<Frozen>>) {
+        let addresses = self.changes.iter().map(|change| change.address.clone());
+        let frozen = addresses.zip(self.frozen).collect();
+        (self.changes, frozen)
+    }
+}
 
 /// The entries of the plan, and their blast radius.
-fn changes(estate: &Estate, findings: &mut Findings) -> Changes {
+fn entries(estate: &Estate, findings: &mut Findings) -> (Entries, usize) {
+    let mut all = Entries::default();
     if findings.entries.is_empty() && findings.gone.is_empty() {
-        return Changes::default();
+        return (all, 0);
     }
-    let mut changes = Vec::with_capacity(findings.entries.len() + findings.gone.len());
-    let mut frozen = Vec::with_capacity(changes.capacity());
+    all.changes
+        .reserve_exact(findings.entries.len() + findings.gone.len());
     for (place, entry) in std::mem::take(&mut findings.entries) {
-        changes.push(declared_change(
-            estate,
-            findings,
-            place,
-            *entry,
-            &mut frozen,
-        ));
+        all.push(
+            Some(place),
+            declared_change(estate, findings, place, *entry),
+        );
     }
     let gone = std::mem::take(&mut findings.gone);
     let edges = RecordedEdges::new(estate, findings);
     for (address, entry) in gone {
-        let known = (&*findings, &edges);
-        changes.push(gone_change(estate, known, address, entry, &mut frozen));
+        let place = estate.place(&address);
+        all.push(
+            place,
+            gone_change(estate, (findings, &edges), address, entry),
+        );
     }
-    let changed = changes.iter().filter(|change| change.is_change());
-    let blast_radius = edges.blast_radius(changed.map(|change| &change.address));
-    (changes, frozen.into_iter().collect(), blast_radius)
+    let changed = all.placed().filter(|(_, change)| change.is_change());
+    let blast_radius = edges.blast_radius(changed.map(|(place, change)| (place, &change.address)));
+    (all, blast_radius)
 }
 
 fn header(world: &World, findings: &Findings, input: &Options) -> Header {
@@ -193,10 +205,8 @@ fn providers(world: &World, findings: &Findings, changes: &[Change]) -> Vec<Plan
         .filter(|change| change.action == Action::Delete);
     let records = removed.filter_map(|change| findings.records.get(&change.address));
     let mut sources: BTreeMap<_, _> = records.map(|r| (&*r.provider_key, &*r.provider)).collect();
-    let keys = changes
-        .iter()
-        .map(|change| &change.provider)
-        .chain(started.keys());
+    let runs = changes.chunk_by(|one, next| one.provider == next.provider);
+    let keys = runs.map(|run| &run[0].provider).chain(started.keys());
     sources.extend(
         keys.filter_map(|key| Some((key.as_str(), &*estate.instances.get(key)?.decl.source))),
     );
@@ -253,8 +263,7 @@ pub(super) fn declared_change(
     findings: &Findings,
     place: usize,
     entry: Entry,
-    frozen: &mut Vec<(Address, Box<Frozen>)>,
-) -> Change {
+) -> (Change, Frozen) {
     let record = findings.records.at(place).map(|kept| &kept.value);
     let node = &estate.nodes[place];
     let address = node.decl.address.clone();
@@ -262,11 +271,10 @@ pub(super) fn declared_change(
         .graph
         .downstream(place)
         .iter()
-        .map(|down| estate.nodes[*down].decl.address.clone())
+        .map(|down| estate.graph.address(*down).clone())
         .collect();
     dependents.sort();
-    frozen.push((address.clone(), Box::new(entry.frozen)));
-    Change {
+    let change = Change {
         mode: node.decl.mode,
         type_name: node.decl.kind.to_string(),
         action: entry.action,
@@ -277,7 +285,7 @@ pub(super) fn declared_change(
         after: entry.after,
         write_only_set: entry.write_only_set,
         sensitive: Vec::new(),
-        sensitive_before: Vec::new(),
+        sensitive_before: sensitive::recorded(record),
         schema: Arc::clone(&node.typed.block),
         read: entry.read,
         refreshed: findings.is_read(&address),
@@ -293,7 +301,8 @@ pub(super) fn declared_change(
         applied: None,
         warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
         address,
-    }
+    };
+    (change, entry.frozen)
 }
 
 /// Lists the objects of a node that others took the place of, each by its `id`.
@@ -312,7 +321,7 @@ fn deposed(estate: &Estate, record: Option<&Record>) -> Vec<Option<String>> {
 /// Chooses what happens to the old object of a replaced node.
 fn order(estate: &Estate, (place, record): (usize, Option<&Record>), action: Action) -> Order {
     let record = record.filter(|_| action == Action::Replace);
-    let promises = record.map(|record| estate.promises(record));
+    let promises = record.map(|_| estate.nodes[place].decl.lifecycle.promises(record));
     match promises {
         None => Order::DeleteFirst,
         Some(promises) if promises.forget => Order::LeaveOld,
@@ -326,15 +335,16 @@ fn gone_change(
     (findings, edges): (&Findings, &RecordedEdges<'_>),
     address: Address,
     entry: Entry,
-    frozen: &mut Vec<(Address, Box<Frozen>)>,
-) -> Change {
+) -> (Change, Frozen) {
     let record = findings.records.get(&address).map(|kept| &kept.value);
     let typed = record.and_then(|record| estate.type_of(record));
-    let mut dependents: Vec<Address> = edges.dependents(&address).cloned().collect();
+    let mut dependents: Vec<Address> = edges
+        .dependents((estate.place(&address), &address))
+        .map(|(_, below)| below.clone())
+        .collect();
     dependents.sort();
     dependents.dedup();
-    frozen.push((address.clone(), Box::new(entry.frozen)));
-    Change {
+    let change = Change {
         mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
         type_name: record
             .map(|record| record.kind.to_string())
@@ -349,7 +359,7 @@ fn gone_change(
         after: None,
         write_only_set: Vec::new(),
         sensitive: Vec::new(),
-        sensitive_before: Vec::new(),
+        sensitive_before: sensitive::recorded(record),
         schema: typed.map(|t| Arc::clone(&t.block)).unwrap_or_default(),
         read: None,
         refreshed: findings.is_read(&address),
@@ -370,7 +380,8 @@ fn gone_change(
         applied: None,
         warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
         address,
-    }
+    };
+    (change, entry.frozen)
 }
 
 /// Another actor's reservation stands against a plan that changes its node.
@@ -437,34 +448,33 @@ fn skipped_reasons(findings: &Findings, address: &Address, age: &pravo_plan::Age
     }
 }
 
-type Expectations = (BTreeMap<Address, Revision>, BTreeMap<Address, Revision>);
+type Revisions = BTreeMap<Address, Revision>;
 
-/// The records that the plan changes, and those that the changes read, directly or not.
-fn expectations(estate: &Estate, findings: &Findings, changes: &[Change]) -> Expectations {
-    let revision = |address: &Address| {
-        findings
-            .records
-            .get(address)
-            .map_or_else(Revision::none, |kept| kept.at())
+/// The records that the plan changes, those that the changes read, directly or not, and by place
+/// whether a node is one of either.
+fn expectations(
+    estate: &Estate,
+    findings: &Findings,
+    entries: &Entries,
+) -> (Revisions, Revisions, Vec<bool>) {
+    let revision = |place: Option<usize>, address: &Address| {
+        let record = findings.records.of(place, address);
+        (
+            address.clone(),
+            record.map_or_else(Revision::none, |kept| kept.at()),
+        )
     };
-    let expects: BTreeMap<Address, Revision> = changes
-        .iter()
-        .map(|c| (c.address.clone(), revision(&c.address)))
+    let expects = entries
+        .placed()
+        .map(|(place, c)| revision(place, &c.address));
+    let wanted = entries.placed().filter(|(_, change)| !change.removed);
+    let mut named = estate.graph.needed(wanted.filter_map(|(place, _)| place));
+    let changed = || entries.places.iter().flatten();
+    changed().for_each(|place| named[*place] = false);
+    let reads = (0..named.len()).filter(|place| named[*place]);
+    let reads = reads
+        .map(|place| revision(Some(place), estate.graph.address(place)))
         .collect();
-    let places = changes
-        .iter()
-        .filter(|c| !c.removed)
-        .filter_map(|c| estate.place(&c.address));
-    let places: Vec<usize> = places.collect();
-    let mut needed = estate.graph.needed(places.iter().copied());
-    places.into_iter().for_each(|place| needed[place] = false);
-    let reads = needed
-        .iter()
-        .enumerate()
-        .filter(|(_, needed)| **needed)
-        .map(|(place, _)| &estate.nodes[place].decl.address)
-        .filter(|address| !expects.contains_key(*address))
-        .map(|address| (address.clone(), revision(address)))
-        .collect();
-    (expects, reads)
+    changed().for_each(|place| named[*place] = true);
+    (expects.collect(), reads, named)
 }

@@ -8,7 +8,7 @@ use pravo_spec::{
     Age, AttributeReads, Lifecycle, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
     Recorded, Settings, SpecErrors,
 };
-use pravo_state::{Address, Attributes, Data, Mode, Record, Schema, Time, hash};
+use pravo_state::{Address, Attributes, Data, Mode, Name, Record, Schema, Time, hash};
 use pravo_store::{Kept, Records, Version};
 use std::sync::{Arc, OnceLock};
 
@@ -75,10 +75,12 @@ impl Estate {
     pub fn records(&self) -> Records {
         let block = &schema().resources[KIND].block;
         let hash = hash::config_hash(&object(Data::Null, "made".into()), block, &[]).unwrap();
+        // Has the shape of what a directory gives: shared names, and versions of 22 characters.
+        let source = Name::from(SOURCE);
         let record = |address: &Address| Kept {
-            version: Version::new(&hash),
+            version: Version::new(&hash[..22]),
             value: Record {
-                provider: SOURCE.into(),
+                provider: source.clone(),
                 attributes: Attributes::parse(r#"{"id":"made","input":"made"}"#).unwrap(),
                 dependencies: self.dependencies(address),
                 config_hash: hash.clone(),
@@ -121,11 +123,12 @@ impl Specified for Estate {
     }
 
     fn nodes(&self) -> Vec<Arc<NodeDecl>> {
+        let source = Name::from(SOURCE);
         let node = |address: &Address| NodeDecl {
             address: address.clone(),
             mode: Mode::Managed,
             kind: KIND.into(),
-            source: SOURCE.into(),
+            source: source.clone(),
             provider_key: Default::default(),
             refresh: None,
             lifecycle: Lifecycle::default(),
@@ -142,6 +145,12 @@ impl Specified for Estate {
             .iter()
             .map(|up| self.graph.address(*up).clone())
             .collect()
+    }
+
+    fn all_dependencies(&self) -> Vec<Vec<Address>> {
+        let address = |up: &usize| self.graph.address(*up).clone();
+        let above = |at| self.graph.upstream(at).iter().map(address).collect();
+        (0..self.graph.len()).map(above).collect()
     }
 
     fn attribute_reads(&self) -> AttributeReads {

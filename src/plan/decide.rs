@@ -104,7 +104,9 @@ pub fn differing(before: &Data, after: &Data) -> Vec<String> {
     let (Data::Map(b), Data::Map(a)) = (before, after) else {
         return Vec::new();
     };
-    let names: std::collections::BTreeSet<&str> = b.keys().chain(a.keys()).collect();
+    let mut names: Vec<&str> = b.keys().chain(a.keys()).collect();
+    names.sort();
+    names.dedup();
     names
         .into_iter()
         .filter(|name| {

@@ -201,7 +201,7 @@ impl Desk {
         let is_pending = |book: &Book| book.is_pending() || book.waits;
         let pending = upstream.iter().filter(|up| is_pending(&self.books[**up]));
         let mut addresses: Vec<Address> = pending
-            .map(|up| self.estate.nodes[*up].decl.address.clone())
+            .map(|up| self.estate.graph.address(*up).clone())
             .collect();
         addresses.sort();
         addresses

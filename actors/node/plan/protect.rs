@@ -15,11 +15,12 @@ pub(super) async fn refuse_replacement(
     causes: &[Reason],
     proposal: &Proposal,
 ) -> Result<(), Problem> {
-    let Some(record) = &work.record else {
+    let (Some(record), Some(place), Action::Replace) = (&work.record, work.place, proposal.action)
+    else {
         return Ok(());
     };
-    let promises = world.estate.promises(record);
-    if proposal.action != Action::Replace || !promises.prevent_destroy {
+    let lifecycle = &world.estate.nodes[place].decl.lifecycle;
+    if !lifecycle.promises(Some(record)).prevent_destroy {
         return Ok(());
     }
     let paths: Vec<String> = proposal

@@ -6,6 +6,9 @@ use crate::planner::findings::Findings;
 use pravo_state::Address;
 use std::collections::{HashMap, HashSet};
 
+/// A node or record: its place, if it is declared, and its address.
+pub(super) type Placed<'a> = (Option<usize>, &'a Address);
+
 pub(super) struct RecordedEdges<'a> {
     estate: &'a Estate,
     records: &'a Known,
@@ -51,31 +54,33 @@ impl<'a> RecordedEdges<'a> {
     }
 
     /// The records that depend on a record directly.
-    pub(super) fn dependents(&self, address: &Address) -> impl Iterator<Item = &'a Address> {
+    pub(super) fn dependents(
+        &self,
+        (place, address): Placed<'_>,
+    ) -> impl Iterator<Item = Placed<'a>> {
         let graph = &self.estate.graph;
-        let below = graph
-            .place(address)
-            .map_or(&[][..], |place| graph.downstream(place));
+        let below = place.map_or(&[][..], |place| graph.downstream(place));
         let declared = below
             .iter()
             .filter(|place| !self.differs[**place])
-            .map(|place| graph.address(*place));
-        declared.chain(self.others.get(address).into_iter().flatten().copied())
+            .map(|place| (Some(*place), graph.address(*place)));
+        let others = self.others.get(address).into_iter().flatten();
+        declared.chain(others.map(|other| (graph.place(other), *other)))
     }
 
     /// Counts these nodes and every record that depends on theirs, directly or not.
-    pub(super) fn blast_radius(&self, changed: impl Iterator<Item = &'a Address>) -> usize {
+    pub(super) fn blast_radius(&self, changed: impl Iterator<Item = Placed<'a>>) -> usize {
         let (mut declared, mut undeclared) = (vec![false; self.differs.len()], HashSet::new());
-        let mut is_new = |address: &&'a Address| match self.estate.place(address) {
-            Some(place) => !std::mem::replace(&mut declared[place], true),
+        let mut is_new = |(place, address): &Placed<'a>| match place {
+            Some(place) => !std::mem::replace(&mut declared[*place], true),
             None => undeclared.insert(*address),
         };
-        let mut open: Vec<&Address> = changed.filter(&mut is_new).collect();
+        let mut open: Vec<Placed<'a>> = changed.filter(&mut is_new).collect();
         let mut count = open.len();
-        open.retain(|address| self.records.get(address).is_some());
-        while let Some(address) = open.pop() {
+        open.retain(|(place, address)| self.records.of(*place, address).is_some());
+        while let Some(node) = open.pop() {
             let before = open.len();
-            open.extend(self.dependents(address).filter(&mut is_new));
+            open.extend(self.dependents(node).filter(&mut is_new));
             count += open.len() - before;
         }
         count

@@ -2,7 +2,8 @@
 
 mod namesakes;
 
-use crate::estate::Estate;
+use super::Entries;
+use crate::estate::{Declared, Estate};
 use crate::planner::findings::Findings;
 use pravo_plan::order::{Heir, Making, Turn, heirs};
 use pravo_plan::{Action, Change, Frozen, Order};
@@ -14,24 +15,17 @@ use std::collections::{BTreeMap, BTreeSet};
 const MOST_NAMED: usize = 5;
 
 /// Notes which destroyed objects have an heir. Answers warnings about those that `state mv` keeps.
-pub(super) fn note(
-    estate: &Estate,
-    findings: &Findings,
-    changes: &mut [Change],
-    frozen: &BTreeMap<Address, Box<Frozen>>,
-) -> Vec<String> {
-    if !changes.iter().any(ends) {
+pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) -> Vec<String> {
+    if !entries.changes.iter().any(ends) {
         return Vec::new();
     }
-    let turns: Vec<Turn<'_>> = changes
-        .iter()
-        .map(|change| Turn {
-            address: &change.address,
-            old: old(findings, change),
-            new: new(estate, frozen, change),
-        })
-        .collect();
-    let mut heirs = heirs(&turns);
+    let turns = entries.placed().zip(&entries.frozen);
+    let mut heirs = heirs_among(turns.map(|((place, change), frozen)| Turn {
+        address: &change.address,
+        old: old(findings, place, change),
+        new: place.and_then(|place| new(&estate.nodes[place], frozen, change)),
+    }));
+    let changes = &mut entries.changes;
     let alike = heirs.len();
     heirs.extend(namesakes::find(changes, &heirs));
     let is = |place: usize, action: Action| changes[place].action == action;
@@ -60,6 +54,17 @@ pub(super) fn note(
     warnings
 }
 
+/// Finds the heirs. Most plans make nothing that is wholly known, which is quick to find out.
+fn heirs_among<'a>(turns: impl Iterator<Item = Turn<'a>> + Clone) -> Vec<Heir> {
+    match turns
+        .clone()
+        .any(|turn| turn.new.is_some() && turn.new != turn.old)
+    {
+        true => heirs(&turns.collect::<Vec<_>>()),
+        false => Vec::new(),
+    }
+}
+
 /// The address of an object that goes, and that of one like it that comes.
 type Pair<'a> = (&'a Address, &'a Address);
 
@@ -78,8 +83,8 @@ fn makes(change: &Change) -> bool {
 }
 
 /// Describes the object that a change destroys: its provider, type and configuration.
-fn old<'a>(findings: &'a Findings, change: &Change) -> Option<Making<'a>> {
-    let record = findings.records.get(&change.address);
+fn old<'a>(findings: &'a Findings, place: Option<usize>, change: &Change) -> Option<Making<'a>> {
+    let record = findings.records.of(place, &change.address);
     let record = record.filter(|_| ends(change))?;
     // A record without a hash is one of an apply that did not end well.
     (!record.config_hash.is_empty()).then_some(Making {
@@ -90,23 +95,13 @@ fn old<'a>(findings: &'a Findings, change: &Change) -> Option<Making<'a>> {
 }
 
 /// Describes the object that a change makes, where its configuration is wholly known.
-fn new<'a>(
-    estate: &'a Estate,
-    frozen: &'a BTreeMap<Address, Box<Frozen>>,
-    change: &Change,
-) -> Option<Making<'a>> {
-    if !makes(change) {
-        return None;
-    }
-    let node = &estate.nodes[estate.place(&change.address)?];
-    if !node.ignored.is_empty() {
-        // Its hash leaves out what tells it from others.
-        return None;
-    }
-    Some(Making {
+fn new<'a>(node: &'a Declared, frozen: &'a Frozen, change: &Change) -> Option<Making<'a>> {
+    let config_hash = frozen.config_hash.as_deref()?;
+    // The hash of a node with ignored parts leaves out what tells it from others.
+    (makes(change) && node.ignored.is_empty()).then_some(Making {
         provider: &node.decl.source,
         kind: &node.decl.kind,
-        config_hash: frozen.get(&change.address)?.config_hash.as_deref()?,
+        config_hash,
     })
 }
 

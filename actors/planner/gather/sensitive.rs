@@ -1,27 +1,27 @@
 //! Which parts of a plan nobody may read, although their schemas do not say so.
 
 use crate::evaluator::{FindSecrets, KnownSecrets};
-use crate::planner::findings::Findings;
 use crate::run::RunError;
 use crate::secrets::Secrets;
 use crate::world::World;
 use pravo_plan::{Change, Path};
+use pravo_state::Record;
+
+/// The parts of an object that its record names as sensitive.
+pub(super) fn recorded(record: Option<&Record>) -> Vec<Path> {
+    let paths = record.into_iter().flat_map(|record| &record.sensitive);
+    paths.filter_map(|text| Path::parse(text)).collect()
+}
 
 /// Marks what is made from sensitive values, in the objects as they are and as they will be.
 pub(in crate::planner) async fn mark(
     world: &World,
-    findings: &Findings,
     changes: &mut [Change],
 ) -> Result<(), RunError> {
-    for change in changes.iter_mut() {
-        if let Some(record) = findings.records.get(&change.address) {
-            let paths = record.sensitive.iter();
-            change.sensitive_before = paths.filter_map(|text| Path::parse(text)).collect();
-        }
-    }
-    let mut wanted: Vec<&mut Change> = changes.iter_mut().filter(|c| !c.removed).collect();
     let has_secrets = !world.estate.secrets.is_empty() || !world.estate.with_secrets.is_empty();
-    if has_secrets && !wanted.is_empty() {
+    let wanted = changes.iter_mut().filter(|c| has_secrets && !c.removed);
+    let mut wanted: Vec<&mut Change> = wanted.collect();
+    if !wanted.is_empty() {
         let addresses = wanted.iter().map(|change| change.address.clone()).collect();
         let found = world.evaluator.send(FindSecrets(addresses)).await;
         let found = found.map_err(|_| ended())?;

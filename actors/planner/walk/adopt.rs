@@ -97,11 +97,9 @@ impl Walk<'_> {
             Err(error) => Err(error),
             Ok(Planned::Same { .. }) => Ok(None),
             Ok(Planned::Entry(entry)) => {
-                let mut frozen = Vec::new();
-                let change =
-                    gather::declared_change(&estate, &self.findings, place, *entry, &mut frozen);
+                let (change, _) = gather::declared_change(&estate, &self.findings, place, *entry);
                 let mut changes = [change];
-                gather::mark(self.world, &self.findings, &mut changes).await?;
+                gather::mark(self.world, &mut changes).await?;
                 let [change] = changes;
                 Ok(Some(Box::new(change)))
             }
