@@ -64,6 +64,8 @@ pub(crate) struct ApplyWork {
     /// The policies, if there are any.
     pub(crate) judge: Option<Arc<crate::estate::judge::Judge>>,
     pub(crate) lock: Addr<Lock>,
+    /// Whether the apply notes its creates in a journal.
+    pub(crate) has_journal: bool,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
 }
@@ -166,22 +168,19 @@ struct Run<'a> {
     /// The permit to call the provider. It is given back as soon as there is only a record left to
     /// write, so that no provider waits for the disk.
     permit: Option<SemaphorePermit<'a>>,
+    /// The configuration and its hash, if they were evaluated before the permit came.
+    ahead: Option<(pravo_state::Data, String)>,
 }
 
 pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Report {
-    let Ok(permit) = world.permits.acquire().await else {
-        return Report::new(Ended::NotStarted);
-    };
-    if world.halt.is_set() {
-        return Report::new(Ended::NotStarted);
-    }
     let mut run = Run {
         world,
         address,
         work,
         triggers: Triggers::default(),
         report: Report::new(Ended::Done),
-        permit: Some(permit),
+        permit: None,
+        ahead: None,
     };
     let result = run.carry_out().await;
     run.report.ended = match result {
@@ -217,11 +216,29 @@ impl Run<'_> {
             .map_err(Stopped::Whole)
     }
 
+    /// Evaluates the configuration of an object that is to be made, if that takes no call to a
+    /// provider. An error is left for the turn of the node, which finds it again.
+    async fn evaluate_ahead(&mut self, node: &Declared) {
+        let action = self.work.subject.change.action;
+        let makes = matches!(action, Action::Create | Action::Update | Action::Replace);
+        if makes && self.work.part == Part::Make && self.world.estate.transients.list.is_empty() {
+            self.world.give_way().await;
+            self.ahead = self.desired(node).await.ok();
+        }
+    }
+
     async fn carry_out(&mut self) -> Result<(), Stopped> {
         let place = self.world.estate.place(self.address);
         let change = Arc::clone(&self.work.subject.change);
         let estate = Arc::clone(&self.world.estate);
         let declared: Option<&Declared> = place.map(|place| &estate.nodes[place]);
+        if let Some(node) = declared {
+            self.evaluate_ahead(node).await;
+        }
+        self.permit = self.world.permits.acquire().await.ok();
+        if self.permit.is_none() || self.halt().is_set() {
+            return Err(Stopped::NotStarted);
+        }
         if let Some(node) = declared
             && !(change.removed || node.decl.lifecycle.triggers.is_empty())
         {
@@ -270,6 +287,11 @@ impl Run<'_> {
 
     /// Leaves a trace in the lock before an object is created that no record knows of.
     async fn note_create(&self) -> Result<(), Stopped> {
+        let subject = &self.work.subject;
+        let is_first = subject.change.action == Action::Create && subject.record.is_none();
+        if !is_first && !subject.is_replaced() {
+            return Ok(());
+        }
         self.still_held(self.work.lock.send(NoteCreate).await)
     }
 

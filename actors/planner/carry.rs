@@ -368,6 +368,7 @@ impl Carry<'_> {
             is_saved: self.is_saved,
             judge: self.judge.clone(),
             lock: self.locks[&job.address].clone(),
+            has_journal: self.marks.is_some(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
         };

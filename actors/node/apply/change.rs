@@ -33,7 +33,10 @@ pub(super) struct Made {
 impl Run<'_> {
     /// Makes an object or changes it, also in place of one that is destroyed.
     pub(super) async fn change(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let (config, hash) = self.desired(node).await?;
+        let (config, hash) = match self.ahead.take() {
+            Some(evaluated) => evaluated,
+            None => self.desired(node).await?,
+        };
         let provider = self.instance(&node.decl.provider_key).await?;
         let plugin = self.plugin(&provider, &node.decl.source).await?;
         let named = self.world.estate.named(&node.decl.source);
@@ -55,9 +58,16 @@ impl Run<'_> {
             false => (self.work.subject.change.action, self.prior()),
         };
         let tainted = self.work.subject.frozen.tainted && !replaces;
-        let proposed = asked
-            .propose(&prior, tainted, node.wants(&config, false))
-            .await;
+        let proposed = asked.propose(&prior, tainted, node.wants(&config, false));
+        // A journal is written while the provider plans, so that no permit waits for the disk.
+        let noted = async {
+            match self.work.has_journal {
+                true => self.note_create().await,
+                false => Ok(()),
+            }
+        };
+        let (noted, proposed) = tokio::join!(noted, proposed);
+        noted?;
         let proposal = proposed.map_err(|problem| self.problem(problem))?;
         self.told(proposal.warnings.clone());
         if self.compare(node, agreed, &prior, &proposal)? {
@@ -182,7 +192,7 @@ impl Run<'_> {
             private: proposal.private,
             identity: proposal.identity,
         };
-        if create && (replaces || self.work.subject.record.is_none()) {
+        if !self.work.has_journal {
             self.note_create().await?;
         }
         let answer = match self.call(asked, &question, operation).await {
@@ -196,6 +206,8 @@ impl Run<'_> {
                 });
             }
         };
+        self.permit = None;
+        self.world.give_way().await;
         let mut made = self.judge(asked, &proposal.planned, answer);
         // A provider that was asked to stop may have left what it does not tell of.
         if made.object.data.is_null()
