@@ -116,18 +116,16 @@ impl Refill {
         if pending.is_empty() {
             return;
         }
-        let readers = self
-            .readers
-            .get_or_insert_with(|| Readers::new(view, graph));
-        let stale = readers.stale(view, &pending);
-        let done = match stale {
-            Some(stale) => self.reset(view, &stale),
-            None => false,
-        };
-        if !done {
-            let fills: Vec<UnitFill> = self.below(&[]);
-            view.ev.restart(&mut self.units, view.package, &fills);
+        let mut readers = (self.readers.take()).unwrap_or_else(|| Readers::new(view, graph));
+        match readers.stale(view, &pending) {
+            Some(stale) if self.reset(view, &stale.paths) => readers.rest(view, graph, &stale),
+            _ => {
+                readers.wake_all();
+                let fills: Vec<UnitFill> = self.below(&[]);
+                view.ev.restart(&mut self.units, view.package, &fills);
+            }
         }
+        self.readers = Some(readers);
     }
 
     fn reset(&mut self, view: &mut View, stale: &BTreeSet<Path>) -> bool {

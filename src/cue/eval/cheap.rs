@@ -180,6 +180,7 @@ impl Evaluator {
             return false;
         };
         self.begun += 1;
+        self.note_touch(a);
         let x = self.vm(a);
         x.base = val;
         x.status = Status::Finalized;

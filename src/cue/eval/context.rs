@@ -90,6 +90,8 @@ pub struct Evaluator {
     pub(crate) free_vertices: Vec<VId>,
     /// Vertices that were reset away, but that readers may still point at.
     pub(crate) discarded: Vec<VId>,
+    /// Watched vertices whose evaluation has begun.
+    pub(crate) touched: Vec<VId>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) free_nodes: Vec<u32>,
     pub(crate) tasks: Vec<Task>,

@@ -266,6 +266,7 @@ impl Evaluator {
     /// Lets a vertex be the error of the limit that was reached.
     pub(crate) fn give_up(&mut self, v: VId) {
         let over = self.spent.over;
+        self.note_touch(v);
         let x = self.vm(v);
         x.base = Val::bare(Data::Err(over));
         x.status = Status::Finalized;

@@ -70,6 +70,7 @@ impl Evaluator {
             }],
             free_vertices: Vec::new(),
             discarded: Vec::new(),
+            touched: Vec::new(),
             nodes: vec![Node::new(), Node::new()],
             free_nodes: Vec::new(),
             tasks: Vec::new(),

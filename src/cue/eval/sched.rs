@@ -45,6 +45,7 @@ impl Evaluator {
         if self.has_state(v) {
             return true;
         }
+        self.note_touch(v);
         let id = self.new_node();
         let parent = self.v[v.i()].parent;
         let above = if parent.is_some() {

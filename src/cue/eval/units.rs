@@ -44,6 +44,26 @@ impl Evaluator {
         x.status == Status::Unprocessed && !x.state.is_some()
     }
 
+    /// Asks to be told, by [`Evaluator::take_touched`], when an untouched vertex is first looked
+    /// at. A reset of the vertex ends that.
+    pub fn watch(&mut self, v: VId) {
+        self.vm(v).set_is_watched(true);
+    }
+
+    /// Takes the watched vertices that were looked at since the last call.
+    pub fn take_touched(&mut self) -> Vec<VId> {
+        std::mem::take(&mut self.touched)
+    }
+
+    /// Notes that a vertex is looked at. Whatever ends [`Evaluator::is_untouched`] calls it.
+    #[inline]
+    pub(crate) fn note_touch(&mut self, v: VId) {
+        if self.vx(v).is_watched() {
+            self.vm(v).set_is_watched(false);
+            self.touched.push(v);
+        }
+    }
+
     /// Finishes the evaluation of a vertex if it has begun, as a reset does first.
     pub fn finish_unit(&mut self, v: VId) {
         if self.vx(v).state.is_some() {

@@ -193,6 +193,8 @@ marks! {
     placed set_placed 12;
     /// Whether it was finished without working state.
     is_leaf set_is_leaf 13;
+    /// Whether the start of its evaluation is to be noted.
+    is_watched set_is_watched 14;
 }
 
 /// Adds to a list that mostly has one entry, and often two: lists of vertices are many.

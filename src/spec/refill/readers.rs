@@ -1,8 +1,10 @@
 //! Which units read what: the index from a path to the units that refer to it.
 
 mod around;
+mod idle;
 
 use super::{ArcType, Graph, Label, Path, View};
+use idle::Idle;
 use rustc_hash::{FxHashMap, FxHashSet};
 use std::collections::BTreeSet;
 
@@ -16,6 +18,7 @@ pub(super) struct Readers {
     units: Vec<Unit>,
     children: FxHashMap<(usize, Label), usize>,
     places: Vec<Place>,
+    idle: Idle,
 }
 
 /// A step on the way to a path that somebody refers to.
@@ -23,8 +26,19 @@ pub(super) struct Readers {
 struct Place {
     below: Vec<usize>,
     readers: Vec<usize>,
-    /// Whether the path is that of a unit which is in the index.
-    is_unit: bool,
+    /// The unit of this path, if one is in the index.
+    unit: Option<usize>,
+}
+
+/// What a change of some values concerns.
+#[derive(Default)]
+pub(super) struct Stale {
+    /// The paths of the units that have to be reset.
+    pub(super) paths: BTreeSet<Path>,
+    /// The units that were visited, also untouched ones.
+    visited: Vec<usize>,
+    /// The edges `(read, reader)` that lead out of them.
+    edges: Vec<(usize, usize)>,
 }
 
 impl Readers {
@@ -33,6 +47,7 @@ impl Readers {
             units: Vec::new(),
             children: FxHashMap::default(),
             places: vec![Place::default()],
+            idle: Idle::default(),
         }
     }
 
@@ -59,8 +74,10 @@ impl Readers {
             let place = self.place(reference);
             self.places[place].readers.push(self.units.len());
         }
+        // The new unit may read idle ones.
+        self.wake_all();
         let own = self.place(&path);
-        self.places[own].is_unit = true;
+        self.places[own].unit = Some(self.units.len());
         self.units.push(Unit { path });
         references
     }
@@ -84,33 +101,62 @@ impl Readers {
         at
     }
 
-    /// The paths of all units that have to be reset when the values at some paths change: these,
-    /// and who reads them, directly or through others, as far as it was evaluated. Nothing when
-    /// that is the whole package.
-    pub(super) fn stale(&self, view: &mut View, changed: &[Path]) -> Option<BTreeSet<Path>> {
-        let mut stale: BTreeSet<Path> = changed.iter().cloned().collect();
-        let mut seen = FxHashSet::default();
-        let mut queue: Vec<Path> = stale.iter().cloned().collect();
-        let mut reached: Vec<&Path> = changed.iter().collect();
-        while let Some(path) = queue.pop() {
-            for reader in self.readers(&path) {
-                if !seen.insert(reader) {
-                    continue;
-                }
-                let unit = &self.units[reader];
-                if unit.path.is_empty() {
-                    return None;
-                }
-                reached.push(&unit.path);
-                // A value may have been read through one that was never settled itself.
-                queue.push(unit.path.clone());
+    /// The unit at a path, if one is in the index.
+    fn unit_at(&self, path: &[Label]) -> Option<usize> {
+        let step = |at: usize, label: &Label| self.children.get(&(at, *label)).copied();
+        self.places[path.iter().try_fold(0, step)?].unit
+    }
+
+    /// Finds the units that have to be reset when the values at some paths change: these, and who
+    /// reads them, directly or through others, as far as it was evaluated. Nothing when that is the
+    /// whole package.
+    pub(super) fn stale(&mut self, view: &mut View, changed: &[Path]) -> Option<Stale> {
+        let mut touched = view.ev.take_touched();
+        loop {
+            self.idle.wake(&touched);
+            let mut stale = self.visit(changed)?;
+            stale.paths = self.finish_touched(view, changed, &stale.visited);
+            // Finishing may have evaluated units that were passed over as idle.
+            touched = view.ev.take_touched();
+            if touched.is_empty() {
+                return Some(stale);
             }
         }
-        // A reset finishes what is half evaluated, and that may evaluate other readers with the old
-        // values. So it is done here, until no further reader is touched.
+    }
+
+    /// Walks from some paths to all their readers that are not idle.
+    fn visit(&self, changed: &[Path]) -> Option<Stale> {
+        let mut open: Vec<_> = changed.iter().map(|p| (self.unit_at(p), p)).collect();
+        let mut seen: FxHashSet<usize> = open.iter().filter_map(|(unit, _)| *unit).collect();
+        let mut stale = Stale::default();
+        while let Some((unit, path)) = open.pop() {
+            stale.visited.extend(unit);
+            for reader in self.readers(path) {
+                stale.edges.extend(unit.map(|unit| (unit, reader)));
+                let path = &self.units[reader].path;
+                if path.is_empty() {
+                    return None;
+                }
+                // An untouched reader is followed too: a value may have been read through it.
+                if !self.idle.has(reader) && seen.insert(reader) {
+                    open.push((Some(reader), path));
+                }
+            }
+        }
+        Some(stale)
+    }
+
+    /// Answers the changed paths, and those of the visited units that were looked at.
+    ///
+    /// A reset finishes what is half evaluated, and that may evaluate other readers with the old
+    /// values. So it is done here, until no further reader is touched.
+    fn finish_touched(&self, view: &mut View, changed: &[Path], units: &[usize]) -> BTreeSet<Path> {
+        let mut stale: BTreeSet<Path> = changed.iter().cloned().collect();
+        let readers = units.iter().map(|unit| &self.units[*unit].path);
+        let mut rest: Vec<&Path> = changed.iter().chain(readers).collect();
         loop {
-            let before = reached.len();
-            reached.retain(|path| {
+            let before = rest.len();
+            rest.retain(|path| {
                 let touched = view.vertex(path).filter(|v| !view.ev.is_untouched(*v));
                 if let Some(v) = touched {
                     view.ev.finish_unit(v);
@@ -118,10 +164,35 @@ impl Readers {
                 }
                 touched.is_none()
             });
-            if reached.len() == before {
-                return Some(stale);
+            if rest.len() == before {
+                return stale;
             }
         }
+    }
+
+    /// Notes, after their reset, that the visited units are idle. Where a container is among them
+    /// no unit is, as the vertices below it are made anew.
+    pub(super) fn rest(&mut self, view: &mut View, graph: &Graph<Label>, stale: &Stale) {
+        let untouched = |unit: &usize| {
+            let path = &self.units[*unit].path;
+            let vertex = view.vertex(path).filter(|v| view.ev.is_untouched(*v))?;
+            (!graph.is_container(path)).then_some((*unit, vertex))
+        };
+        let Some(units) = stale
+            .visited
+            .iter()
+            .map(untouched)
+            .collect::<Option<Vec<_>>>()
+        else {
+            return self.wake_all();
+        };
+        units.iter().for_each(|(_, vertex)| view.ev.watch(*vertex));
+        self.idle.add(&units, &stale.edges);
+    }
+
+    /// Forgets which units are idle.
+    pub(super) fn wake_all(&mut self) {
+        self.idle.clear();
     }
 
     /// The units that refer to a path, to something above it or to something below it.

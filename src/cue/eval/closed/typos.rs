@@ -152,6 +152,7 @@ impl Evaluator {
         self.more_pos.truncate(mark);
         self.errors[e.i()].close_check = true;
         self.errors[e.i()].node = a;
+        self.note_touch(a);
         self.vm(a).base = Val::bare(Data::Err(e));
         self.vm(a).status = Status::Finalized;
         if self.has_state(a) {

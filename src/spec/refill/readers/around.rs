@@ -74,9 +74,7 @@ impl Readers {
     }
 
     fn is_unit(&self, path: &[Label]) -> bool {
-        let step = |at: usize, label: &Label| self.children.get(&(at, *label)).copied();
-        let place = path.iter().try_fold(0, step);
-        place.is_some_and(|place| self.places[place].is_unit)
+        self.unit_at(path).is_some()
     }
 }
 

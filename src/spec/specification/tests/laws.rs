@@ -172,6 +172,36 @@ fn what_is_known_stays(root: &Root, estate: &Estate, seed: u64) -> Result<bool, 
     Ok(true)
 }
 
+/// Fills all nodes twice in two copies of a specification. One is asked about every node after each
+/// fill and the other about one, which leaves most of it untouched. Their answers agree.
+fn asking_less_changes_nothing(root: &Root, estate: &Estate, seed: u64) -> Result<(), String> {
+    let mut files = estate.declarations.clone();
+    files.push(estate.clause.clone());
+    let (Ok(mut eager), Ok(mut lazy)) = (load(root, &files), load(root, &files)) else {
+        return Ok(());
+    };
+    let (order, mut done) = (eager.in_order(), BTreeSet::new());
+    for (step, number) in (0..).zip(order.iter().chain(&order)) {
+        let address = eager.nodes()[*number].address.clone();
+        let Some(data) = applied(&mut eager, &address, seed + step) else {
+            continue;
+        };
+        let schema = schema_of(&eager, &address);
+        let filled = [&mut eager, &mut lazy].map(|spec| spec.fill(&address, &schema, &data));
+        done.insert(address.clone());
+        let mut all = wants(&mut eager);
+        // A run asks only about nodes whose dependencies are filled.
+        all.retain(|node, _| eager.dependencies(node).iter().all(|up| done.contains(up)));
+        let pick = (seed + 7 * step * step) as usize % all.len();
+        let (node, wanted) = all.into_iter().nth(pick).unwrap();
+        let found = lazy.desired(&node, &schema_of(&eager, &node));
+        if filled[0].is_ok() != filled[1].is_ok() || found.as_ref().ok() != wanted.as_ref().ok() {
+            return Err(format!("{node} after {address}: {found:?}, not {wanted:?}"));
+        }
+    }
+    Ok(())
+}
+
 #[test]
 fn a_value_that_was_read_through_another_is_looked_at_again() {
     let declarations = [
@@ -217,6 +247,7 @@ fn check(root: &Root, seed: u64) -> Result<bool, String> {
     let estate = estate(seed);
     nothing_is_lost(root, &estate)?;
     order_changes_nothing(root, &estate)?;
+    asking_less_changes_nothing(root, &estate, seed)?;
     what_is_known_stays(root, &estate, seed)
 }
 
