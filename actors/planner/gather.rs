@@ -106,7 +106,9 @@ async fn clear_left_locks(
     findings: &mut Findings,
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
-    for lock in announce::stopped_creates(world, findings).await {
+    let settled = announce::stopped_creates(world, findings).await;
+    let stopped = BTreeSet::from_iter(settled.iter().filter_map(|lock| lock.txn.clone()));
+    for lock in settled {
         if transaction
             .send(ClearLock(lock.addr.clone(), Some(lock)))
             .await
@@ -115,6 +117,7 @@ async fn clear_left_locks(
             return Err(RunError::failed("the transaction ended"));
         }
     }
+    world.state.remove_journals(&stopped).await;
     Ok(())
 }
 

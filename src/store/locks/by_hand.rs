@@ -53,6 +53,7 @@ impl Locker {
             return Ok(Unlocked::Live(Box::new(found.value)));
         }
         if self.drop_lock(&found).await? {
+            self.state.remove_journals(&found.txn).await;
             return Ok(Unlocked::Released(Released::from(found.value)));
         }
         Err(self.state.conflict(&lock_key(addr)))
@@ -78,6 +79,9 @@ impl Locker {
                 released.push(Released::from(found.value));
             }
         }
+        let locks = released.iter().filter_map(|one| one.lock.as_ref());
+        let stopped: Vec<_> = locks.filter_map(|lock| lock.txn.as_ref()).collect();
+        self.state.remove_journals(stopped).await;
         Ok(released)
     }
 

@@ -8,7 +8,7 @@
 use super::{HeldLock, LockLost, Locker, lock_key};
 use crate::{Error, Journal, State};
 use pravo_state::{Address, Lock, TransactionId};
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::fmt;
 
 /// The field of a lock that says that its object is being created.
@@ -103,6 +103,28 @@ impl Locker {
 }
 
 impl State {
+    /// Removes the journals that these stopped applies left, unless a lock still refers to one. A
+    /// journal that stays harms nobody, so a failure is only logged.
+    pub async fn remove_journals(&self, stopped: impl IntoIterator<Item = &TransactionId>) {
+        for txn in BTreeSet::from_iter(stopped) {
+            if let Err(error) = self.remove_journal(txn).await {
+                tracing::warn!(%error, %txn, "the journal of a stopped apply could not be removed");
+            }
+        }
+    }
+
+    async fn remove_journal(&self, txn: &TransactionId) -> Result<(), Error> {
+        let key = journal_key(txn);
+        let Some(journal) = self.objects().get(&key).await? else {
+            return Ok(());
+        };
+        let locks = self.locks().await?;
+        if !locks.iter().any(|lock| lock.txn.as_ref() == Some(txn)) {
+            self.delete(&key, &journal.version).await?;
+        }
+        Ok(())
+    }
+
     /// The creates that an apply began, by its journal. Ask after the apply has ended. Answers
     /// nothing where the journal is missing or can't be read: then any create may have begun.
     pub async fn begun_creates(&self, txn: &TransactionId) -> Option<HashSet<Address>> {

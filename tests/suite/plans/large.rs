@@ -69,6 +69,19 @@ fn after_a_kill_only_the_creates_that_began_are_in_doubt() {
     assert_eq!(in_doubt(&estate), begun);
     estate.apply();
     has(&estate.ends(0, "state locks"), "No locks");
+    assert_eq!(journals(&estate), Vec::<PathBuf>::new());
+}
+
+#[test]
+fn the_journal_of_a_killed_apply_goes_with_its_last_lock() {
+    let mut estate = fresh(&things(200, 1));
+    kill(hanging(&mut estate));
+    let mut begun = in_doubt(&estate);
+    let first = begun.pop_first().unwrap();
+    estate.ends(0, &format!("state unlock {first}"));
+    assert_eq!(in_doubt(&estate), begun);
+    estate.ends(0, "state unlock --stale");
+    assert_eq!(journals(&estate), Vec::<PathBuf>::new());
 }
 
 #[test]
