@@ -34,7 +34,10 @@ fn trace() {
     let without_sdk =
         tracing_subscriber::filter::filter_fn(|line| !line.target().starts_with("aws_"));
     tracing_subscriber::fmt()
-        .with_env_filter(tracing_subscriber::EnvFilter::new(filter))
+        // HTTP/2 logs every frame, so it is shown only to those who name it.
+        .with_env_filter(tracing_subscriber::EnvFilter::new(format!(
+            "h2=off,{filter}"
+        )))
         .with_writer(std::io::stderr)
         .with_ansi(outside::stderr_is_terminal() && outside::variable("NO_COLOR").is_none())
         .finish()

@@ -133,7 +133,7 @@ fn secrets_stand_in_no_text_no_log_and_no_readable_file() {
         let mut command = world.command(PRAVO);
         command
             .args(words.split(' '))
-            .env("PRAVO_LOG", "trace")
+            .env("PRAVO_LOG", "trace,h2=trace")
             .env("PASS", PASS);
         let output = command.output().unwrap();
         let (out, err) = (text(&output.stdout), text(&output.stderr));
