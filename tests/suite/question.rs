@@ -53,6 +53,7 @@ fn at_the_question(world: &World, deed: &Deed) -> (Option<i32>, String) {
 
 #[test]
 fn whoever_wishes_to_stop_at_the_question_has_said_no() {
+    crate::world::pass_on_hangups();
     let world = World::new("question");
     world.write("main.cue", SPECIFICATION);
     world.ok(&["init"]);

@@ -173,3 +173,9 @@ impl Dice {
 pub(crate) fn has(printed: &str, wanted: &str) {
     assert!(printed.contains(wanted), "no {wanted:?} in:\n{printed}");
 }
+
+/// Lets commands hear a hang-up also when the tests run under `nohup`: children inherit a signal
+/// that is ignored, but not one that has a handler.
+pub(crate) fn pass_on_hangups() {
+    signal_hook::flag::register(signal_hook::consts::SIGHUP, std::sync::Arc::default()).unwrap();
+}

@@ -66,6 +66,7 @@ fn signals_at_any_moment_leave_a_state_that_opens() {
 
 #[test]
 fn no_plugin_outlives_a_signal() {
+    crate::world::pass_on_hangups();
     for signal in [Signal::INT, Signal::TERM, Signal::HUP, Signal::KILL] {
         for call in ["plan", "apply"] {
             let mut estate = fresh(
