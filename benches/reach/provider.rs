@@ -37,7 +37,7 @@ pub fn schema() -> ProviderSchema {
 }
 
 pub fn object(id: Data, input: Data) -> Data {
-    Data::Map([("id".to_owned(), id), ("input".to_owned(), input)].into())
+    Data::Map([("id", id), ("input", input)].into_iter().collect())
 }
 
 fn now<'a, T: Send + 'a>(answer: T) -> Answer<'a, T> {

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 /// # Errors
 /// When the value does not fit the type.
 pub fn encode(value: &Data, kind: &Type) -> Result<Vec<u8>, ValueError> {
-    let mut out = Vec::new();
+    let mut out = Vec::with_capacity(128);
     write(&mut out, value, kind, 0)?;
     Ok(out)
 }

@@ -8,7 +8,8 @@ pub fn canonical(block: &Block, data: Data) -> Data {
     let Data::Map(mut entries) = data else {
         return data;
     };
-    for attribute in &block.attributes {
+    let is_plain = |a: &&Attribute| matches!(&a.kind, AttributeKind::Value(kind) if !has_set(kind));
+    for attribute in block.attributes.iter().filter(|a| !is_plain(a)) {
         change(&mut entries, &attribute.name, |value| {
             canonical_attribute(attribute, value)
         });

@@ -21,7 +21,7 @@ use crate::{Located, v5, v6};
 use pravo_proto::plugin;
 use pravo_proto::schema::Offer;
 use pravo_state::Type;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::error::Error;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -49,7 +49,7 @@ struct Shared {
     slots: Arc<Semaphore>,
     offer: OnceCell<Arc<Offer>>,
     /// The types of the resources that were asked about, by name.
-    types: Mutex<HashMap<String, Arc<Type>>>,
+    types: Mutex<BTreeMap<String, Arc<Type>>>,
     identities: OnceCell<HashMap<String, (i64, Type)>>,
 }
 
@@ -149,7 +149,7 @@ impl Client {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let path = format!("{}{name}", self.names().service);
+        let path = [self.names().service, name].concat();
         // The future is large, and would be copied into each caller.
         let answer = Box::pin(wire::unary(self.0.channel.clone(), path, request));
         self.guarded(name, answer).await

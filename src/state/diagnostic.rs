@@ -68,7 +68,7 @@ pub fn few<'a>(addresses: impl IntoIterator<Item = &'a Address>, most: usize) ->
 pub fn with_version(source: &str, version: &str) -> String {
     match version {
         "" => source.to_owned(),
-        version => format!("{source} v{version}"),
+        version => [source, " v", version].concat(),
     }
 }
 

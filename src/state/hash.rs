@@ -52,7 +52,7 @@ pub fn provider_config(config: &Data, block: &Block) -> Result<Option<String>, E
 }
 
 fn digest(value: Value) -> String {
-    sha256_hex(json::canonical(value).to_string().as_bytes())
+    sha256_hex(json::compact(value).as_bytes())
 }
 
 fn block_value(data: &Data, block: &Block) -> Result<Value, Error> {

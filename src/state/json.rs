@@ -7,6 +7,7 @@ mod plain;
 mod typed;
 mod types;
 
+pub(crate) use canonical::compact;
 pub use canonical::{canonical, depth, pretty};
 pub(crate) use direct::from_text;
 pub use fields::{Fields, Writer};

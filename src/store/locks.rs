@@ -364,5 +364,5 @@ fn locked_by(key: &str) -> Option<Address> {
 }
 
 fn lock_key(addr: &Address) -> String {
-    format!("locks/{}.lock", name::encode(addr))
+    ["locks/", &name::encode(addr), ".lock"].concat()
 }

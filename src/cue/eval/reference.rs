@@ -5,7 +5,7 @@ mod guard;
 pub mod undecided;
 mod walk;
 
-use std::collections::HashSet;
+use rustc_hash::FxHashSet;
 
 use super::context::Evaluator;
 use super::label::Label;
@@ -156,7 +156,7 @@ impl Evaluator {
 
 /// References in the order they were found, each once.
 fn once(mut references: Vec<Reference>) -> Vec<Reference> {
-    let mut seen = HashSet::new();
+    let mut seen = FxHashSet::default();
     references.retain(|r| seen.insert(r.clone()));
     references
 }

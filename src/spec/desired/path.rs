@@ -12,7 +12,9 @@ pub(super) struct Mark(usize);
 impl Path {
     /// The path of the node itself.
     pub(super) fn new(name: &str) -> Self {
-        Self(name.to_owned())
+        let mut text = String::with_capacity(128);
+        text.push_str(name);
+        Self(text)
     }
 
     /// Appends an attribute or block.
@@ -28,11 +30,8 @@ impl Path {
         let mark = Mark(self.0.len());
         let mut label = String::new();
         pravo_state::address::push_label(&mut label, key);
-        if label.starts_with('"') {
-            self.0.push_str(&format!("[{label}]"));
-        } else {
-            self.0.push_str(&format!("[\"{label}\"]"));
-        }
+        let quote = if label.starts_with('"') { "" } else { "\"" };
+        self.0.extend(["[", quote, &label, quote, "]"]);
         mark
     }
 

@@ -9,6 +9,9 @@ use std::{fmt, iter, slice, vec};
 #[derive(Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Entries(Vec<(Name, Data)>);
 
+/// The most entries that are searched one by one.
+const FEW: usize = 8;
+
 /// Goes through entries in the order of their names.
 type Iter<'a> = iter::Map<slice::Iter<'a, (Name, Data)>, fn(&(Name, Data)) -> (&str, &Data)>;
 
@@ -27,20 +30,28 @@ impl Entries {
         self.0.binary_search_by(|(key, _)| key.as_str().cmp(name))
     }
 
+    /// The index of a name. Among few entries, testing each for equality beats comparing a few.
+    fn index_of(&self, name: &str) -> Option<usize> {
+        match self.0.len() {
+            ..=FEW => self.0.iter().position(|(key, _)| key == name),
+            _ => self.find(name).ok(),
+        }
+    }
+
     /// The value of a name.
     pub fn get(&self, name: &str) -> Option<&Data> {
-        Some(&self.0[self.find(name).ok()?].1)
+        Some(&self.0[self.index_of(name)?].1)
     }
 
     /// The value of a name, to be changed.
     pub fn get_mut(&mut self, name: &str) -> Option<&mut Data> {
-        let at = self.find(name).ok()?;
+        let at = self.index_of(name)?;
         Some(&mut self.0[at].1)
     }
 
     /// Whether a name has a value.
     pub fn contains_key(&self, name: &str) -> bool {
-        self.find(name).is_ok()
+        self.index_of(name).is_some()
     }
 
     /// Sets the value of a name. Answers the one it had.

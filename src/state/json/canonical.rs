@@ -38,6 +38,11 @@ pub fn pretty(value: &impl Serialize) -> String {
     text
 }
 
+/// The canonical text of a value, on one line.
+pub(crate) fn compact(value: Value) -> String {
+    serde_json::to_string(&canonical(value)).expect("JSON values have a text")
+}
+
 /// How many objects and lists of a JSON text lie inside each other at most. The text must be
 /// well-formed.
 pub fn depth(text: &str) -> usize {

@@ -73,7 +73,7 @@ fn read(value: &Value, levels: usize) -> Result<Data, Error> {
                 .iter()
                 .map(|(key, item)| {
                     let item = read(item, levels).map_err(|e| e.below(key))?;
-                    Ok((key.clone(), item))
+                    Ok((key, item))
                 })
                 .collect();
             Ok(Data::Map(entries?))

@@ -24,7 +24,7 @@ impl Attributes {
     /// A part that is unknown, does not fit the type, or lies more than 100 levels deep.
     pub fn from_data(data: &Data, kind: &Type) -> Result<Self, json::Error> {
         match json::to_json(data, kind)? {
-            value @ Value::Object(_) => Ok(Self(json::canonical(value).to_string().into())),
+            value @ Value::Object(_) => Ok(Self(json::compact(value).into())),
             _ => Err(json::Error::new("is not an object")),
         }
     }
