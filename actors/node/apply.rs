@@ -168,8 +168,8 @@ struct Run<'a> {
     /// The permit to call the provider. It is given back as soon as there is only a record left to
     /// write, so that no provider waits for the disk.
     permit: Option<SemaphorePermit<'a>>,
-    /// The configuration and its hash, if they were evaluated before the permit came.
-    ahead: Option<(pravo_state::Data, String)>,
+    /// The configuration and its hash, or its error, if it was evaluated before the permit came.
+    ahead: Option<Result<(pravo_state::Data, String), Stopped>>,
 }
 
 pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Report {
@@ -217,13 +217,13 @@ impl Run<'_> {
     }
 
     /// Evaluates the configuration of an object that is to be made, if that takes no call to a
-    /// provider. An error is left for the turn of the node, which finds it again.
+    /// provider. An error is kept for the turn of the node.
     async fn evaluate_ahead(&mut self, node: &Declared) {
         let action = self.work.subject.change.action;
         let makes = matches!(action, Action::Create | Action::Update | Action::Replace);
         if makes && self.work.part == Part::Make && self.world.estate.transients.list.is_empty() {
             self.world.give_way().await;
-            self.ahead = self.desired(node).await.ok();
+            self.ahead = Some(self.desired(node).await);
         }
     }
 

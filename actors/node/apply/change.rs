@@ -34,7 +34,7 @@ impl Run<'_> {
     /// Makes an object or changes it, also in place of one that is destroyed.
     pub(super) async fn change(&mut self, node: &Declared) -> Result<(), Stopped> {
         let (config, hash) = match self.ahead.take() {
-            Some(evaluated) => evaluated,
+            Some(evaluated) => evaluated?,
             None => self.desired(node).await?,
         };
         let provider = self.instance(&node.decl.provider_key).await?;
