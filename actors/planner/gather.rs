@@ -150,7 +150,7 @@ impl Entries {
     }
 }
 
-/// The entries of the plan, and their blast radius.
+/// Makes the entries of the plan, and counts their blast radius.
 fn entries(estate: &Estate, findings: &mut Findings) -> (Entries, usize) {
     let mut all = Entries::default();
     if findings.entries.is_empty() && findings.gone.is_empty() {
@@ -453,8 +453,8 @@ fn skipped_reasons(findings: &Findings, address: &Address, age: &pravo_plan::Age
 
 type Revisions = BTreeMap<Address, Revision>;
 
-/// The records that the plan changes, those that the changes read, directly or not, and by place
-/// whether a node is one of either.
+/// Lists the records that the plan changes, and those that the changes read, directly or not. The
+/// third part says for each place whether its node is in one of the lists.
 fn expectations(
     estate: &Estate,
     findings: &Findings,

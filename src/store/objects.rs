@@ -160,7 +160,7 @@ pub trait Objects: Send + Sync + 'static {
         0
     }
 
-    /// How many locks are taken or given back at once.
+    /// The number of locks that are taken or given back at once.
     fn locks_at_once(&self) -> usize {
         LOCKS_AT_ONCE
     }

@@ -55,7 +55,7 @@ impl Evaluator {
         std::mem::take(&mut self.touched)
     }
 
-    /// Notes that a vertex is looked at. Whatever ends [`Evaluator::is_untouched`] calls it.
+    /// Notes that a vertex is looked at. Call it wherever one stops being untouched.
     #[inline]
     pub(crate) fn note_touch(&mut self, v: VId) {
         if self.vx(v).is_watched() {

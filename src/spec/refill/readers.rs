@@ -30,7 +30,7 @@ struct Place {
     unit: Option<usize>,
 }
 
-/// What a change of some values concerns.
+/// The units that a change of some values concerns.
 #[derive(Default)]
 pub(super) struct Stale {
     /// The paths of the units that have to be reset.
