@@ -33,6 +33,8 @@ pub(crate) enum Mishap {
     StoresOther,
     /// It waits until it is asked to stop. Then it is done, and the answer is an error alone.
     GivesUp,
+    /// It waits until it is asked to stop, and then succeeds.
+    Lingers,
     /// It is done, and the answer is lost.
     AnswerLost,
     /// The plugin plans another value than before, from its second plan on.
@@ -228,6 +230,13 @@ impl CloudPlugin {
             tokio::task::yield_now().await;
         }
         Ok(at_work)
+    }
+
+    /// Waits until the plugin is asked to stop.
+    async fn until_stopped(&self) {
+        while !self.cloud.lock().stopped {
+            tokio::time::sleep(std::time::Duration::from_millis(1)).await;
+        }
     }
 
     fn take_record(&self, name: &str) {
@@ -445,10 +454,9 @@ impl Plugin for CloudPlugin {
                     let input = about.get("input").and_then(Data::as_str);
                     return Ok(refusal(format!("no {input:?}")));
                 }
+                Some(Mishap::Lingers) => self.until_stopped().await,
                 Some(Mishap::GivesUp) => {
-                    while !self.cloud.lock().stopped {
-                        tokio::time::sleep(std::time::Duration::from_millis(1)).await;
-                    }
+                    self.until_stopped().await;
                     self.cloud.lock().change(request);
                     return Ok(refusal("context canceled"));
                 }

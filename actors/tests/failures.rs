@@ -284,6 +284,7 @@ fn a_plugin_that_may_have_grown_is_replaced_and_ends_with_its_last_call() {
 fn an_interrupt_lets_what_runs_finish_and_starts_nothing_more() {
     let mut world = World::new();
     world.parallelism = 1;
+    world.cloud.mishap("n0", Mishap::Lingers);
     let sketch = Sketch::new((0..10).map(|n| Sketched::thing(format!("n{n}"))));
     let running = world.start(&sketch, None).unwrap();
     let plan = running.session.plan().unwrap();
@@ -305,10 +306,7 @@ fn an_interrupt_lets_what_runs_finish_and_starts_nothing_more() {
         });
         session.apply(plan).unwrap()
     });
-    assert!(
-        applied.added >= 1 && applied.not_started >= 1,
-        "{applied:?}"
-    );
+    assert_eq!((applied.added, applied.not_started), (1, 9), "{applied:?}");
     assert_eq!(applied.added, world.cloud.names().len());
     assert_eq!(applied.added, world.records().len());
     assert!(applied.error.is_some() && world.locks().is_empty());
