@@ -3,12 +3,10 @@
 
 use super::channel::Channel;
 use super::handshake::Place;
+use pravo_proto::stream::Stream;
 use rustls::pki_types::ServerName;
 use std::error::Error;
 use std::io;
-use std::pin::Pin;
-use std::task::{Context, Poll};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, UnixStream};
 use tokio_rustls::TlsConnector;
 
@@ -17,13 +15,6 @@ const MAX_HEADERS: u32 = 4 << 20;
 
 /// How many bytes a plugin may send before they are read: in one answer, and in all.
 const WINDOWS: (u32, u32) = (2 << 20, 8 << 20);
-
-trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
-
-/// A socket, with or without TLS. It offers no vectored writes, so that HTTP/2 gathers small
-/// messages in its buffer and writes them together.
-struct Stream(Box<dyn Duplex>);
 
 /// Connects to a plugin, with TLS where it has a certificate.
 ///
@@ -45,50 +36,25 @@ pub(crate) async fn connect(place: Place, tls: Option<TlsConnector>) -> Result<C
 
 /// Opens the socket. Answers the process at its other end too, if that is known.
 async fn open(place: Place, tls: Option<TlsConnector>) -> io::Result<(Stream, Option<u32>)> {
-    let (raw, peer): (Box<dyn Duplex>, _) = match place {
+    let (raw, peer) = match place {
         Place::Unix(path) => {
             let socket = UnixStream::connect(path).await?;
             let peer = socket.peer_cred().ok().and_then(|peer| peer.pid());
-            (Box::new(socket), peer.and_then(|pid| pid.try_into().ok()))
+            (
+                Stream::new(socket),
+                peer.and_then(|pid| pid.try_into().ok()),
+            )
         }
-        Place::Tcp(address) => (Box::new(TcpStream::connect(address).await?), None),
+        Place::Tcp(address) => (Stream::new(TcpStream::connect(address).await?), None),
     };
-    let stream: Box<dyn Duplex> = match tls {
+    let stream = match tls {
         None => raw,
         Some(tls) => {
             let name = ServerName::try_from("localhost").map_err(io::Error::other)?;
-            Box::new(tls.connect(name, raw).await?)
+            Stream::new(tls.connect(name, raw).await?)
         }
     };
-    Ok((Stream(stream), peer))
-}
-
-impl AsyncRead for Stream {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(context, buffer)
-    }
-}
-
-impl AsyncWrite for Stream {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(context, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(context)
-    }
+    Ok((stream, peer))
 }
 
 /// The text of an error's innermost cause, which says more than the outer ones.
