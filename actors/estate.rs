@@ -282,9 +282,9 @@ impl Estate {
     }
 
     /// Answers what `$lifecycle` says of a recorded node: in the specification while that
-    /// declares the node, else in its record.
-    pub(crate) fn promises(&self, record: &Record) -> Promises {
-        match self.place(&record.addr) {
+    /// declares the node, which has a place then, else in its record.
+    pub(crate) fn promises(&self, place: Option<usize>, record: &Record) -> Promises {
+        match place {
             Some(place) => self.nodes[place].decl.lifecycle.promises(Some(record)),
             None => record.promises(),
         }

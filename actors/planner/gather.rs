@@ -139,7 +139,7 @@ impl Entries {
     }
 
     /// Each change with the place of its node.
-    fn placed(&self) -> impl Iterator<Item = (Option<usize>, &Change)> + Clone {
+    fn placed(&self) -> impl Iterator<Item = (Option<usize>, &Change)> {
         self.places.iter().copied().zip(&self.changes)
     }
 
@@ -170,7 +170,7 @@ fn entries(estate: &Estate, findings: &mut Findings) -> (Entries, usize) {
         let place = estate.place(&address);
         all.push(
             place,
-            gone_change(estate, (findings, &edges), address, entry),
+            gone_change(estate, (findings, &edges), (place, address), entry),
         );
     }
     let changed = all.placed().filter(|(_, change)| change.is_change());
@@ -324,7 +324,7 @@ fn deposed(estate: &Estate, record: Option<&Record>) -> Vec<Option<String>> {
 /// Chooses what happens to the old object of a replaced node.
 fn order(estate: &Estate, (place, record): (usize, Option<&Record>), action: Action) -> Order {
     let record = record.filter(|_| action == Action::Replace);
-    let promises = record.map(|_| estate.nodes[place].decl.lifecycle.promises(record));
+    let promises = record.map(|record| estate.promises(Some(place), record));
     match promises {
         None => Order::DeleteFirst,
         Some(promises) if promises.forget => Order::LeaveOld,
@@ -336,13 +336,13 @@ fn order(estate: &Estate, (place, record): (usize, Option<&Record>), action: Act
 fn gone_change(
     estate: &Estate,
     (findings, edges): (&Findings, &RecordedEdges<'_>),
-    address: Address,
+    (place, address): (Option<usize>, Address),
     entry: Entry,
 ) -> (Change, Frozen) {
-    let record = findings.records.get(&address).map(|kept| &kept.value);
+    let record = findings.records.of(place, &address).map(|kept| &kept.value);
     let typed = record.and_then(|record| estate.type_of(record));
     let mut dependents: Vec<Address> = edges
-        .dependents((estate.place(&address), &address))
+        .dependents((place, &address))
         .map(|(_, below)| below.clone())
         .collect();
     dependents.sort();

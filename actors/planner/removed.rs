@@ -99,7 +99,7 @@ pub(super) async fn plan(
     if kept.mode == Mode::Data {
         return Follows::Entry(Box::new(alone(Action::NoOp, causes)));
     }
-    let promises = world.estate.promises(kept);
+    let promises = world.estate.promises(world.estate.place(&kept.addr), kept);
     // An object that no apply ever touched was only looked at.
     if promises.forget || kept.imported.is_some() && !destroy {
         return Follows::Entry(Box::new(alone(Action::Forget, causes)));

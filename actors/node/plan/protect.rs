@@ -15,12 +15,11 @@ pub(super) async fn refuse_replacement(
     causes: &[Reason],
     proposal: &Proposal,
 ) -> Result<(), Problem> {
-    let (Some(record), Some(place), Action::Replace) = (&work.record, work.place, proposal.action)
-    else {
+    let Some(record) = &work.record else {
         return Ok(());
     };
-    let lifecycle = &world.estate.nodes[place].decl.lifecycle;
-    if !lifecycle.promises(Some(record)).prevent_destroy {
+    let promises = world.estate.promises(work.place, record);
+    if proposal.action != Action::Replace || !promises.prevent_destroy {
         return Ok(());
     }
     let paths: Vec<String> = proposal

@@ -20,11 +20,12 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
         return Vec::new();
     }
     let turns = entries.placed().zip(&entries.frozen);
-    let mut heirs = heirs_among(turns.map(|((place, change), frozen)| Turn {
+    let turns = turns.map(|((place, change), frozen)| Turn {
         address: &change.address,
         old: old(findings, place, change),
         new: place.and_then(|place| new(&estate.nodes[place], frozen, change)),
-    }));
+    });
+    let mut heirs = heirs(&turns.collect::<Vec<_>>());
     let changes = &mut entries.changes;
     let alike = heirs.len();
     heirs.extend(namesakes::find(changes, &heirs));
@@ -52,17 +53,6 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
         changes[heir.old].heir = Some(changes[heir.new].address.clone());
     }
     warnings
-}
-
-/// Finds the heirs. Most plans make nothing that is wholly known, which is quick to find out.
-fn heirs_among<'a>(turns: impl Iterator<Item = Turn<'a>> + Clone) -> Vec<Heir> {
-    match turns
-        .clone()
-        .any(|turn| turn.new.is_some() && turn.new != turn.old)
-    {
-        true => heirs(&turns.collect::<Vec<_>>()),
-        false => Vec::new(),
-    }
 }
 
 /// The address of an object that goes, and that of one like it that comes.

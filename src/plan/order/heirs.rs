@@ -43,6 +43,9 @@ pub fn heirs(turns: &[Turn<'_>]) -> Vec<Heir> {
     let mut alike: HashMap<Making<'_>, (Vec<usize>, Vec<usize>)> = HashMap::new();
     // An object that is made again as it was has its order already.
     let moving = || turns.iter().enumerate().filter(|(_, t)| t.old != t.new);
+    if moving().all(|(_, turn)| turn.new.is_none()) {
+        return Vec::new();
+    }
     for (at, turn) in moving() {
         if let Some(old) = turn.old {
             alike.entry(old).or_default().0.push(at);

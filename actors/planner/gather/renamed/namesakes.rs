@@ -13,26 +13,14 @@ use std::collections::BTreeSet;
 pub(super) fn find(changes: &[Change], known: &[Heir]) -> Vec<Heir> {
     let old: BTreeSet<usize> = known.iter().map(|heir| heir.old).collect();
     let new: BTreeSet<usize> = known.iter().map(|heir| heir.new).collect();
-    let name_after = |(at, change): (usize, &Change)| {
-        let after = change.after.as_deref();
-        name(
-            &change.schema,
-            after.filter(|_| makes(change) && !new.contains(&at))?,
-        )
-    };
-    let name_before = |(at, change): (usize, &Change)| {
+    let names = changes.iter().enumerate().map(|(at, change)| {
         let before = change.before.as_deref();
-        name(
-            &change.schema,
-            before.filter(|_| ends(change) && !old.contains(&at))?,
-        )
-    };
-    let all = changes.iter().enumerate();
-    let is_same = |one| name_after(one).is_none_or(|name| Some(name) == name_before(one));
-    if all.clone().all(is_same) {
-        return Vec::new();
-    }
-    let names: Vec<_> = all.map(|one| [name_before(one), name_after(one)]).collect();
+        let before = before.filter(|_| ends(change) && !old.contains(&at));
+        let after = change.after.as_deref();
+        let after = after.filter(|_| makes(change) && !new.contains(&at));
+        [before, after].map(|object| name(&change.schema, object?))
+    });
+    let names: Vec<[Option<String>; 2]> = names.collect();
     let turns = changes.iter().zip(&names);
     let turns = turns.map(|(change, [old, new])| Turn {
         address: &change.address,
@@ -53,8 +41,8 @@ fn making<'a>(change: &'a Change, name: &'a str) -> Making<'a> {
 /// The name of an object: all that its type requires, if a text is among that and all is known.
 fn name(block: &Block, object: &Data) -> Option<String> {
     let required = block.attributes.iter().filter(|a| a.required);
-    let known = |name: &str| object.get(name).filter(|value| value.is_wholly_known());
-    let values: Vec<&Data> = required.map(|a| known(&a.name)).collect::<Option<_>>()?;
+    let values: Option<Vec<&Data>> = required.map(|a| object.get(&a.name)).collect();
+    let values = values?;
     let has_text = values.iter().any(|value| value.as_str().is_some());
     let plain = values.into_iter().map(|value| json::to_plain(value).ok());
     let plain: Option<Vec<Value>> = plain.collect();
