@@ -157,6 +157,9 @@ pub(crate) enum Stopped {
     NotStarted,
 }
 
+/// A configuration and its hash, or its error, if it was evaluated before the permit came.
+type Ahead = Option<Result<(pravo_state::Data, String), Stopped>>;
+
 /// One step while it runs.
 struct Run<'a> {
     world: &'a World,
@@ -168,8 +171,6 @@ struct Run<'a> {
     /// The permit to call the provider. It is given back as soon as there is only a record left to
     /// write, so that no provider waits for the disk.
     permit: Option<SemaphorePermit<'a>>,
-    /// The configuration and its hash, or its error, if it was evaluated before the permit came.
-    ahead: Option<Result<(pravo_state::Data, String), Stopped>>,
 }
 
 pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Report {
@@ -180,7 +181,6 @@ pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Re
         triggers: Triggers::default(),
         report: Report::new(Ended::Done),
         permit: None,
-        ahead: None,
     };
     let result = run.carry_out().await;
     run.report.ended = match result {
@@ -218,13 +218,13 @@ impl Run<'_> {
 
     /// Evaluates the configuration of an object that is to be made, if that takes no call to a
     /// provider. An error is kept for the turn of the node.
-    async fn evaluate_ahead(&mut self, node: &Declared) {
+    async fn evaluate_ahead(&self, node: Option<&Declared>) -> Ahead {
         let action = self.work.subject.change.action;
         let makes = matches!(action, Action::Create | Action::Update | Action::Replace);
-        if makes && self.work.part == Part::Make && self.world.estate.transients.list.is_empty() {
-            self.world.give_way().await;
-            self.ahead = Some(self.desired(node).await);
-        }
+        let needs_no_call = self.world.estate.transients.list.is_empty();
+        let node = node.filter(|_| makes && self.work.part == Part::Make && needs_no_call)?;
+        self.world.give_way().await;
+        Some(self.desired(node).await)
     }
 
     async fn carry_out(&mut self) -> Result<(), Stopped> {
@@ -232,9 +232,7 @@ impl Run<'_> {
         let change = Arc::clone(&self.work.subject.change);
         let estate = Arc::clone(&self.world.estate);
         let declared: Option<&Declared> = place.map(|place| &estate.nodes[place]);
-        if let Some(node) = declared {
-            self.evaluate_ahead(node).await;
-        }
+        let ahead = self.evaluate_ahead(declared).await;
         self.permit = self.world.permits.acquire().await.ok();
         if self.permit.is_none() || self.halt().is_set() {
             return Err(Stopped::NotStarted);
@@ -261,7 +259,7 @@ impl Run<'_> {
                 self.delete(Some(node)).await
             }
             (Action::Create | Action::Update | Action::Replace, Some(node)) => {
-                self.change(node).await
+                self.change(node, ahead).await
             }
             (action, None) => Err(Stopped::Failed(RunError::failed(format!(
                 "{}: the plan has the action {}, but the node is not declared",

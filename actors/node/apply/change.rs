@@ -1,6 +1,6 @@
 //! Steps that change objects: create, update, replace, delete.
 
-use super::{Run, Stopped};
+use super::{Ahead, Run, Stopped};
 use crate::estate::Declared;
 use crate::evaluator::desk::ProviderNow;
 use crate::lock::NoteRecorded;
@@ -32,8 +32,8 @@ pub(super) struct Made {
 
 impl Run<'_> {
     /// Makes an object or changes it, also in place of one that is destroyed.
-    pub(super) async fn change(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let (config, hash) = match self.ahead.take() {
+    pub(super) async fn change(&mut self, node: &Declared, ahead: Ahead) -> Result<(), Stopped> {
+        let (config, hash) = match ahead {
             Some(evaluated) => evaluated?,
             None => self.desired(node).await?,
         };
