@@ -74,8 +74,6 @@ impl Readers {
             let place = self.place(reference);
             self.places[place].readers.push(self.units.len());
         }
-        // The new unit may read idle ones.
-        self.wake_all();
         let own = self.place(&path);
         self.places[own].unit = Some(self.units.len());
         self.units.push(Unit { path });
