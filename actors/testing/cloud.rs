@@ -33,7 +33,7 @@ pub(crate) enum Mishap {
     StoresOther,
     /// It waits until it is asked to stop. Then it is done, and the answer is an error alone.
     GivesUp,
-    /// It waits until it is asked to stop, and then succeeds.
+    /// Waits for the request to stop, then makes the change without an error.
     Lingers,
     /// It is done, and the answer is lost.
     AnswerLost,

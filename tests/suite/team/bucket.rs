@@ -145,7 +145,7 @@ fn settings_win_over_the_environment_and_no_key_is_kept_or_logged() {
         ] {
             let output = estate
                 .command(words)
-                .env("PRAVO_LOG", "trace")
+                .env("PRAVO_LOG", "trace,h2=trace")
                 .output()
                 .unwrap();
             assert!(output.status.success() && !text(&output.stderr).contains("hush-"));

@@ -71,7 +71,7 @@ fn no_value_lies_in_the_clear_anywhere() {
     estate.rules = json!([]);
     let plan = estate
         .command(&["plan", "--store", "-out", "p"])
-        .env("PRAVO_LOG", "trace")
+        .env("PRAVO_LOG", "trace,h2=trace")
         .output()
         .unwrap();
     assert!(text(&plan.stdout).contains(VALUE) && !text(&plan.stderr).contains(VALUE));
