@@ -1,7 +1,6 @@
 //! The `pravo` binary.
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+mod allocator;
 
 fn main() -> std::process::ExitCode {
     std::process::ExitCode::from(pravo_cli::main())
