@@ -57,6 +57,7 @@ pub(crate) struct Lock {
 struct Shared {
     locker: Locker,
     marks: Option<Arc<Marks>>,
+    no_marks: Arc<serde_json::Map<String, serde_json::Value>>,
     outside: Arc<dyn Outside>,
     halt: Rc<Halt>,
     renewals: Arc<Semaphore>,
@@ -75,6 +76,7 @@ impl Lock {
         let shared = Rc::new(Shared {
             locker,
             marks,
+            no_marks: Arc::default(),
             outside,
             halt,
             renewals,
@@ -191,7 +193,7 @@ impl Handler<NoteRecorded> for Lock {
     type Result = ();
 
     fn handle(&mut self, _: NoteRecorded, _: &mut Self::Context) {
-        self.held.lock.rest = serde_json::Map::new();
+        self.held.lock.rest = Arc::clone(&self.shared.no_marks);
     }
 }
 

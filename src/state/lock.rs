@@ -35,8 +35,8 @@ pub struct Lock {
     /// The transaction that writes the node under this lock. A plan's lock or a reservation has
     /// one only where it took the place of what a stopped apply left.
     pub txn: Option<TransactionId>,
-    /// Fields of a newer pravo.
-    pub rest: Map<String, Value>,
+    /// Marks, and fields of a newer pravo. The locks of a large apply share them.
+    pub rest: Arc<Map<String, Value>>,
 }
 
 impl Lock {
@@ -62,7 +62,7 @@ impl Lock {
             expires: None,
             renewed_at: None,
             txn: Some(TransactionId::unknown()),
-            rest: Map::new(),
+            rest: Arc::default(),
         }
     }
 
@@ -158,7 +158,7 @@ impl Lock {
             expires: fields.optional("expires")?,
             renewed_at: fields.optional("renewed_at")?,
             txn: fields.optional("txn")?,
-            rest: fields.rest(),
+            rest: fields.rest().into(),
         })
     }
 }

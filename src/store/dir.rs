@@ -6,13 +6,14 @@
 //! `.swap` file that nobody holds, means nothing: it is never listed, and the next writer removes
 //! it.
 //!
-//! On a local disk of Linux a new object may begin as a file without a name instead, and many
-//! writes may share their syncs.
+//! On a local disk of Linux a new object may begin as a file without a name instead, many
+//! writes may share their syncs, and objects with the same bytes may share their file.
 
 mod batch;
 mod blocking;
 mod index;
 mod journal;
+mod links;
 mod local;
 mod owner;
 mod queue;
@@ -178,6 +179,14 @@ impl Objects for DirObjects {
         })
     }
 
+    fn create_alike(&self, keys: Vec<String>, bytes: Vec<u8>) -> Answer<'_, Vec<Option<Version>>> {
+        Box::pin(self.run(move |root| Ok(root.create_alike(&keys, &bytes))))
+    }
+
+    fn delete_alike(&self, keys: Vec<String>, version: Version) -> Answer<'_, Vec<bool>> {
+        Box::pin(self.run(move |root| Ok(root.delete_alike(&keys, &version))))
+    }
+
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
         let prefix = prefix.to_owned();
         Box::pin(self.run(move |root| root.list(&prefix)))
@@ -208,7 +217,7 @@ impl Objects for DirObjects {
 
     fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
         let keys = keys.to_owned();
-        Box::pin(self.run(move |root| keys.iter().map(|key| root.get(key)).collect()))
+        Box::pin(self.run(move |root| root.get_many(&keys)))
     }
 }
 

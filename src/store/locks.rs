@@ -8,6 +8,7 @@ mod all;
 mod by_hand;
 mod marks;
 mod one;
+mod shared;
 #[cfg(test)]
 mod tests;
 
@@ -48,6 +49,11 @@ pub struct Purpose {
 impl Purpose {
     pub(crate) fn is_stopped(&self) -> bool {
         self.stopped.load(Ordering::Relaxed)
+    }
+
+    /// Whether the lock of a node gets the mark of a create when it is taken.
+    fn marks(&self, addr: &Address) -> bool {
+        self.marks.as_ref().is_some_and(|marks| marks.cover(addr))
     }
 }
 
@@ -339,7 +345,7 @@ impl State {
         let is_blank = object.bytes.iter().all(|byte| *byte == 0);
         let value = match addr.filter(|_| is_blank) {
             Some(addr) => Ok(Lock::lost(addr.clone())),
-            None => Lock::parse(&object.bytes),
+            None => Lock::parse(&object.bytes).and_then(|lock| shared::addressed(lock, addr)),
         };
         match value {
             Ok(value) => Ok(Kept {

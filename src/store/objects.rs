@@ -132,6 +132,18 @@ pub trait Objects: Send + Sync + 'static {
     /// Deletes an object that must have that version; whether it did.
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool>;
 
+    /// Makes new objects with the same bytes, [`Lasting::ForNow`], if the place can do that at less
+    /// cost than one by one. Answers the version of each that it made; the others are untouched.
+    fn create_alike(&self, keys: Vec<String>, _bytes: Vec<u8>) -> Answer<'_, Vec<Option<Version>>> {
+        Box::pin(async move { Ok(vec![None; keys.len()]) })
+    }
+
+    /// Deletes objects that one [`Objects::create_alike`] made and that still have its version.
+    /// Answers for each key whether it did; the others have to be tried one by one.
+    fn delete_alike(&self, keys: Vec<String>, _version: Version) -> Answer<'_, Vec<bool>> {
+        Box::pin(async move { Ok(vec![false; keys.len()]) })
+    }
+
     /// The keys that start with a text, sorted. What was kept before the call is listed; what is
     /// made or removed during it may be.
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>>;

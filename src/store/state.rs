@@ -184,7 +184,7 @@ impl State {
         Ok(())
     }
 
-    fn check_writable(&self) -> Result<(), Error> {
+    pub(crate) fn check_writable(&self) -> Result<(), Error> {
         if self.writable {
             return Ok(());
         }

@@ -260,7 +260,7 @@ fn a_lock_left_by_an_apply_names_it() {
         expires: None,
         renewed_at: Some(at(0)),
         txn: Some(TransactionId::parse("T1").unwrap()),
-        rest: serde_json::Map::new(),
+        rest: Default::default(),
     };
     let never = Age::Never;
     let look = Look {

@@ -126,7 +126,7 @@ impl Root {
     }
 
     pub(super) fn get(&self, key: &str) -> Result<Option<Object>, Error> {
-        match File::open(self.path_of(key)).and_then(read) {
+        match File::open(self.path_of(key)).and_then(|file| read(&file)) {
             Ok(bytes) => Ok(Some(Object {
                 version: version_of(&bytes),
                 bytes,
@@ -141,6 +141,25 @@ impl Root {
             }),
             Err(error) => Err(self.failed("read", key, error)),
         }
+    }
+
+    /// As [`Root::get`] for each key. The way to a folder is looked at once for all that it lacks.
+    pub(super) fn get_many(&self, keys: &[String]) -> Result<Vec<Option<Object>>, Error> {
+        let mut checked = None;
+        let get = |key| {
+            let (folder, _) = str::rsplit_once(key, '/').unwrap_or_default();
+            let is_absent = || {
+                let found = fs::symlink_metadata(self.path_of(key));
+                found.is_err_and(|error| error.kind() == ErrorKind::NotFound)
+            };
+            if checked == Some(folder) && is_absent() {
+                return Ok(None);
+            }
+            let object = self.get(key)?;
+            checked = object.is_none().then_some(folder);
+            Ok(object)
+        };
+        keys.iter().map(String::as_str).map(get).collect()
     }
 
     /// A link whose target is missing, at the key or above it, is no absent object: the target may
@@ -420,7 +439,7 @@ impl Root {
 }
 
 /// Reads a file without asking for its size first: most objects are small, and a plan reads all.
-pub(super) fn read(file: File) -> io::Result<Vec<u8>> {
+pub(super) fn read(file: &File) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(1000);
     file.take(u64::MAX).read_to_end(&mut bytes)?;
     Ok(bytes)

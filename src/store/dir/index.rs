@@ -211,7 +211,7 @@ impl<'a> Index<'a> {
             let file = system::openat(folder.as_ref()?, name, flags, Mode::empty()).ok()?;
             // The stamp comes first, so that a write during the read outdates the entry.
             let stamp = Stamp::of(&system::fstat(&file).ok()?);
-            let bytes = read(file.into()).ok()?;
+            let bytes = read(&file.into()).ok()?;
             let record = Record::parse(&bytes)
                 .ok()
                 .filter(|record| record_key(&record.addr) == *key)?;

@@ -9,6 +9,7 @@ use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How names of swap files end.
@@ -22,7 +23,7 @@ pub(super) struct Swap<'a> {
     root: &'a Root,
     target: PathBuf,
     path: PathBuf,
-    file: File,
+    file: Arc<File>,
     /// The file has the name that it is for, and not its own any more.
     is_renamed: bool,
 }
@@ -48,7 +49,7 @@ impl<'a> Swap<'a> {
         Ok(Self {
             root,
             target,
-            file: hold(&path, patience)?,
+            file: Arc::new(hold(&path, patience)?),
             path,
             is_renamed: false,
         })
@@ -57,8 +58,14 @@ impl<'a> Swap<'a> {
     /// Holds `TARGET.swap` as a second name of the object, which spares making a file. Nothing can
     /// be written into it. Answers nothing where that does not work at once.
     pub(super) fn hold_linked(root: &'a Root, target: PathBuf) -> Option<Self> {
-        let (file, path) = (File::open(&target).ok()?, swap_path(&target));
+        let file = File::open(&target).ok()?;
         file.try_lock().ok()?;
+        Self::hold_as(root, target, Arc::new(file))
+    }
+
+    /// As [`Swap::hold_linked`], with a file that this process has locked.
+    pub(super) fn hold_as(root: &'a Root, target: PathBuf, file: Arc<File>) -> Option<Self> {
+        let path = swap_path(&target);
         unnamed::link(&file, &path)?.then_some(Self {
             root,
             target,
@@ -85,7 +92,7 @@ impl<'a> Swap<'a> {
 
     /// Whether the object has that version.
     pub(super) fn finds(&self, version: &Version) -> io::Result<bool> {
-        match File::open(&self.target).and_then(read) {
+        match File::open(&self.target).and_then(|file| read(&file)) {
             Ok(bytes) => Ok(version_of(&bytes) == *version),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
             Err(error) => Err(error),
@@ -217,7 +224,7 @@ pub(super) fn is_leftover(path: &Path) -> bool {
 }
 
 /// Whether the name still means the file that was opened by it.
-fn is_at(file: &File, path: &Path) -> bool {
+pub(super) fn is_at(file: &File, path: &Path) -> bool {
     let (Ok(held), Ok(named)) = (file.metadata(), fs::symlink_metadata(path)) else {
         return false;
     };

@@ -1,6 +1,7 @@
 //! Directories: modes, what a crash leaves, and what is no directory.
 
 mod batches;
+mod links;
 
 use super::*;
 use proptest::prelude::*;

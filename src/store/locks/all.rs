@@ -1,5 +1,6 @@
 //! All locks of a run or none, and the reservations of a plan.
 
+use super::shared::{GROUP, Sharing};
 use super::{Ending, HeldLock, Locker, Purpose, Refusal, lock_key};
 use crate::{Error, Lasting, Written};
 use pravo_state::{Address, Lock, LockKind, Standing, Status, Time};
@@ -62,9 +63,21 @@ impl Locker {
     async fn attempt(&self, addrs: &BTreeSet<Address>, purpose: &Purpose) -> Attempt {
         let mut held = Vec::with_capacity(addrs.len());
         let mut refusals = BTreeMap::new();
-        let mut rest = addrs.iter().cloned();
-        let first: Vec<Address> = rest.by_ref().take(1).collect();
-        for addrs in [first, rest.collect()] {
+        let sharing = Sharing::of(addrs, purpose);
+        let addrs: Vec<Address> = addrs.iter().cloned().collect();
+        let (first, rest) = addrs.split_at(addrs.len().min(1));
+        for group in std::iter::once(first).chain(rest.chunks(GROUP)) {
+            let addrs = match sharing.as_ref().filter(|_| !held.is_empty()) {
+                Some(sharing) => {
+                    self.acquire_shared(group, (purpose, sharing), &mut held)
+                        .await
+                }
+                None => Ok(group.to_vec()),
+            };
+            let addrs = match addrs {
+                Ok(addrs) => addrs,
+                Err(error) => return (held, Some(error.into())),
+            };
             let take = |addr: Address| {
                 let (locker, purpose) = (self.clone(), purpose.clone());
                 async move {
@@ -139,6 +152,7 @@ impl Locker {
     /// # Errors
     /// The first that failed.
     pub async fn release_all(&self, held: Vec<HeldLock>, ending: Ending) -> Result<(), Error> {
+        let held = self.release_shared(held).await;
         let mut failed = None;
         let release = |lock| {
             let locker = self.clone();

@@ -10,6 +10,7 @@ use crate::{Error, Journal, State};
 use pravo_state::{Address, Lock, TransactionId};
 use std::collections::{BTreeSet, HashSet};
 use std::fmt;
+use std::sync::Arc;
 
 /// The field of a lock that says that its object is being created.
 const CREATING: &str = "creating";
@@ -43,12 +44,15 @@ impl Marks {
         lock.rest.contains_key(JOURNALED)
     }
 
+    /// Whether a node is going to be created.
+    pub(super) fn cover(&self, addr: &Address) -> bool {
+        self.creates.contains(addr)
+    }
+
     /// Marks the lock of a node that is going to be created.
-    pub(super) fn announce(&self, lock: &mut Lock) {
-        if self.creates.contains(&lock.addr) {
-            let fields = [CREATING, JOURNALED].map(|name| (name.to_owned(), true.into()));
-            lock.rest.extend(fields);
-        }
+    pub(super) fn announce(lock: &mut Lock) {
+        let fields = [CREATING, JOURNALED].map(|name| (name.to_owned(), true.into()));
+        Arc::make_mut(&mut lock.rest).extend(fields);
     }
 
     /// Removes the journal, once no lock of its apply is left.
@@ -96,8 +100,9 @@ impl Locker {
                 return Ok(false);
             }
         }
-        held.lock.rest.shift_remove(JOURNALED);
-        held.lock.rest.insert(CREATING.to_owned(), true.into());
+        let rest = Arc::make_mut(&mut held.lock.rest);
+        rest.shift_remove(JOURNALED);
+        rest.insert(CREATING.to_owned(), true.into());
         self.renew(held).await.map(|()| true)
     }
 }

@@ -1,6 +1,6 @@
 //! One lock: taken, renewed, released.
 
-use super::{Ending, HeldLock, Inherit, LockLost, Locker, Purpose, Refusal, lock_key};
+use super::{Ending, HeldLock, Inherit, LockLost, Locker, Marks, Purpose, Refusal, lock_key};
 use crate::{Error, Kept, Lasting, Version, Written};
 use pravo_state::{Address, Lock, LockKind, Standing};
 
@@ -98,7 +98,7 @@ impl Locker {
         })
     }
 
-    fn draft(&self, addr: &Address, nonce: &str, purpose: &Purpose) -> Lock {
+    pub(super) fn draft(&self, addr: &Address, nonce: &str, purpose: &Purpose) -> Lock {
         let now = self.outside.now();
         let mut lock = Lock {
             addr: addr.clone(),
@@ -109,10 +109,10 @@ impl Locker {
             expires: None,
             renewed_at: Some(now),
             txn: purpose.txn.clone(),
-            rest: serde_json::Map::new(),
+            rest: Default::default(),
         };
-        if let Some(marks) = &purpose.marks {
-            marks.announce(&mut lock);
+        if purpose.marks(addr) {
+            Marks::announce(&mut lock);
         }
         lock
     }

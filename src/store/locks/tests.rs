@@ -3,6 +3,7 @@
 mod holding;
 mod races;
 mod reserving;
+mod sharing;
 
 use super::*;
 use crate::testing::{Machine, World, address};

@@ -1,0 +1,95 @@
+//! Objects that share a file, and reads of many objects.
+
+use super::*;
+
+const KEYS: [&str; 4] = ["locks/a", "locks/b", "locks/c", "locks/d"];
+
+fn keys() -> Vec<String> {
+    KEYS.map(str::to_owned).into()
+}
+
+/// A root in which `locks/b` is somebody else's; nothing where files can't be shared.
+fn with_other(path: &Path) -> Option<Root> {
+    let root = root(path);
+    root.prepare().unwrap();
+    done(root.create("locks/b", b"other", Lasting::ForNow));
+    root.is_local().then_some(root)
+}
+
+fn texts(root: &Root) -> Vec<String> {
+    let text = |object: Option<Object>| String::from_utf8(object?.bytes).ok();
+    let objects = root.get_many(&keys()).unwrap().into_iter();
+    objects
+        .map(|object| text(object).unwrap_or_default())
+        .collect()
+}
+
+#[test]
+fn each_name_of_a_file_is_an_object_of_its_own() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(root) = with_other(folder.path()) else {
+        return;
+    };
+    let made = root.create_alike(&keys(), b"own");
+    let version = root.get("locks/a").unwrap().unwrap().version;
+    let own = || Some(version.clone());
+    assert_eq!(made, [own(), None, own(), own()]);
+    done(root.replace("locks/a", b"taken", &version, Lasting::Always));
+    assert_eq!(texts(&root), ["taken", "other", "own", "own"]);
+    assert!(root.delete("locks/c", &version).unwrap());
+    assert_eq!(
+        root.delete_alike(&keys(), &version),
+        [false, false, false, true]
+    );
+    assert_eq!(texts(&root), ["taken", "other", "", ""]);
+    assert!(names(&folder.path().join("locks")).iter().eq(["a", "b"]));
+}
+
+#[test]
+fn an_object_that_was_replaced_or_is_being_changed_is_not_deleted_with_the_others() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(root) = with_other(folder.path()) else {
+        return;
+    };
+    let version = root.create_alike(&keys(), b"own").remove(0).unwrap();
+    done(root.replace("locks/c", b"taken", &version, Lasting::Always));
+    let changed = root.path_of("locks/d");
+    let deleted = swap::under(&root, changed, |_| Ok(root.delete_alike(&keys(), &version)));
+    assert_eq!(deleted.unwrap(), [true, false, false, false]);
+    assert_eq!(texts(&root), ["", "other", "taken", "own"]);
+}
+
+#[test]
+fn any_step_of_a_shared_delete_may_be_the_last() {
+    for step in 0..6 {
+        let folder = tempfile::tempdir().unwrap();
+        let Some(mut dying) = with_other(folder.path()) else {
+            return;
+        };
+        let version = dying.create_alike(&keys(), b"own").remove(0).unwrap();
+        dying.probe = Some(dies_at(step, &Arc::default()));
+        dying.delete_alike(&keys(), &version);
+        let next = root(folder.path());
+        next.prepare().unwrap();
+        for key in KEYS {
+            next.delete(key, &version).unwrap();
+        }
+        assert!(
+            names(&folder.path().join("locks")).iter().eq(["b"]),
+            "{step}"
+        );
+    }
+}
+
+#[test]
+fn a_link_to_nothing_is_found_among_absent_objects() {
+    for link in ["locks", "locks/a", "locks/c"] {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join(link);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::os::unix::fs::symlink("nowhere", path).unwrap();
+        let keys = [vec!["other/a".to_owned()], keys()].concat();
+        let error = root(folder.path()).get_many(&keys).unwrap_err().to_string();
+        assert!(error.contains(&format!("{link} ")), "{error}");
+    }
+}
