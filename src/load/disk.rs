@@ -4,10 +4,11 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::Arc;
 
 /// What a load asks of the disk.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -49,7 +50,25 @@ pub type Seen = BTreeMap<Question, Answer>;
 
 /// The disk, with the memory of what was asked if it watches. Copies share their memory.
 #[derive(Clone, Debug, Default)]
-pub struct Disk(Option<Rc<RefCell<Watch>>>, Option<Rc<Given>>);
+pub struct Disk {
+    watch: Option<Rc<RefCell<Watch>>>,
+    given: Option<Rc<Given>>,
+    snapshot: Option<Snapshot>,
+}
+
+/// The answers to all questions of a load, so that it can be made again after the files changed.
+/// Cloning it is cheap.
+#[derive(Clone, Debug)]
+pub struct Snapshot(Arc<Found>);
+
+/// What was found at each path. A question that failed has no entry.
+#[derive(Debug, Default)]
+struct Found {
+    bytes: HashMap<PathBuf, Vec<u8>>,
+    files: HashMap<PathBuf, Names>,
+    folders: HashMap<PathBuf, Names>,
+    kinds: HashMap<PathBuf, Kind>,
+}
 
 /// Texts that stand in for all files of the language in some folders: by folder and name.
 pub(crate) type Given = BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>;
@@ -64,27 +83,46 @@ struct Watch {
 impl Disk {
     /// A disk that remembers.
     pub fn watching() -> Self {
-        Self(Some(Rc::default()), None)
+        Self {
+            watch: Some(Rc::default()),
+            ..Self::default()
+        }
     }
 
     /// A disk on which some folders have these files of the language and no other. It does not
     /// watch.
     pub fn with_files(given: Given) -> Self {
-        Self(None, Some(Rc::new(given)))
+        Self {
+            given: Some(Rc::new(given)),
+            ..Self::default()
+        }
+    }
+
+    /// A disk on which lies what a snapshot holds, and nothing else. It does not watch.
+    pub fn of(snapshot: &Snapshot) -> Self {
+        Self {
+            snapshot: Some(snapshot.clone()),
+            ..Self::default()
+        }
     }
 
     /// The text that stands in for a file, or that there is no such file; nothing where the disk
     /// itself is asked.
     fn given(&self, path: &Path) -> Option<Option<&Vec<u8>>> {
         let name = path.file_name()?.to_str()?;
-        let folder = self.1.as_ref()?.get(path.parent()?)?;
+        let folder = self.given.as_ref()?.get(path.parent()?)?;
         name.ends_with(".cue").then(|| folder.get(name))
+    }
+
+    /// Whether it remembers what is asked.
+    pub fn is_watching(&self) -> bool {
+        self.watch.is_some()
     }
 
     /// Everything that was asked, with the digests of the answers; nothing if the disk does not
     /// watch or changed in the meantime.
     pub fn seen(&self) -> Option<Seen> {
-        let watch = self.0.as_ref()?.borrow();
+        let watch = self.watch.as_ref()?.borrow();
         (!watch.unsteady).then(|| watch.seen.clone())
     }
 
@@ -97,6 +135,9 @@ impl Disk {
         if let Some(given) = self.given(path) {
             return given.cloned().ok_or_else(|| io::ErrorKind::NotFound.into());
         }
+        if let Some(Snapshot(found)) = &self.snapshot {
+            return recall(&found.bytes, path);
+        }
         let bytes = std::fs::read(path);
         self.note(path, Question::Bytes, || digest_of_bytes(&bytes));
         bytes
@@ -108,8 +149,11 @@ impl Disk {
     /// What the system said.
     pub fn files(&self, path: impl AsRef<Path>) -> io::Result<Names> {
         let path = path.as_ref();
+        if let Some(Snapshot(found)) = &self.snapshot {
+            return recall(&found.files, path);
+        }
         let mut names = names(path, false);
-        if let Some(given) = self.1.as_ref().and_then(|given| given.get(path))
+        if let Some(given) = self.given.as_ref().and_then(|given| given.get(path))
             && let Ok(names) = &mut names
         {
             let names = &mut names.known;
@@ -127,6 +171,9 @@ impl Disk {
     /// What the system said.
     pub fn folders(&self, path: impl AsRef<Path>) -> io::Result<Names> {
         let path = path.as_ref();
+        if let Some(Snapshot(found)) = &self.snapshot {
+            return recall(&found.folders, path);
+        }
         let names = names(path, true);
         self.note(path, Question::Folders, || digest_of_names(&names));
         names
@@ -138,13 +185,16 @@ impl Disk {
         if let Some(given) = self.given(path) {
             return given.map(|_| Kind::File);
         }
+        if let Some(Snapshot(found)) = &self.snapshot {
+            return found.kinds.get(path).copied();
+        }
         let kind = kind(path);
         self.note(path, Question::Kind, || digest_of_kind(kind));
         kind
     }
 
     fn note(&self, path: &Path, question: fn(String) -> Question, answer: impl FnOnce() -> Answer) {
-        let Some(watch) = &self.0 else { return };
+        let Some(watch) = &self.watch else { return };
         let mut watch = watch.borrow_mut();
         match path.to_str() {
             Some(path) => {
@@ -157,16 +207,52 @@ impl Disk {
     }
 }
 
-impl Question {
-    /// The digest of the answer that the disk gives now.
-    pub fn ask(&self) -> Answer {
-        match self {
-            Self::Bytes(path) => digest_of_bytes(&std::fs::read(path)),
-            Self::Files(path) => digest_of_names(&names(Path::new(path), false)),
-            Self::Folders(path) => digest_of_names(&names(Path::new(path), true)),
-            Self::Kind(path) => digest_of_kind(kind(Path::new(path))),
+impl Snapshot {
+    /// Asks the questions of a load again. Answers nothing if the disk answers one differently.
+    pub fn take(seen: &Seen) -> Option<Self> {
+        let mut found = Found::default();
+        let is_same = |(question, answer): (&Question, &Answer)| found.ask(question) == *answer;
+        seen.iter().all(is_same).then(|| Self(Arc::new(found)))
+    }
+}
+
+impl Found {
+    /// Keeps the answer that the disk gives now. Answers its digest.
+    fn ask(&mut self, question: &Question) -> Answer {
+        fn keep<T>(table: &mut HashMap<PathBuf, T>, path: &str, answer: Option<T>) {
+            table.extend(answer.map(|answer| (path.into(), answer)));
+        }
+        match question {
+            Question::Bytes(path) => {
+                let bytes = std::fs::read(path);
+                let digest = digest_of_bytes(&bytes);
+                keep(&mut self.bytes, path, bytes.ok());
+                digest
+            }
+            Question::Files(path) | Question::Folders(path) => {
+                let folders = matches!(question, Question::Folders(_));
+                let names = names(Path::new(path), folders);
+                let digest = digest_of_names(&names);
+                let table = if folders {
+                    &mut self.folders
+                } else {
+                    &mut self.files
+                };
+                keep(table, path, names.ok());
+                digest
+            }
+            Question::Kind(path) => {
+                let kind = kind(Path::new(path));
+                keep(&mut self.kinds, path, kind);
+                digest_of_kind(kind)
+            }
         }
     }
+}
+
+fn recall<T: Clone>(table: &HashMap<PathBuf, T>, path: &Path) -> io::Result<T> {
+    let found = table.get(path).cloned();
+    found.ok_or_else(|| io::ErrorKind::NotFound.into())
 }
 
 fn kind(path: &Path) -> Option<Kind> {
@@ -241,7 +327,7 @@ fn digest_of_kind(kind: Option<Kind>) -> Answer {
 mod tests {
     //! The same answer as long as nothing changes.
 
-    use super::{Disk, Kind, Names};
+    use super::{Disk, Kind, Names, Snapshot};
 
     #[test]
     fn given_files_stand_in_for_those_of_their_folder() {
@@ -277,18 +363,25 @@ mod tests {
         assert_eq!(disk.kind(at("c")), None);
         let seen = disk.seen().unwrap();
         let changed = || {
-            let now = seen
+            let alone = seen
                 .iter()
-                .filter(|(question, answer)| question.ask() != **answer);
-            now.count()
+                .map(|(question, answer)| [(question.clone(), *answer)].into());
+            alone.filter(|seen| Snapshot::take(seen).is_none()).count()
         };
         assert_eq!((seen.len(), changed()), (6, 0));
+        let then = Disk::of(&Snapshot::take(&seen).unwrap());
         std::fs::write(at("a"), "2").unwrap();
         assert_eq!(changed(), 1);
         std::fs::write(at("b"), "1").unwrap();
         assert_eq!(changed(), 3);
         std::fs::create_dir(at("c")).unwrap();
         assert_eq!(changed(), 5);
+        assert_eq!(then.bytes(at("a")).unwrap(), b"1");
+        assert!(then.bytes(at("b")).is_err());
+        assert_eq!(then.files(folder.path()).unwrap().known, ["a"]);
+        assert_eq!(then.folders(folder.path()).unwrap(), Names::default());
+        assert_eq!(then.kind(folder.path()), Some(Kind::Folder));
+        assert_eq!(then.kind(at("c")), None);
         assert!(disk.bytes(at("a")).is_ok());
         assert_eq!(disk.seen(), None);
         assert_eq!(Disk::default().seen(), None);

@@ -28,9 +28,10 @@ mod text;
 
 pub use assemble::BuildError;
 pub use data::{DataFile, Encoding};
-pub use disk::{Answer, Disk, Names, Question, Seen};
+pub use disk::{Answer, Disk, Names, Question, Seen, Snapshot};
 pub use heads::{Head, heads, imports, misnamed, module_root};
 pub use import::members::{Definition, Member, MemberOf};
+pub use instance::excerpt::{Contents, Omitted};
 pub use instance::{Instance, Set, Shadow};
 pub use module::Module;
 pub use rewrite::{Sources, sources};
@@ -67,6 +68,8 @@ pub struct Request {
     /// Whether modules that do not lie there are not to be fetched either: that there is no
     /// registry. Nothing is ever fetched; errors say why.
     pub no_registry: bool,
+    /// What is left out of the files, which have to be those that the [`Contents`] were made of.
+    pub omitted: Omitted,
 }
 
 /// Reads everything that the arguments name, with imports.

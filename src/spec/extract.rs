@@ -106,8 +106,7 @@ impl Extract<'_> {
             if !label.is_string() || !matches!(kind, ArcType::Member | ArcType::Required) {
                 continue;
             }
-            let text = self.view.label(label);
-            if top && text.starts_with('$') {
+            if top && self.view.ev.names.get(label.name()).starts_with('$') {
                 continue;
             }
             path.push(label);
@@ -117,7 +116,7 @@ impl Extract<'_> {
             };
             path.pop();
             entries.push(Entry {
-                label: text,
+                label: self.view.label(label),
                 body,
                 position: self.view.position(arc),
             });

@@ -10,12 +10,13 @@ use crate::specification::{LoadOptions, Specification};
 use crate::view::{View, evaluating};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::package::PackageId;
 use pravo_cue::print::{Report, ReportStyle, position_text, write_reports};
 use pravo_cue::syntax::format::{Node, Style, format};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::Sources;
-use pravo_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
+use pravo_load::{Contents, Disk, Generated, Head, MemberOf, Omitted, Request, Set, Shadow};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -50,7 +51,12 @@ impl Specification {
     ) -> Result<Self, SpecErrors> {
         let heads = pravo_load::heads(disk, &options.root);
         one_package(&heads)?;
-        let (mut view, set) = package(disk, options, member_of)?;
+        let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+        let (package, set) = package(&mut ev, disk, options, (member_of, Omitted::default()))?;
+        let mut view = view(ev, package, options);
+        if disk.is_watching() {
+            view.contents = Contents::of(&set, &mut view.ev);
+        }
         shadowed(&view.ev, &set, view.directory()).into_result()?;
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);
         tags::wrong(&mut view, set.taken()).into_result()?;
@@ -58,42 +64,64 @@ impl Specification {
     }
 }
 
-/// Loads the package in the root, without any check or evaluation.
-pub(crate) fn unevaluated(disk: &Disk, options: &LoadOptions) -> Result<View, SpecErrors> {
-    Ok(package(disk, options, Some(member_of))?.0)
+/// Loads the package in the root, or an excerpt of it, without any check or evaluation.
+pub(crate) fn unevaluated(
+    disk: &Disk,
+    options: &LoadOptions,
+    omitted: Omitted,
+) -> Result<View, SpecErrors> {
+    let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+    let (package, _) = package(&mut ev, disk, options, (Some(member_of), omitted))?;
+    Ok(view(ev, package, options))
+}
+
+/// Puts the whole package in the place of an excerpt. Nothing of it is evaluated.
+pub(crate) fn complete(
+    view: &mut View,
+    disk: &Disk,
+    options: &LoadOptions,
+) -> Result<(), SpecErrors> {
+    let whole = (Some(member_of as MemberOf), Omitted::default());
+    let (package, _) = package(&mut view.ev, disk, options, whole)?;
+    view.take_package(package);
+    Ok(())
+}
+
+fn view(ev: Evaluator, package: PackageId, options: &LoadOptions) -> View {
+    let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+    view.unfinished = options.unfinished;
+    view
 }
 
 fn package(
+    ev: &mut Evaluator,
     disk: &Disk,
     options: &LoadOptions,
-    member_of: Option<MemberOf>,
-) -> Result<(View, Set), SpecErrors> {
-    let directory = options.root.to_string_lossy().into_owned();
-    let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+    (member_of, omitted): (Option<MemberOf>, Omitted),
+) -> Result<(PackageId, Set), SpecErrors> {
+    let directory = options.root.to_string_lossy();
     let request = Request {
         dir: options.root.clone(),
         tags: options.tags.clone(),
         variables: options.variables.clone(),
         modules: options.modules.clone(),
         strict: true,
+        omitted,
         ..Request::default()
     };
     let generated = Generated {
         given: vec![(PRAVO_IMPORT, PRAVO_TEXT)],
         member_of,
     };
-    let mut set = pravo_load::load_with(&mut ev, &request, &generated, disk)
-        .map_err(|reports| loading(&ev, &reports, &directory))?;
+    let mut set = pravo_load::load_with(ev, &request, &generated, disk)
+        .map_err(|reports| loading(ev, &reports, &directory))?;
     if set.instances.is_empty() {
         return Err(SpecErrors::with_detail("loading .:", "no CUE files in ."));
     }
-    let package = match set.build(&mut ev, 0) {
-        Ok(package) => package,
-        Err(error) => return Err(built(&ev, error.0, &directory)),
-    };
-    let mut view = View::new(ev, package, directory);
-    view.unfinished = options.unfinished;
-    Ok((view, set))
+    match set.build(ev, 0) {
+        Ok(package) => Ok((package, set)),
+        Err(error) => Err(built(ev, error.0, &directory)),
+    }
 }
 
 /// The sources of the providers that the files of a root import, or packages of its module that

@@ -2,7 +2,7 @@
 //! one command to the next so that an unchanged specification is not evaluated again.
 //!
 //! A saved evaluation belongs to one root with its tags. It is used only while everything that
-//! the load asked of the disk is still answered alike ([`pravo_load::Question`]); whatever it does
+//! the load asked of the disk is still answered alike ([`Snapshot`]); whatever it does
 //! not answer is evaluated. No value is in it: a proof is a digest that only whoever has the record
 //! can make again.
 
@@ -12,18 +12,18 @@ pub use cache::Cache;
 
 use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Resumable, Specification, secrets};
-use crate::view::View;
 use crate::{
     AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings,
     SpecErrors, Transient, TransientDecl,
 };
-use pravo_load::{Disk, Seen};
+use pravo_load::{Disk, Seen, Snapshot};
 use pravo_state::Address;
 use pravo_state::policy::Rules;
+use rustc_hash::FxHashSet;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::thread::JoinHandle;
 
 /// A digest, made of an evaluation's inputs and its outcome: the same inputs have the same outcome.
@@ -71,6 +71,31 @@ pub(crate) struct Outline {
     pub(crate) resumable: Option<Resumable>,
 }
 
+impl Outline {
+    /// The addresses of some nodes, by place, and of the outputs that a plan of them evaluates.
+    fn with_outputs(&self, nodes: &[bool]) -> Vec<Address> {
+        let chosen = self
+            .nodes
+            .iter()
+            .zip(nodes)
+            .filter(|(_, is_chosen)| **is_chosen);
+        let mut addresses: FxHashSet<&Address> = chosen.map(|(node, _)| &node.address).collect();
+        for (place, output) in self.outputs.iter().enumerate() {
+            let reads = &output.dependencies;
+            let is_volatile = self
+                .needs
+                .outputs
+                .get(place)
+                .is_some_and(|needs| !needs.is_empty());
+            if is_volatile || reads.is_empty() || reads.iter().any(|node| addresses.contains(node))
+            {
+                addresses.insert(&output.address);
+            }
+        }
+        addresses.into_iter().cloned().collect()
+    }
+}
+
 fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
     to.collect_seq(nodes.iter().map(Arc::as_ref))
 }
@@ -88,22 +113,15 @@ struct Proofs {
     providers: BTreeMap<String, Configured>,
 }
 
-/// What a file of the cache holds.
-type Saved = (Seen, Outline, Proofs);
+/// The start of a file of the cache, which is enough to open the state. The outline follows.
+type Head = (Seen, Answers, Settings, Proofs);
 
-/// Whether a load would find what it found then.
-fn holds((seen, outline, _): &Saved, options: &LoadOptions) -> bool {
-    seen.iter()
-        .all(|(question, answer)| question.ask() == *answer)
-        && options.environment.gives(&outline.answers)
-}
+/// An outline that is unpacked when it is first needed, or by [`Remembered::load_ahead`].
+type Packed = LazyLock<Outline, Box<dyn FnOnce() -> Outline + Send>>;
 
-/// A package of which nothing is evaluated, and what its load asked of the disk.
-type Again = Result<(View, Option<Seen>), SpecErrors>;
-
-fn load_again(options: &LoadOptions) -> Again {
-    let disk = Disk::watching();
-    Ok((crate::load::unevaluated(&disk, options)?, disk.seen()))
+fn packed(bytes: Vec<u8>) -> Arc<Packed> {
+    let unpack = move || postcard::from_bytes(&bytes).expect("this build wrote these bytes");
+    Arc::new(LazyLock::new(Box::new(unpack)))
 }
 
 fn changed_in_use() -> SpecErrors {
@@ -116,12 +134,16 @@ pub struct Remembered {
     options: LoadOptions,
     cache: Option<Cache>,
     seen: Option<Seen>,
-    outline: Option<Outline>,
+    /// The files that a saved outline is of, as they were when it was read.
+    files: Option<Snapshot>,
+    outline: Option<Arc<Packed>>,
+    /// The settings of the saved outline.
+    settings: Option<Settings>,
     specification: Option<Specification>,
     /// The nodes and outputs whose values are going to be asked for, if somebody said so.
     expected: Option<Vec<Address>>,
     /// The thread of [`Remembered::load_ahead`].
-    ahead: Option<JoinHandle<Again>>,
+    ahead: Option<JoinHandle<Option<Specification>>>,
     proofs: Proofs,
     /// Something was proved that is not saved.
     news: bool,
@@ -138,17 +160,21 @@ impl Remembered {
     pub fn load(options: LoadOptions, cache: Option<Cache>) -> Result<Self, SpecErrors> {
         let saved = cache
             .as_ref()
-            .and_then(|cache| cache.read::<Saved>(&options));
+            .and_then(|cache| cache.read::<Head>(&options));
         let mut this = Self::empty(options, cache);
-        match saved.filter(|saved| holds(saved, &this.options)) {
-            Some((seen, outline, proofs)) => {
-                this.seen = Some(seen);
-                this.outline = Some(outline);
-                this.proofs = proofs;
-            }
-            None => this.evaluate()?,
+        if let Some(((seen, answers, settings, proofs), outline)) = saved
+            && let Some(files) = Snapshot::take(&seen)
+            && this.options.environment.gives(&answers)
+        {
+            this.seen = Some(seen);
+            this.files = Some(files);
+            this.outline = Some(packed(outline));
+            this.settings = Some(settings);
+            this.proofs = proofs;
+        } else {
+            this.evaluate()?;
+            this.proofs.nodes.resize(this.nodes().len(), None);
         }
-        this.proofs.nodes.resize(this.nodes().len(), None);
         Ok(this)
     }
 
@@ -165,7 +191,9 @@ impl Remembered {
             options,
             cache,
             seen: None,
+            files: None,
             outline: None,
+            settings: None,
             specification: None,
             expected: None,
             ahead: None,
@@ -194,38 +222,47 @@ impl Remembered {
         Ok(())
     }
 
-    /// Begins to load the files on another thread, if some node has no proof: a plan is going to
-    /// evaluate that one, and can open the state meanwhile.
+    /// Begins to unpack the outline on another thread, and to load the nodes that have no proof: a
+    /// plan is going to evaluate them, and can open the state meanwhile.
     pub fn load_ahead(&mut self) {
-        let can_resume = self.outline.as_ref().is_some_and(|o| o.resumable.is_some());
-        if can_resume && self.specification.is_none() && self.proofs.nodes.contains(&None) {
-            let options = self.options.clone();
-            // Without a thread they are loaded when they are needed.
-            self.ahead = std::thread::Builder::new()
-                .spawn(move || load_again(&options))
-                .ok();
-        }
+        let (Some(outline), Some(files), None) = (&self.outline, &self.files, &self.specification)
+        else {
+            return;
+        };
+        let unproved: Vec<bool> = self.proofs.nodes.iter().map(Option::is_none).collect();
+        let (outline, files) = (Arc::clone(outline), files.clone());
+        let options = self.options.clone();
+        let load = move || {
+            let rest = outline.resumable.as_ref();
+            let saved = (&**outline, rest.filter(|_| unproved.contains(&true))?);
+            let omitted = outline.omit(&outline.with_outputs(&unproved));
+            Specification::resume(saved, (&files, omitted), &options).ok()
+        };
+        // Without a thread they are loaded when they are needed.
+        self.ahead = std::thread::Builder::new().spawn(load).ok();
     }
 
-    /// Loads the files again and evaluates what is expected. Does nothing where the saved outline
-    /// does not allow that.
+    /// Loads and evaluates what is expected. Does nothing where the saved outline does not allow
+    /// that.
     fn resume(&mut self) -> Result<(), SpecErrors> {
-        let (Some(expected), Some(seen)) = (self.expected.take(), &self.seen) else {
+        let (Some(expected), Some(outline), Some(files)) =
+            (self.expected.take(), &self.outline, &self.files)
+        else {
             return Ok(());
         };
-        let Some(rest) = self.outline.as_ref().and_then(|o| o.resumable.clone()) else {
+        let Some(rest) = &outline.resumable else {
             return Ok(());
         };
-        let (view, now) = match self.ahead.take().map(JoinHandle::join) {
-            Some(loaded) => loaded.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?,
-            None => load_again(&self.options)?,
+        let omitted = outline.omit(&expected);
+        let ahead = self.ahead.take().and_then(|thread| {
+            let loaded = thread.join();
+            loaded.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        });
+        let mut specification = match ahead {
+            Some(loaded) if loaded.has_all_but(&omitted) => loaded,
+            _ => Specification::resume((outline, rest), (files, omitted), &self.options)?,
         };
-        let is_as_seen = |(question, answer)| seen.get(&question) == Some(&answer);
-        if !now.is_some_and(|now| now.into_iter().all(is_as_seen)) {
-            return Err(changed_in_use());
-        }
-        let outline = self.outline.clone().expect("it can be resumed");
-        let mut specification = Specification::resume(view, (outline, rest), &self.options)?;
+        self.files = None;
         specification.cover(&expected);
         if self.has_secrets {
             specification.open_secrets()?;
@@ -260,7 +297,7 @@ impl Remembered {
     /// As for [`Remembered::expected`].
     pub fn about(&mut self, address: &Address) -> Result<&mut Specification, SpecErrors> {
         let specification = self.expected()?;
-        specification.cover_also(Some(address));
+        specification.cover_also(Some(address))?;
         Ok(specification)
     }
 
@@ -270,13 +307,16 @@ impl Remembered {
     /// As for [`Remembered::expected`].
     pub fn specification(&mut self) -> Result<&mut Specification, SpecErrors> {
         let specification = self.expected()?;
-        specification.cover_also(None);
+        specification.cover_also(None)?;
         Ok(specification)
     }
 
     /// As [`Specification::settings`].
     pub fn settings(&self) -> &Settings {
-        self.either(|o| &o.settings, Specification::settings)
+        match (&self.specification, &self.settings) {
+            (None, Some(settings)) => settings,
+            _ => self.either(|o| &o.settings, Specification::settings),
+        }
     }
 
     /// As [`Specification::providers`].
@@ -466,7 +506,7 @@ impl Remembered {
             return Ok(());
         };
         let outline = match (&self.outline, &self.specification) {
-            (Some(outline), _) => Cow::Borrowed(outline),
+            (Some(outline), _) => Cow::Borrowed(&***outline),
             (None, Some(specification)) => Cow::Owned(specification.outline()),
             (None, None) => return Ok(()),
         };
@@ -475,7 +515,8 @@ impl Remembered {
             // Keys are never saved, so each command has to evaluate them.
             return Ok(());
         }
-        cache.write(&self.options, &(seen, outline, &self.proofs))?;
+        let head = (seen, &outline.answers, &outline.settings, &self.proofs);
+        cache.write(&self.options, &(head, &outline))?;
         self.news = false;
         Ok(())
     }

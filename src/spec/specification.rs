@@ -73,6 +73,8 @@ pub type Recorded<'a> = dyn FnMut(&Address) -> Option<(Schema, Data)> + 'a;
 /// The specification of one root. It owns the evaluator and can move to another thread.
 pub struct Specification {
     pub(crate) view: View,
+    /// The files to load the rest from, while only a part of their text is loaded.
+    excerpt: Option<resume::Excerpt>,
     graph: Graph<Label>,
     refill: Refill,
     settings: Settings,

@@ -21,12 +21,11 @@ use pravo_cue::eval::validate::Config;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::{Item, VId};
 use pravo_cue::print::{ReportStyle, position_text};
-use pravo_cue::syntax::source::Pos;
+use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_state::address::{is_identifier, push_step};
 use pravo_state::{Address, Name, Step};
 use rustc_hash::FxHashMap;
-use std::cell::RefCell;
-use std::sync::Arc;
+use std::cell::{RefCell, RefMut};
 
 /// A path in the specification, from the root of its package.
 pub(crate) type Path = Vec<Label>;
@@ -55,10 +54,18 @@ pub(crate) struct View {
     guards: Guards,
     builders: Vec<Label>,
     directory: String,
-    /// The name of each file in messages. Cached, because every extracted attribute needs it.
-    files: RefCell<FxHashMap<Arc<str>, Option<Name>>>,
+    /// Cached, because every extracted attribute needs its file.
+    files: RefCell<FxHashMap<FileId, Option<File>>>,
     /// Whether resources may lack required fields.
     pub(crate) unfinished: bool,
+    /// The fields at the top of the package, where later loads may leave some out.
+    pub(crate) contents: Option<pravo_load::Contents>,
+}
+
+/// A file as messages name it.
+struct File {
+    name: Name,
+    is_generated: bool,
 }
 
 /// The definitions of a provider's package that nodes are built from.
@@ -94,7 +101,14 @@ impl View {
             directory,
             files: RefCell::default(),
             unfinished: false,
+            contents: None,
         }
+    }
+
+    /// Goes on with another load of the same package.
+    pub(crate) fn take_package(&mut self, package: PackageId) {
+        self.package = package;
+        self.guards = Guards::new(&self.ev.program);
     }
 
     /// The vertex of the whole package.
@@ -373,28 +387,40 @@ impl View {
 
     /// Where a value is declared: the first place outside of generated packages.
     pub(crate) fn position(&self, v: VId) -> Option<Position> {
-        let positions = self.ev.positions(v);
-        let mut places = positions.iter().filter_map(|pos| self.place(*pos));
-        places.find(|place| !place.file.contains(GENERATED))
+        let is_written = |pos: &Pos| self.file(*pos).is_some_and(|file| !file.is_generated);
+        self.place(self.ev.positions(v).iter().copied().find(is_written)?)
     }
 
     /// A position as messages name it.
     pub(crate) fn place(&self, pos: Pos) -> Option<Position> {
         let location = self.ev.sources.locate(pos)?;
+        Some(Position {
+            file: self.file(pos)?.name.clone(),
+            line: location.line as usize,
+            column: location.column as usize,
+        })
+    }
+
+    /// The file of a position.
+    fn file(&self, pos: Pos) -> Option<RefMut<'_, File>> {
+        let id = self.ev.sources.file_of(pos)?;
         let shown = || {
             let style = ReportStyle {
                 directory: Some(&self.directory),
                 ..ReportStyle::default()
             };
             let text = position_text(pos, &self.ev.sources, style);
-            text.rsplitn(3, ':').nth(2).map(Name::from)
+            let name = text.rsplitn(3, ':').nth(2)?;
+            Some(File {
+                name: name.into(),
+                is_generated: name.contains(GENERATED),
+            })
         };
-        let mut files = self.files.borrow_mut();
-        Some(Position {
-            file: files.entry(location.name).or_insert_with(shown).clone()?,
-            line: location.line as usize,
-            column: location.column as usize,
+        let files = self.files.borrow_mut();
+        RefMut::filter_map(files, |files| {
+            files.entry(id).or_insert_with(shown).as_mut()
         })
+        .ok()
     }
 
     /// What everything at and below a path refers to, definitions and hidden fields too.

@@ -48,15 +48,19 @@ impl Cache {
         self.folder.join(name)
     }
 
-    /// What is saved for a root; nothing if there is none, or it is damaged.
-    pub(super) fn read<T: DeserializeOwned>(&self, options: &LoadOptions) -> Option<T> {
-        let bytes = fs::read(self.file(options)).ok()?;
+    /// The start of what is saved for a root, and the bytes behind it; nothing if there is none, or
+    /// it is damaged.
+    pub(super) fn read<T: DeserializeOwned>(&self, options: &LoadOptions) -> Option<(T, Vec<u8>)> {
+        let mut bytes = fs::read(self.file(options)).ok()?;
         let rest = bytes.strip_prefix(MAGIC)?;
         let (digest, payload) = rest.split_at_checked(32)?;
         if Sha256::digest(payload).as_slice() != digest {
             return None;
         }
-        postcard::from_bytes(payload).ok()
+        let (head, rest) = postcard::take_from_bytes(payload).ok()?;
+        let taken = bytes.len() - rest.len();
+        bytes.drain(..taken);
+        Some((head, bytes))
     }
 
     /// Saves, whole or not at all.

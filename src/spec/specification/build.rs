@@ -103,6 +103,7 @@ impl Specification {
             environment,
             answers,
             view,
+            excerpt: None,
             graph,
             refill,
             settings,

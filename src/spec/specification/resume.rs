@@ -6,10 +6,13 @@ use super::{Links, LoadOptions, Specification};
 use crate::SpecErrors;
 use crate::discover::{Found, Kind};
 use crate::graph::{Graph, Target};
+use crate::load::{complete, unevaluated};
 use crate::refill::Refill;
 use crate::saved::Outline;
 use crate::view::{Path, View};
-use pravo_state::Address;
+use pravo_load::{Contents, Disk, Omitted, Snapshot};
+use pravo_state::{Address, Step};
+use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 /// The part of an outline that only [`Specification::resume`] needs.
@@ -19,6 +22,46 @@ pub(crate) struct Resumable {
     copies: Vec<usize>,
     /// The variables and remote outputs.
     outside: Vec<(Address, Kind)>,
+    contents: Option<Contents>,
+}
+
+/// The files of a resumed specification, and what of them is not loaded.
+pub(super) struct Excerpt {
+    files: Snapshot,
+    options: LoadOptions,
+    omitted: Omitted,
+}
+
+impl Outline {
+    /// Finds the text that no question about these nodes and outputs needs.
+    pub(crate) fn omit(&self, expected: &[Address]) -> Omitted {
+        let Some(Resumable {
+            contents: Some(contents),
+            outside,
+            ..
+        }) = &self.resumable
+        else {
+            return Omitted::default();
+        };
+        // The rest would soon be loaded too.
+        if expected.len() > 1 + self.nodes.len() / 2 {
+            return Omitted::default();
+        }
+        let providers = self.providers.iter().map(|decl| &decl.address);
+        let transients = self.transients.iter().map(|decl| &decl.address);
+        let outside = outside.iter().map(|(address, _)| address);
+        let wanted = expected
+            .iter()
+            .chain(providers)
+            .chain(transients)
+            .chain(outside);
+        let first = |address: &Address| match address.steps().into_iter().next()? {
+            Step::Field(label) => Some(label),
+            Step::Index(_) => None,
+        };
+        let labels: FxHashSet<String> = wanted.filter_map(first).collect();
+        contents.omit(|label| labels.contains(label))
+    }
 }
 
 impl Resumable {
@@ -30,26 +73,38 @@ impl Resumable {
         is_decided.then(|| Self {
             copies: copies.map(|(number, _)| number).collect(),
             outside: spec.outside.clone(),
+            contents: spec.view.contents.clone(),
         })
     }
 }
 
 impl Specification {
-    /// Takes a package of which nothing is evaluated, and the outline of the same files.
+    /// Loads files that have an outline, without some of their text, and evaluates nothing.
     /// [`Specification::cover`] has to come before any question about a value.
     ///
     /// # Errors
     /// A variable or a remote output that can't be read any more.
     pub(crate) fn resume(
-        mut view: View,
-        (outline, rest): (Outline, Resumable),
+        (outline, rest): (&Outline, &Resumable),
+        (files, mut omitted): (&Snapshot, Omitted),
         options: &LoadOptions,
     ) -> Result<Self, SpecErrors> {
+        let load = |omitted: &Omitted| unevaluated(&Disk::of(files), options, omitted.clone());
+        // An excerpt does not load if it has a `let` that only the rest refers to.
+        let mut view = load(&omitted).or_else(|_| {
+            omitted = Omitted::default();
+            load(&omitted)
+        })?;
+        let excerpt = (!omitted.is_empty()).then(|| Excerpt {
+            files: files.clone(),
+            options: options.clone(),
+            omitted,
+        });
         let mut refill = Refill::default();
         fill_outside((&mut view, &mut refill), &rest.outside, options)?;
-        let mut links = links(&mut view, &outline);
-        for number in rest.copies {
-            links[number].copy = true;
+        let mut links = links(&mut view, outline);
+        for number in &rest.copies {
+            links[*number].copy = true;
         }
         let mut path = |address: &Address| view.path_of(address);
         let providers = outline.providers.iter();
@@ -64,28 +119,35 @@ impl Specification {
             graph: Graph::new(&nodes.chain(providers).collect::<Vec<_>>()),
             numbers: super::build::numbers(outline.nodes.iter().map(|node| &**node)),
             view,
+            excerpt,
             refill,
             provider_paths,
             output_paths,
             links,
-            outside: rest.outside,
+            outside: rest.outside.clone(),
             environment: options.environment,
-            settings: outline.settings,
-            providers: outline.providers,
-            provider_dependencies: outline.provider_dependencies,
-            needs: outline.needs,
-            reads: outline.reads,
-            nodes: outline.nodes,
-            transients: outline.transients,
-            answers: outline.answers,
-            open: outline.open,
-            outputs: outline.outputs,
-            rules: outline.rules,
+            settings: outline.settings.clone(),
+            providers: outline.providers.clone(),
+            provider_dependencies: outline.provider_dependencies.clone(),
+            needs: outline.needs.clone(),
+            reads: outline.reads.clone(),
+            nodes: outline.nodes.clone(),
+            transients: outline.transients.clone(),
+            answers: outline.answers.clone(),
+            open: outline.open.clone(),
+            outputs: outline.outputs.clone(),
+            rules: outline.rules.clone(),
             counts: outline.counts,
-            fingerprint: outline.fingerprint,
+            fingerprint: outline.fingerprint.clone(),
             bodies: Default::default(),
             schemas: Default::default(),
         })
+    }
+
+    /// Whether all text is loaded that a load which leaves this out has.
+    pub(crate) fn has_all_but(&self, omitted: &Omitted) -> bool {
+        let excerpt = self.excerpt.as_ref();
+        excerpt.is_none_or(|excerpt| excerpt.omitted.is_within(omitted))
     }
 
     /// Evaluates these nodes and outputs, all providers and transients, and what they read.
@@ -99,15 +161,23 @@ impl Specification {
     }
 
     /// Evaluates the whole package, unless the node or output at an address is evaluated already.
-    pub(crate) fn cover_also(&mut self, address: Option<&Address>) {
+    ///
+    /// # Errors
+    /// Files that don't load as they did when the outline was made.
+    pub(crate) fn cover_also(&mut self, address: Option<&Address>) -> Result<(), SpecErrors> {
         if self.refill.covers_all() {
-            return;
+            return Ok(());
         }
         let path = address.map(|address| self.view.path_of(address));
         if !path.is_some_and(|path| self.refill.covers(&self.graph, &path)) {
+            if let Some(Excerpt { files, options, .. }) = &self.excerpt {
+                complete(&mut self.view, &Disk::of(files), options)?;
+                self.excerpt = None;
+            }
             let units = self.refill.cover_all(&mut self.view, &self.graph);
             self.follow_references(&units);
         }
+        Ok(())
     }
 
     /// Lets the graph note where references lead. A load does that too before any value is filled

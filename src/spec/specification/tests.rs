@@ -505,7 +505,7 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
         Err(errors) => return format!("{errors}\n"),
     };
     let all: Vec<Address> = commands.lines().filter_map(resumed::subject).collect();
-    let resumed = [&all[..], &all[..all.len() / 2]].map(|some| resumed::of(&spec, &options, some));
+    let resumed = [&all[..], &all[..all.len() / 2]].map(|some| resumed::of(&options, some));
     let text = answers(spec, commands);
     for spec in resumed.into_iter().flatten() {
         assert_eq!(answers(spec, commands), text, "{name}, resumed");

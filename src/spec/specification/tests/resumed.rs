@@ -2,21 +2,21 @@
 
 use super::laws::{applied, load};
 use super::{Root, know_all, schema_of, unpack};
+use crate::saved::Outline;
 use crate::{LoadOptions, Specification};
-use pravo_load::Disk;
+use pravo_load::{Disk, Snapshot};
 use pravo_programs::estate::estate;
 use pravo_state::Address;
 
 /// The same specification with only these nodes evaluated; nothing where it can't be resumed.
-pub(super) fn of(
-    spec: &Specification,
-    options: &LoadOptions,
-    expected: &[Address],
-) -> Option<Specification> {
-    let outline = spec.outline();
-    let rest = outline.resumable.clone()?;
-    let view = crate::load::unevaluated(&Disk::default(), options).unwrap();
-    let mut resumed = Specification::resume(view, (outline, rest), options).unwrap();
+pub(super) fn of(options: &LoadOptions, expected: &[Address]) -> Option<Specification> {
+    let disk = Disk::watching();
+    let outline = Specification::load_from(&disk, options).unwrap().outline();
+    let outline: Outline = postcard::from_bytes(&postcard::to_allocvec(&outline).unwrap()).unwrap();
+    let files = Snapshot::take(&disk.seen().unwrap()).unwrap();
+    let text = (&files, outline.omit(expected));
+    let saved = (&outline, outline.resumable.as_ref()?);
+    let mut resumed = Specification::resume(saved, text, options).unwrap();
     resumed.cover(expected);
     Some(resumed)
 }
@@ -31,14 +31,13 @@ pub(super) fn subject(line: &str) -> Option<Address> {
 /// Evaluates what a line of a script needs.
 pub(super) fn cover_for(spec: &mut Specification, line: &str) {
     if !["show", "open", "provider"].contains(&line.split(' ').next().unwrap()) {
-        spec.cover_also(subject(line).as_ref());
+        spec.cover_also(subject(line).as_ref()).unwrap();
     }
 }
 
-fn resumed(root: &Root, spec: &Specification, expected: &[Address]) -> Option<Specification> {
+fn resumed(root: &Root, expected: &[Address]) -> Option<Specification> {
     let root = root.0.clone();
     of(
-        spec,
         &LoadOptions {
             root,
             ..LoadOptions::default()
@@ -69,7 +68,7 @@ fn walk(spec: &mut Specification, nodes: &[Address], seed: u64) -> Vec<String> {
     know_all(spec);
     for (address, round) in (0..2).flat_map(|round| nodes.iter().zip(std::iter::repeat(round))) {
         for address in nodes.iter().skip_while(|other| *other != address) {
-            spec.cover_also(Some(address));
+            spec.cover_also(Some(address)).unwrap();
             let schema = schema_of(spec, address);
             let (desired, secrets) = (spec.desired(address, &schema), spec.secrets(address));
             said.push(format!("{address}: {desired:?} {secrets:?}"));
@@ -91,7 +90,7 @@ fn random_specifications_answer_the_same_in_parts() {
     )]
     let cases = std::env::var("PRAVO_CASES").map_or(300, |text| text.parse().unwrap());
     let root = unpack("resumed", &[]);
-    let (mut in_part, mut widened) = (0, 0);
+    let (mut in_part, mut widened, mut excerpts) = (0, 0, 0);
     for seed in 0..cases {
         let files = estate(seed).declarations;
         let Ok(mut whole) = load(&root, &files) else {
@@ -103,9 +102,10 @@ fn random_specifications_answer_the_same_in_parts() {
                 .clone()
         };
         let (expected, other) = ([pick(seed), pick(seed / 7)], [pick(seed / 3)]);
-        let Some(mut part) = resumed(&root, &whole, &expected) else {
+        let Some(mut part) = resumed(&root, &expected) else {
             continue;
         };
+        excerpts += u64::from(part.excerpt.is_some());
         for nodes in [&expected[..], &other] {
             let nodes = with_inputs(&whole, nodes);
             let said = walk(&mut part, &nodes, seed);
@@ -122,8 +122,8 @@ fn random_specifications_answer_the_same_in_parts() {
         }
     }
     assert!(
-        in_part > cases / 5 && widened > cases / 20,
-        "{in_part}, {widened}"
+        in_part > cases / 5 && widened > cases / 20 && excerpts > cases / 10,
+        "{in_part}, {widened}, {excerpts}"
     );
 }
 
@@ -138,7 +138,7 @@ fn only_what_the_expected_nodes_read_is_evaluated() {
     "#;
     let root = unpack("part", &[]);
     let whole = load(&root, &[text.to_owned()]).unwrap();
-    let mut part = resumed(&root, &whole, &[Address::parse("dns").unwrap()]).unwrap();
+    let mut part = resumed(&root, &[Address::parse("dns").unwrap()]).unwrap();
     let mut evaluated = Vec::new();
     for node in whole.nodes() {
         let path = part.view.path_of(&node.address);
@@ -152,4 +152,20 @@ fn only_what_the_expected_nodes_read_is_evaluated() {
     }
     evaluated.sort_unstable();
     assert_eq!(evaluated, ["dns", "zone.a.net", "zone.a.vm"]);
+}
+
+#[test]
+fn the_whole_text_is_loaded_where_an_excerpt_has_a_let_that_nothing_uses() {
+    let text = r#"
+        let word = "x"
+        a: $random.#Resource.random_pet
+        b: $random.#Resource.random_pet & {prefix: word}
+    "#;
+    let root = unpack("let", &[]);
+    load(&root, &[text.to_owned()]).unwrap();
+    let is_excerpt = |name| {
+        let part = resumed(&root, &[Address::parse(name).unwrap()]);
+        part.unwrap().excerpt.is_some()
+    };
+    assert_eq!(["a", "b"].map(is_excerpt), [false, true]);
 }
