@@ -5,6 +5,7 @@ use crate::json::{Fields, Writer};
 use crate::policy::Approval;
 use crate::{Address, Time, TransactionId};
 use serde::Deserialize;
+use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::fmt;
@@ -254,7 +255,7 @@ impl Transaction {
             .put_some("finished", self.finished.as_ref())
             .put("status", self.status.as_str())
             .put("summary", self.summary.as_str())
-            .put("changes", self.change_values())
+            .put("changes", Value::Null)
             .put_some("actor", holder.actor.as_ref())
             .put_some("reason", holder.reason.as_ref());
         if running {
@@ -268,13 +269,9 @@ impl Transaction {
             out.put("approvals", serde_json::json!(self.approvals));
         }
         out.put_rest(&self.rest);
-        out.text()
-    }
-
-    fn change_values(&self) -> Vec<Value> {
         let mut changes: Vec<&Touched> = self.changes.iter().collect();
         changes.sort_by(|a, b| a.addr.cmp(&b.addr));
-        changes.into_iter().map(Touched::to_value).collect()
+        out.text_with("changes", &changes)
     }
 
     /// Reads the text of a transaction.
@@ -315,6 +312,26 @@ impl Transaction {
     }
 }
 
+impl Serialize for Touched {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut out = serializer.serialize_map(None)?;
+        out.serialize_entry("addr", &self.addr)?;
+        out.serialize_entry("action", self.action.as_str())?;
+        for (name, revision) in [
+            ("before_revision", self.before_revision),
+            ("after_revision", self.after_revision),
+        ] {
+            if revision > 0 {
+                out.serialize_entry(name, &revision)?;
+            }
+        }
+        if self.unknown {
+            out.serialize_entry("unknown", &true)?;
+        }
+        out.end()
+    }
+}
+
 impl Touched {
     /// A node and what was done to it.
     pub fn new(addr: Address, action: Action, before: u64, after: u64) -> Self {
@@ -325,22 +342,6 @@ impl Touched {
             after_revision: after,
             unknown: false,
         }
-    }
-
-    fn to_value(&self) -> Value {
-        let mut out = Writer::new();
-        out.put_text("addr", &self.addr)
-            .put("action", self.action.as_str());
-        for (name, revision) in [
-            ("before_revision", self.before_revision),
-            ("after_revision", self.after_revision),
-        ] {
-            if revision > 0 {
-                out.put(name, revision);
-            }
-        }
-        out.put_if("unknown", self.unknown);
-        out.value()
     }
 
     fn parse(text: &str) -> Result<Self, String> {

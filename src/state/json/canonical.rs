@@ -32,10 +32,11 @@ fn canonical_number(number: serde_json::Number) -> serde_json::Number {
 /// The text of an object that is kept or printed: keys as they stand, two spaces a level, a final
 /// line end, nothing escaped that need not be.
 pub fn pretty(value: &impl Serialize) -> String {
-    let mut text =
-        serde_json::to_string_pretty(value).expect("JSON values with text keys have a text");
-    text.push('\n');
-    text
+    // Has room for most records.
+    let mut text = Vec::with_capacity(1024);
+    serde_json::to_writer_pretty(&mut text, value).expect("JSON values with text keys have a text");
+    text.push(b'\n');
+    String::from_utf8(text).expect("JSON is UTF-8")
 }
 
 /// The canonical text of a value, on one line.

@@ -156,6 +156,28 @@ impl Writer {
     pub fn text(self) -> String {
         pretty(&self)
     }
+
+    /// As [`Writer::text`], with another value for a field that was put. A long list takes ten
+    /// times the memory of its text as a [`Value`].
+    pub fn text_with(self, name: &str, value: &impl serde::Serialize) -> String {
+        #[derive(serde::Serialize)]
+        #[serde(untagged)]
+        enum Either<'a, T> {
+            Put(&'a Value),
+            Given(&'a T),
+        }
+        struct With<'a, T>(&'a Writer, &'a str, &'a T);
+        impl<T: serde::Serialize> serde::Serialize for With<'_, T> {
+            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                let Self(Writer(fields), name, given) = self;
+                serializer.collect_map(fields.iter().map(|(key, put)| match key == name {
+                    true => (key, Either::Given(*given)),
+                    false => (key, Either::Put(put)),
+                }))
+            }
+        }
+        pretty(&With(&self, name, value))
+    }
 }
 
 impl serde::Serialize for Writer {
