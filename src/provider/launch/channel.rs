@@ -3,11 +3,14 @@
 
 use bytes::Bytes;
 use h2::RecvStream;
-use h2::client::SendRequest;
+use h2::client::{Connection, SendRequest};
 use http_body::{Body as _, Frame};
+use pravo_proto::stream::Stream;
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::task::{Context, Poll, ready};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::task::{Context, Poll, Waker, ready};
 use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
 use tonic::codegen::{BoxFuture, Service, StdError};
@@ -15,9 +18,58 @@ use tonic::codegen::{BoxFuture, Service, StdError};
 /// The connection to a plugin. Copies share it.
 #[derive(Clone)]
 pub(crate) struct Channel {
-    pub(super) sender: SendRequest<Bytes>,
+    sender: SendRequest<Bytes>,
+    wire: Weak<Wire>,
     /// The process that listens at the other end, where the system tells it.
     pub(crate) peer: Option<u32>,
+}
+
+/// The socket below a channel, which a task of its own reads and writes.
+struct Wire {
+    /// The connection until it ends, and the waker of that task.
+    open: Mutex<Option<(Connection<Stream>, Waker)>>,
+    /// The number of requests that wait for the task.
+    unsent: AtomicUsize,
+}
+
+/// The number of waiting requests at which a caller writes them itself: half the usual parallelism.
+/// A plugin that gets all at once answers all at once, and the two processes only take turns.
+const EARLY: usize = 5;
+
+impl Channel {
+    /// Starts the task of a connection.
+    pub(super) fn new(
+        (sender, connection): (SendRequest<Bytes>, Connection<Stream>),
+        peer: Option<u32>,
+    ) -> Self {
+        let driven = Arc::new(Wire {
+            open: Mutex::new(Some((connection, Waker::noop().clone()))),
+            unsent: AtomicUsize::new(0),
+        });
+        let wire = Arc::downgrade(&driven);
+        tokio::spawn(poll_fn(move |context| driven.drive(Some(context.waker()))));
+        Self { sender, wire, peer }
+    }
+}
+
+impl Wire {
+    /// Reads and writes what it can, for the task or in its place. Ready once the connection has
+    /// ended.
+    fn drive(&self, task: Option<&Waker>) -> Poll<()> {
+        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some((connection, waker)) = &mut *open else {
+            return Poll::Ready(());
+        };
+        if let Some(task) = task {
+            waker.clone_from(task);
+        }
+        self.unsent.store(0, Ordering::Relaxed);
+        // Ignores the result, because each call gets its own error when the connection breaks.
+        let _ = ready!(Pin::new(connection).poll(&mut Context::from_waker(waker)));
+        waker.wake_by_ref();
+        *open = None;
+        Poll::Ready(())
+    }
 }
 
 impl Service<Request<Body>> for Channel {
@@ -31,13 +83,13 @@ impl Service<Request<Body>> for Channel {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        Box::pin(send(self.sender.clone(), request))
+        Box::pin(send(self.clone(), request))
     }
 }
 
 /// Sends a request whole. Each call to a plugin has one message, which is in memory already.
 async fn send(
-    sender: SendRequest<Bytes>,
+    Channel { sender, wire, .. }: Channel,
     request: Request<Body>,
 ) -> Result<Response<Answer>, StdError> {
     let (head, mut body) = request.into_parts();
@@ -52,6 +104,12 @@ async fn send(
     let mut sender = sender.ready().await?;
     let (answer, mut stream) = sender.send_request(Request::from_parts(head, ()), false)?;
     stream.send_data(message, true)?;
+    if let Some(wire) = wire.upgrade()
+        && wire.unsent.fetch_add(1, Ordering::Relaxed) + 1 >= EARLY
+    {
+        // The task hears of the end of the connection.
+        let _ = wire.drive(None);
+    }
     Ok(answer.await?.map(Answer))
 }
 

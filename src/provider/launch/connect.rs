@@ -28,10 +28,10 @@ pub(crate) async fn connect(place: Place, tls: Option<TlsConnector>) -> Result<C
         .initial_connection_window_size(WINDOWS.1)
         .enable_push(false)
         .handshake(stream);
-    let (sender, connection) = opened.await.map_err(|error| innermost(&error))?;
-    // Ignores the result, because each call gets its own error when the connection breaks.
-    tokio::spawn(connection);
-    Ok(Channel { sender, peer })
+    Ok(Channel::new(
+        opened.await.map_err(|error| innermost(&error))?,
+        peer,
+    ))
 }
 
 /// Opens the socket. Answers the process at its other end too, if that is known.
