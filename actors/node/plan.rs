@@ -42,6 +42,7 @@ struct Refreshed {
     kept: Option<Arc<Kept<Record>>>,
     warnings: Vec<String>,
     unrecorded: Option<String>,
+    is_lost: bool,
 }
 
 pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
@@ -66,6 +67,7 @@ pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
         kept: refreshed.kept,
         warnings: refreshed.warnings,
         unrecorded: refreshed.unrecorded,
+        is_lost: refreshed.is_lost,
         result,
     }
 }
@@ -125,6 +127,7 @@ async fn work_on(
             Box::pin(delete(world, work, &asked, (causes, about), refreshed)).await
         }
     };
+    refreshed.is_lost = result.as_ref().is_err_and(Problem::is_lost);
     result.map_err(|problem| told(world, work, problem))
 }
 

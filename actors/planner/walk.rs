@@ -34,6 +34,9 @@ use std::sync::Arc;
 /// The rank of errors that belong to no declared node: they are told last.
 const LAST: usize = usize::MAX;
 
+/// The most nodes that are named with the same error of a broken plugin.
+const NAMED: usize = 10;
+
 /// Makes a plan, writes back what it read, and logs that.
 pub(super) async fn make_plan(
     world: &Rc<World>,
@@ -73,6 +76,8 @@ struct Walk<'a> {
     answers: HashMap<Address, (String, Arc<Data>)>,
     /// Each with the place of its node.
     errors: Vec<(usize, RunError)>,
+    /// The number of nodes that got each error of a broken plugin.
+    losses: HashMap<String, usize>,
     /// How many messages went along edges.
     messages: u64,
     findings: Findings,
@@ -110,6 +115,7 @@ impl<'a> Walk<'a> {
             requests: HashMap::new(),
             answers: HashMap::new(),
             errors: Vec::new(),
+            losses: HashMap::new(),
             messages: 0,
             findings: Findings::new(
                 world.outside.now(),
@@ -305,11 +311,28 @@ impl<'a> Walk<'a> {
                 self.findings.note_read(&report);
                 match report.result {
                     Ok(planned) => return Some((report.address, planned)),
+                    Err(error) if report.is_lost => self.fold(&report.address, error),
                     Err(error) => error,
                 }
             }
         };
         self.errors.push((rank, error));
         None
+    }
+
+    /// Takes the node out of an error that a broken plugin gave many others, so that all further
+    /// ones are shown as one.
+    fn fold(&mut self, address: &Address, mut error: RunError) -> RunError {
+        for diagnostic in &mut error.diagnostics {
+            let Some(text) = diagnostic.summary.strip_prefix(&format!("{address}: ")) else {
+                continue;
+            };
+            let count = self.losses.entry(text.to_owned()).or_default();
+            *count += 1;
+            if *count > NAMED {
+                diagnostic.summary = format!("further nodes were not planned: {text}");
+            }
+        }
+        error
     }
 }

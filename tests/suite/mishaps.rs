@@ -131,6 +131,19 @@ fn a_plugin_that_dies_says_why_and_leaves_an_object_that_may_exist() {
 }
 
 #[test]
+fn a_plugin_that_dies_in_a_plan_is_not_blamed_once_for_each_node() {
+    let mut estate = crate::plans::fresh(&crate::plans::things(200, 1));
+    estate.rules = json!([{"call": "plan", "die": "panic: no memory"}]);
+    let told = estate.ends(1, "plan");
+    assert!(
+        told.contains("t0: ") && told.contains("panic: no memory"),
+        "{told}"
+    );
+    assert!(told.contains("further nodes were not planned: "), "{told}");
+    assert!(told.matches("Error: ").count() < 40, "{told}");
+}
+
+#[test]
 fn a_failure_leaves_the_calls_beside_it_alone() {
     let other = ONE.replace("a: ", "b: ").replace("\"a\"", "\"b\"");
     let mut estate = Estate::new("6", &format!("{ONE}\n{other}"));

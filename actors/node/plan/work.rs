@@ -116,6 +116,8 @@ pub(crate) struct Report {
     pub(crate) warnings: Vec<String>,
     /// Why the state did not take what was read.
     pub(crate) unrecorded: Option<String>,
+    /// The plugin broke down, so the error says nothing about the node.
+    pub(crate) is_lost: bool,
     pub(crate) result: Result<Planned, RunError>,
 }
 
