@@ -9,8 +9,7 @@ use pravo_provider::{
     PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 use pravo_state::schema::Unasked;
-use pravo_state::{Data, Diagnostic, Mode, ProviderSchema};
-use serde_json::Value;
+use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -92,7 +91,7 @@ pub trait Plugin: Send + Sync + 'static {
         &'a self,
         kind: &'a str,
         version: i64,
-        recorded: &'a Value,
+        recorded: &'a Attributes,
     ) -> Answer<'a, Upgraded>;
 
     /// Finds an object that exists, by the text that its type is named by.
@@ -267,9 +266,9 @@ impl Plugin for Process {
         &'a self,
         kind: &'a str,
         version: i64,
-        recorded: &'a Value,
+        recorded: &'a Attributes,
     ) -> Answer<'a, Upgraded> {
-        Box::pin(self.client.upgrade(kind, version, recorded))
+        Box::pin(self.client.upgrade(kind, version, recorded.value()))
     }
 
     fn import<'a>(&'a self, kind: &'a str, id: &'a str) -> Answer<'a, Imported> {

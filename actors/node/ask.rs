@@ -88,9 +88,8 @@ impl Asked<'_> {
 
     /// The recorded object under the present schema.
     pub(crate) async fn stored(&self, record: &Record) -> Result<Object, Problem> {
-        let recorded = record.attributes.value();
-        let version = record.schema_version;
-        let upgraded = self.plugin.upgrade(self.kind, version, &recorded).await?;
+        let (recorded, version) = (&record.attributes, record.schema_version);
+        let upgraded = self.plugin.upgrade(self.kind, version, recorded).await?;
         Ok(Object {
             data: self.canonical(pravo_provider::object::normalise(
                 &self.typed.schema.block,

@@ -9,8 +9,7 @@ use pravo_provider::{
     Applied, ApplyRequest, CallError, Imported, Opened, PlanRequest, Planned, Read, ReadData,
     ReadRequest, Renewed, Upgraded,
 };
-use pravo_state::{Data, Diagnostic, Mode, ProviderSchema, Schema};
-use serde_json::Value;
+use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -128,7 +127,7 @@ impl Plugin for Masked {
         &'a self,
         kind: &'a str,
         version: i64,
-        recorded: &'a Value,
+        recorded: &'a Attributes,
     ) -> Answer<'a, Upgraded> {
         Box::pin(async move {
             let answer = self.plugin.upgrade(kind, version, recorded).await;

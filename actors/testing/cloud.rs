@@ -9,7 +9,7 @@ use pravo_provider::{
     Upgraded,
 };
 use pravo_state::{
-    AttributePath, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type, json,
+    AttributePath, Attributes, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type,
 };
 use pravo_store::MemoryObjects;
 use serde_json::Value;
@@ -364,10 +364,15 @@ impl Plugin for CloudPlugin {
         Box::pin(async { Ok(Vec::new()) })
     }
 
-    fn upgrade<'a>(&'a self, kind: &'a str, version: i64, raw: &'a Value) -> Answer<'a, Upgraded> {
+    fn upgrade<'a>(
+        &'a self,
+        kind: &'a str,
+        version: i64,
+        raw: &'a Attributes,
+    ) -> Answer<'a, Upgraded> {
         Box::pin(async move {
             let of: Type = schema().resources[kind].block.implied_type();
-            let state = json::from_json(raw, &of).unwrap();
+            let state = raw.data(&of).unwrap();
             Ok(Upgraded {
                 state,
                 version,

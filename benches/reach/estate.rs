@@ -98,10 +98,13 @@ impl Estate {
     }
 
     fn upstream(&self, address: &Address) -> &[usize] {
-        self.graph
-            .place(address)
-            .map_or(&[], |at| self.graph.upstream(at))
+        place(address).map_or(&[], |at| self.graph.upstream(at))
     }
+}
+
+/// The place of a node, which its name tells.
+fn place(address: &Address) -> Option<usize> {
+    address.as_str().strip_prefix('n')?.parse().ok()
 }
 
 impl Specified for Estate {
@@ -166,7 +169,7 @@ impl Specified for Estate {
     }
 
     fn fill(&mut self, address: &Address, _: &Schema, data: &Data) -> Result<(), SpecErrors> {
-        self.unknown[self.graph.place(address).unwrap()] = !data.is_wholly_known();
+        self.unknown[place(address).unwrap()] = !data.is_wholly_known();
         Ok(())
     }
 

@@ -5,9 +5,8 @@ use pravo_provider::{
     Applied, ApplyRequest, Imported, PlanRequest, Planned, Read, ReadData, ReadRequest, Upgraded,
 };
 use pravo_state::{
-    Attribute, AttributeKind, Data, Diagnostic, Mode, ProviderSchema, Schema, Type, json,
+    Attribute, AttributeKind, Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema, Type,
 };
-use serde_json::Value;
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -63,9 +62,9 @@ impl Plugin for Instant {
         now(Vec::new())
     }
 
-    fn upgrade<'a>(&'a self, _: &'a str, version: i64, raw: &'a Value) -> Answer<'a, Upgraded> {
+    fn upgrade<'a>(&'a self, _: &'a str, version: i64, _: &'a Attributes) -> Answer<'a, Upgraded> {
         now(Upgraded {
-            state: json::from_plain(raw).unwrap(),
+            state: object("made".into(), "made".into()),
             version,
             warnings: Vec::new(),
         })

@@ -104,17 +104,19 @@ pub fn differing(before: &Data, after: &Data) -> Vec<String> {
     let (Data::Map(b), Data::Map(a)) = (before, after) else {
         return Vec::new();
     };
-    let mut names: Vec<&str> = b.keys().chain(a.keys()).collect();
-    names.sort();
-    names.dedup();
-    names
-        .into_iter()
-        .filter(|name| {
-            let (was, will) = (inside(before, name), inside(after, name));
-            !was.means(will) || !will.is_wholly_known()
-        })
+    let differs = |name: &&str| {
+        let (was, will) = (inside(before, name), inside(after, name));
+        !was.means(will) || !will.is_wholly_known()
+    };
+    let gone = b.keys().filter(|name| !a.contains_key(name));
+    let mut names: Vec<String> = a
+        .keys()
+        .chain(gone)
+        .filter(differs)
         .map(str::to_owned)
-        .collect()
+        .collect();
+    names.sort_unstable();
+    names
 }
 
 #[cfg(test)]

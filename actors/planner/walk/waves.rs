@@ -13,19 +13,51 @@ use pravo_plan::Refresh;
 use pravo_plan::reach::{Look, read_cause};
 use pravo_plan::wave::{Outcome, Turn, Wave};
 use pravo_state::Mode;
-use rustc_hash::FxHashSet;
-use std::collections::VecDeque;
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
 
 /// What waits for an actor in one wave.
-#[derive(Default)]
 struct Queue {
-    /// Nodes whose turn has come, and whether something that they read has changed.
-    turns: VecDeque<(usize, bool)>,
+    /// Nodes whose turn has come, and whether something that they read has changed. Those that
+    /// wait for nobody come first, in the order of the suspects.
+    first: VecDeque<(usize, bool)>,
+    /// The others follow in the order of the specification, in which they lie in memory too.
+    later: BinaryHeap<Reverse<(usize, bool)>>,
+    has_begun: bool,
     /// Inputs of planned nodes, whose records may be due.
     inputs: VecDeque<usize>,
-    /// All that ever stood in `inputs`.
-    seen: FxHashSet<usize>,
+    /// By place: whether a node ever stood in `inputs`.
+    seen: Vec<bool>,
+}
+
+impl Queue {
+    fn new(nodes: usize) -> Self {
+        Self {
+            first: VecDeque::new(),
+            later: BinaryHeap::new(),
+            has_begun: false,
+            inputs: VecDeque::new(),
+            seen: vec![false; nodes],
+        }
+    }
+
+    fn add_turn(&mut self, place: usize, reached: bool) {
+        match self.has_begun {
+            true => self.later.push(Reverse((place, reached))),
+            false => self.first.push_back((place, reached)),
+        }
+    }
+
+    fn next_turn(&mut self) -> Option<(usize, bool)> {
+        self.has_begun = true;
+        self.first.pop_front().or_else(|| Some(self.later.pop()?.0))
+    }
+
+    fn add_inputs(&mut self, places: &[usize]) {
+        let is_new = |place: &usize| !std::mem::replace(&mut self.seen[*place], true);
+        self.inputs.extend(places.iter().copied().filter(is_new));
+    }
 }
 
 impl Walk<'_> {
@@ -67,7 +99,7 @@ impl Walk<'_> {
     /// Runs one wave to its end. Answers the inputs that were not as recorded.
     async fn run(&mut self, wave: &mut Wave<'_>) -> Result<Vec<usize>, RunError> {
         let estate = &self.world.estate;
-        let (mut queue, mut changed) = (Queue::default(), Vec::new());
+        let (mut queue, mut changed) = (Queue::new(estate.nodes.len()), Vec::new());
         loop {
             self.deliver(wave, &mut queue).await?;
             self.start_waiting(&mut queue).await;
@@ -80,10 +112,7 @@ impl Walk<'_> {
                         estate.reads(reader, place, changed)
                     });
                     if self.take_turn(place, report.finding)? {
-                        let inputs = estate.graph.upstream(place).iter();
-                        queue
-                            .inputs
-                            .extend(inputs.filter(|input| queue.seen.insert(**input)));
+                        queue.add_inputs(estate.graph.upstream(place));
                     }
                 }
                 (Role::Input(place), report) => {
@@ -105,9 +134,7 @@ impl Walk<'_> {
             while let Some((place, turn)) = wave.next_turn() {
                 match turn {
                     Turn::Check => unchecked.push(place),
-                    Turn::Reached | Turn::Source => {
-                        queue.turns.push_back((place, turn == Turn::Reached))
-                    }
+                    Turn::Reached | Turn::Source => queue.add_turn(place, turn == Turn::Reached),
                 }
             }
             if unchecked.is_empty() {
@@ -117,7 +144,7 @@ impl Walk<'_> {
             for (place, is_skipped) in unchecked.into_iter().zip(skipped) {
                 match is_skipped {
                     true => wave.tell(place, &Outcome::Same, |_, _| false),
-                    false => queue.turns.push_back((place, false)),
+                    false => queue.add_turn(place, false),
                 }
             }
         }
@@ -130,7 +157,7 @@ impl Walk<'_> {
                     let work = self.ticket(place).work(self.world, aim);
                     self.crew.start_aside(Role::Input(place), Box::new(work));
                 }
-            } else if let Some((place, reached)) = queue.turns.pop_front() {
+            } else if let Some((place, reached)) = queue.next_turn() {
                 let address = self.world.estate.graph.address(place).clone();
                 let ticket = Box::new(self.ticket(place));
                 self.crew

@@ -165,13 +165,11 @@ fn push_body(out: &mut String, change: &Change, paint: Paint) {
 }
 
 fn push_line(out: &mut String, line: &Line, paint: Paint) {
-    let indent = "    ".repeat(line.depth);
-    let text = format!(
-        "{} {indent}{}",
-        paint.glyph(line.glyph.columns()),
-        line.text
-    );
-    out.push_str(text.trim_end());
+    let start = out.len();
+    out.extend([&*paint.glyph(line.glyph.columns()), " "]);
+    out.extend(std::iter::repeat_n("    ", line.depth));
+    out.push_str(&line.text);
+    out.truncate(start + out[start..].trim_end().len());
     out.push('\n');
 }
 

@@ -43,7 +43,7 @@ impl Client {
         &self,
         kind: &str,
         version: i64,
-        raw: &serde_json::Value,
+        mut raw: serde_json::Value,
     ) -> Result<Upgraded, CallError> {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
@@ -57,7 +57,6 @@ impl Client {
                 known: schema.version,
             });
         }
-        let mut raw = raw.clone();
         if version == schema.version {
             json::strip(&mut raw, &of);
         }

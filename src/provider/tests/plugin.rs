@@ -263,18 +263,23 @@ async fn an_object_lives_and_dies_in_both_versions() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn records_are_upgraded() {
     let client = start("", "5").await;
-    let json = |text: &str| serde_json::from_str(text).unwrap();
+    let json = |text: &str| text.parse::<serde_json::Value>().unwrap();
     let same = json(r#"{"any":{"value":1.50,"type":"number"},"do":"x","seen":null,"more":1}"#);
-    let upgraded = client.upgrade(KIND, 2, &same).await.unwrap();
+    let upgraded = client.upgrade(KIND, 2, same.clone()).await.unwrap();
     assert_eq!(upgraded.state.get("do"), Some(&"x".into()));
     let any = upgraded.state.get("any").unwrap();
     assert!(matches!(any, Data::Dynamic(own, _) if **own == Type::Number));
     let old = json(r#"{"old":"x"}"#);
     assert_eq!(
-        client.upgrade(KIND, 1, &old).await.unwrap().state.get("do"),
+        client
+            .upgrade(KIND, 1, old.clone())
+            .await
+            .unwrap()
+            .state
+            .get("do"),
         Some(&"x".into())
     );
-    let error = client.upgrade(KIND, 3, &same).await.unwrap_err();
+    let error = client.upgrade(KIND, 3, same.clone()).await.unwrap_err();
     assert!(
         matches!(
             error,
@@ -286,7 +291,10 @@ async fn records_are_upgraded() {
         ),
         "{error}"
     );
-    let error = client.upgrade("fake_other", 1, &same).await.unwrap_err();
+    let error = client
+        .upgrade("fake_other", 1, same.clone())
+        .await
+        .unwrap_err();
     assert!(matches!(error, CallError::NoType { .. }), "{error}");
 }
 
