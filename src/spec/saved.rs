@@ -263,7 +263,7 @@ impl Remembered {
             _ => Specification::resume((outline, rest), (files, omitted), &self.options)?,
         };
         self.files = None;
-        specification.cover(&expected);
+        specification.cover(&expected)?;
         if self.has_secrets {
             specification.open_secrets()?;
         }

@@ -29,6 +29,7 @@ pub(crate) struct Resumable {
 pub(super) struct Excerpt {
     files: Snapshot,
     options: LoadOptions,
+    contents: Contents,
     omitted: Omitted,
 }
 
@@ -95,7 +96,9 @@ impl Specification {
             omitted = Omitted::default();
             load(&omitted)
         })?;
-        let excerpt = (!omitted.is_empty()).then(|| Excerpt {
+        let contents = rest.contents.as_ref().filter(|_| !omitted.is_empty());
+        let excerpt = contents.map(|contents| Excerpt {
+            contents: contents.clone(),
             files: files.clone(),
             options: options.clone(),
             omitted,
@@ -151,13 +154,26 @@ impl Specification {
     }
 
     /// Evaluates these nodes and outputs, all providers and transients, and what they read.
-    pub(crate) fn cover(&mut self, addresses: &[Address]) {
+    ///
+    /// # Errors
+    /// As for [`Specification::cover_also`].
+    pub(crate) fn cover(&mut self, addresses: &[Address]) -> Result<(), SpecErrors> {
         let transients = self.links[self.nodes.len()..].iter();
         let mut paths: Vec<Path> = transients.map(|links| links.path.clone()).collect();
         paths.extend_from_slice(&self.provider_paths);
         paths.extend(addresses.iter().map(|address| self.view.path_of(address)));
         let units = self.refill.cover(&mut self.view, &self.graph, paths);
+        // A clause at the top that reads a node brings in every field that it makes, also one
+        // whose other declarations are left out.
+        if let Some(Excerpt { contents, .. }) = &self.excerpt {
+            let tops = units.iter().filter_map(|unit| unit.first());
+            let labels: FxHashSet<String> = tops.map(|label| self.view.label(*label)).collect();
+            if !self.has_all_but(&contents.omit(|label| labels.contains(label))) {
+                return self.cover_also(None);
+            }
+        }
         self.follow_references(&units);
+        Ok(())
     }
 
     /// Evaluates the whole package, unless the node or output at an address is evaluated already.

@@ -17,7 +17,7 @@ pub(super) fn of(options: &LoadOptions, expected: &[Address]) -> Option<Specific
     let text = (&files, outline.omit(expected));
     let saved = (&outline, outline.resumable.as_ref()?);
     let mut resumed = Specification::resume(saved, text, options).unwrap();
-    resumed.cover(expected);
+    resumed.cover(expected).unwrap();
     Some(resumed)
 }
 
@@ -168,4 +168,18 @@ fn the_whole_text_is_loaded_where_an_excerpt_has_a_let_that_nothing_uses() {
         part.unwrap().excerpt.is_some()
     };
     assert_eq!(["a", "b"].map(is_excerpt), [false, true]);
+}
+
+#[test]
+fn a_node_that_a_clause_adds_to_is_not_evaluated_from_half_of_its_text() {
+    let text = r#"
+        a: $random.#Resource.random_pet & {prefix: "a"}
+        b: $random.#Resource.random_pet & {prefix: "written"}
+        if a.prefix == "a" {"b": $random.#Resource.random_pet & {length: 3}}
+    "#;
+    let root = unpack("clause", &[]);
+    let mut whole = load(&root, &[text.to_owned()]).unwrap();
+    let [a, b] = ["a", "b"].map(|name| [Address::parse(name).unwrap()]);
+    let mut part = resumed(&root, &a).unwrap();
+    assert_eq!(walk(&mut part, &b, 1), walk(&mut whole, &b, 1));
 }
