@@ -245,10 +245,7 @@ impl Root {
     /// Deletes an object that must have that version; whether it did.
     pub(super) fn delete(&self, key: &str, version: &Version) -> Result<bool, Error> {
         let target = self.path_of(key);
-        let unlink = |_: &mut Swap<'_>| {
-            self.step("unlink")?;
-            fs::remove_file(&target).map(|()| true)
-        };
+        let unlink = |swap: &mut Swap<'_>| swap.unlink().map(|()| true);
         let linked = self
             .is_local()
             .then(|| Swap::hold_linked(self, target.clone()));

@@ -7,8 +7,7 @@ use super::blocking::{Root, read, version_of};
 use super::swap::{self, Swap};
 use super::unnamed;
 use crate::Version;
-use std::fs::{self, File};
-use std::io;
+use std::fs::File;
 use std::sync::Arc;
 
 impl Root {
@@ -50,12 +49,9 @@ impl Root {
         let Some(swap) = Swap::hold_as(self, target.clone(), Arc::clone(file)) else {
             return false;
         };
-        let unlink = |_: &mut Swap<'_>| -> io::Result<bool> {
-            if !swap::is_at(file, &target) {
-                return Ok(false);
-            }
-            self.step("unlink")?;
-            fs::remove_file(&target).map(|()| true)
+        let unlink = |swap: &mut Swap<'_>| match swap::is_at(file, &target) {
+            true => swap.unlink().map(|()| true),
+            false => Ok(false),
         };
         swap.run(unlink).unwrap_or(false)
     }

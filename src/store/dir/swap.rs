@@ -99,6 +99,12 @@ impl<'a> Swap<'a> {
         }
     }
 
+    /// Deletes the object.
+    pub(super) fn unlink(&self) -> io::Result<()> {
+        self.root.step("unlink")?;
+        fs::remove_file(&self.target)
+    }
+
     /// Writes the bytes that are to get the name.
     pub(super) fn fill(&mut self, bytes: &[u8]) -> io::Result<()> {
         // Tests let the process die between two halves.
