@@ -4,13 +4,13 @@
 use super::{HeldLock, Locker, Purpose, lock_key};
 use crate::{Error, Version};
 use pravo_state::{Address, Lock, name};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 /// The field of a lock whose address is that of its key.
 const SHARED: &str = "shared";
 
-/// What stands in `addr` of such a lock. Earlier releases refuse to take a lock of another address.
+/// The `addr` of such a lock. Earlier releases refuse to take a lock that names another address.
 const NO_ADDRESS: &str = "$shared";
 
 /// The number of nodes from which an apply shares texts.
@@ -28,7 +28,10 @@ pub(super) fn addressed(mut lock: Lock, addr: Option<&Address>) -> Result<Lock, 
 }
 
 /// Tells which locks of a run may share a text.
-pub(super) struct Sharing(HashMap<String, usize>);
+pub(super) struct Sharing {
+    /// The addresses that occur more than once in lower case.
+    twins: HashSet<String>,
+}
 
 impl Sharing {
     /// Answers nothing for a run whose locks are few, or are going to be rewritten.
@@ -36,18 +39,17 @@ impl Sharing {
         if addrs.len() < MANY || purpose.txn.is_none() {
             return None;
         }
-        let mut counts = HashMap::with_capacity(addrs.len());
-        for addr in addrs {
-            *counts.entry(folded(addr)).or_default() += 1;
-        }
-        counts.retain(|_, count| *count > 1);
-        Some(Self(counts))
+        let mut seen = HashSet::with_capacity(addrs.len());
+        let twins = addrs.iter().filter_map(|addr| seen.replace(folded(addr)));
+        Some(Self {
+            twins: twins.collect(),
+        })
     }
 
     /// Whether the key tells the address: it is not shortened, and no other one has the same
     /// letters, which a file system may take for the same name.
     fn allows(&self, addr: &Address) -> bool {
-        name::is_whole(addr) && (self.0.is_empty() || !self.0.contains_key(&folded(addr)))
+        name::is_whole(addr) && (self.twins.is_empty() || !self.twins.contains(&folded(addr)))
     }
 }
 
