@@ -61,7 +61,7 @@ pub struct Disk {
 #[derive(Clone, Debug)]
 pub struct Snapshot(Arc<Found>);
 
-/// What was found at each path. A question that failed has no entry.
+/// The answers of the disk, by path. A question that failed has no entry.
 #[derive(Debug, Default)]
 struct Found {
     bytes: HashMap<PathBuf, Vec<u8>>,

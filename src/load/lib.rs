@@ -68,7 +68,7 @@ pub struct Request {
     /// Whether modules that do not lie there are not to be fetched either: that there is no
     /// registry. Nothing is ever fetched; errors say why.
     pub no_registry: bool,
-    /// What is left out of the files, which have to be those that the [`Contents`] were made of.
+    /// The bytes to leave out. The files must be those from which the [`Contents`] were made.
     pub omitted: Omitted,
 }
 

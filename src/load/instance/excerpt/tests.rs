@@ -1,4 +1,4 @@
-//! What an excerpt keeps.
+//! Checks which fields an excerpt keeps.
 
 use super::{Contents, Omitted};
 use crate::{Request, load};
