@@ -79,11 +79,11 @@ pub struct Installed {
 #[derive(Debug)]
 pub(crate) struct Declared {
     pub(crate) decl: Arc<NodeDecl>,
-    pub(crate) dependencies: Vec<Address>,
+    pub(crate) dependencies: Arc<[Address]>,
     pub(crate) typed: Arc<Typed>,
     /// What may change on its own.
-    pub(crate) ignored: Vec<AttributePath>,
-    pub(crate) age: Age,
+    pub(crate) ignored: Box<[AttributePath]>,
+    pub(crate) age: Arc<Age>,
     pub(crate) own_age: bool,
 }
 
@@ -125,7 +125,7 @@ pub(crate) struct Estate {
     pub(crate) open: Open,
     pub(crate) installed: BTreeMap<String, Installed>,
     pub(crate) types: Types,
-    pub(crate) default_age: Age,
+    pub(crate) default_age: Arc<Age>,
     pub(crate) fingerprint: String,
     /// The secrets of the environment, to keep them out of texts.
     pub(crate) secrets: Vec<String>,
@@ -198,18 +198,18 @@ impl Estate {
         let types = Types::new(&installed);
         open::settle(spec, records, &types)?;
         let secrets = spec.open_secrets()?;
-        let default_age = age(&spec.settings().refresh);
+        let default_age = Arc::new(age(&spec.settings().refresh));
         let declared = spec.nodes();
         let mut nodes = Vec::with_capacity(declared.len());
         for (decl, dependencies) in declared.into_iter().zip(spec.all_dependencies()) {
             let typed = find_type(&decl, &installed, &types)?;
-            let own = decl.refresh.as_ref().map(age);
+            let own = decl.extras.refresh.as_ref().map(age);
             nodes.push(Declared {
-                dependencies,
-                ignored: decl.lifecycle.ignored(&typed.schema.block),
+                dependencies: dependencies.into(),
+                ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),
                 typed,
                 own_age: own.is_some(),
-                age: own.unwrap_or_else(|| default_age.clone()),
+                age: own.map_or_else(|| Arc::clone(&default_age), Arc::new),
                 decl,
             });
         }
@@ -227,9 +227,9 @@ impl Estate {
         let promised: BTreeMap<_, _> = promised.map(|kept| (&kept.addr, &kept.value)).collect();
         let renewed = graph.needed((0..nodes.len()).filter(|place| {
             let decl = &nodes[*place].decl;
-            let mut names = std::iter::once(&decl.address).chain(&decl.from);
+            let mut names = std::iter::once(&decl.address).chain(&decl.extras.from);
             let record = names.find_map(|name| promised.get(name).copied());
-            decl.lifecycle.promises(record).create_before_destroy
+            decl.extras.lifecycle.promises(record).create_before_destroy
         }));
         let mut instances = BTreeMap::new();
         for decl in spec.providers() {
@@ -273,7 +273,7 @@ impl Estate {
             |name: &str| block.attribute(name).is_none() && block.nested(name).is_none();
         let concerns = |name: &str| changed.iter().any(|c| c == name) || is_foreign(name);
         // A data source waits for every change of what it depends on.
-        self.nodes[reader].decl.mode == Mode::Data || self.reads.any(reader, read, concerns)
+        self.reads.any(reader, read, concerns) || self.nodes[reader].decl.mode == Mode::Data
     }
 
     /// The place of a declared node.
@@ -285,13 +285,17 @@ impl Estate {
     /// declares the node, which has a place then, else in its record.
     pub(crate) fn promises(&self, place: Option<usize>, record: &Record) -> Promises {
         match place {
-            Some(place) => self.nodes[place].decl.lifecycle.promises(Some(record)),
+            Some(place) => self.nodes[place]
+                .decl
+                .extras
+                .lifecycle
+                .promises(Some(record)),
             None => record.promises(),
         }
     }
 
     /// The refresh age of a record, declared or not.
-    pub(crate) fn age_of(&self, address: &Address) -> &Age {
+    pub(crate) fn age_of(&self, address: &Address) -> &Arc<Age> {
         self.place(address)
             .map_or(&self.default_age, |place| &self.nodes[place].age)
     }
@@ -310,7 +314,8 @@ impl Estate {
 
     /// The type of a record, as the installed provider has it now.
     pub(crate) fn type_of(&self, record: &Record) -> Option<&Arc<Typed>> {
-        self.types.get(record.mode, &record.provider, &record.kind)
+        self.types
+            .get(record.mode, &record.origin.provider, &record.origin.kind)
     }
 }
 
@@ -326,10 +331,10 @@ fn find_type(
     types: &Types,
 ) -> Result<Arc<Typed>, RunError> {
     let plugin = installed
-        .get(decl.source.as_str())
-        .ok_or_else(|| not_installed(&decl.source))?;
+        .get(decl.offered.source.as_str())
+        .ok_or_else(|| not_installed(&decl.offered.source))?;
     types
-        .get(decl.mode, &decl.source, &decl.kind)
+        .get(decl.mode, &decl.offered.source, &decl.offered.kind)
         .cloned()
         .ok_or_else(|| {
             let what = match decl.mode {
@@ -339,8 +344,8 @@ fn find_type(
             RunError::failed(format!(
                 "{}: the provider {} has no {what} {}",
                 decl.address,
-                with_version(&decl.source, &plugin.version),
-                decl.kind
+                with_version(&decl.offered.source, &plugin.version),
+                decl.offered.kind
             ))
         })
 }

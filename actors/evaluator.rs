@@ -14,7 +14,7 @@ pub(crate) mod desk;
 pub(crate) mod errands;
 
 use crate::secrets::Secrets;
-use crate::supervision::{EndGuard, Who};
+use crate::supervision::{EndGuard, ROOM_FOR_NODES, Who};
 use actix::{
     Actor, ActorFutureExt, AtomicResponse, Context, Handler, Message, MessageResult, WrapFuture,
 };
@@ -132,6 +132,10 @@ impl Evaluator {
 
 impl Actor for Evaluator {
     type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        ctx.set_mailbox_capacity(ROOM_FOR_NODES);
+    }
 }
 
 impl Handler<Survey> for Evaluator {

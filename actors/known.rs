@@ -59,7 +59,7 @@ impl Known {
     pub(crate) fn put(&mut self, kept: Arc<Kept<Record>>) {
         match self.estate.place(&kept.addr) {
             Some(place) => {
-                if !kept.sensitive.is_empty() {
+                if !kept.extras.sensitive.is_empty() {
                     Arc::make_mut(&mut self.with_secrets).insert(place);
                 }
                 Arc::make_mut(&mut self.declared)[place] = Some(kept);

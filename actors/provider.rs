@@ -5,9 +5,10 @@
 //! become "outcome unknown, read first".
 
 use crate::plugin::{Plugin, Plugins, Problem};
-use crate::supervision::{EndGuard, Who};
+use crate::supervision::{EndGuard, ROOM_FOR_NODES, Who};
 use actix::{
-    Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseFuture, WrapFuture,
+    Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, Response, ResponseFuture,
+    WrapFuture,
 };
 use crossbeam_channel::Sender;
 use pravo_state::{Data, Diagnostic, Event};
@@ -184,10 +185,14 @@ async fn launch(
 
 impl Actor for Provider {
     type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        ctx.set_mailbox_capacity(ROOM_FOR_NODES);
+    }
 }
 
 impl Handler<Ready> for Provider {
-    type Result = ResponseFuture<Started>;
+    type Result = Response<Started>;
 
     fn handle(&mut self, _: Ready, ctx: &mut Self::Context) -> Self::Result {
         if let Some(started) = self.started.clone() {
@@ -200,14 +205,14 @@ impl Handler<Ready> for Provider {
             if !unused.is_empty() {
                 ctx.spawn(close(unused).into_actor(self));
             }
-            return Box::pin(async move { started });
+            return Response::reply(started);
         }
         let (answer, waiting) = oneshot::channel();
         self.waiting.push(answer);
         if !self.starting {
             self.start_process(ctx);
         }
-        Box::pin(async move {
+        Response::fut(async move {
             waiting.await.unwrap_or_else(|_| {
                 Err(Problem::refused(
                     "the provider ended before it was configured",

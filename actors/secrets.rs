@@ -59,7 +59,7 @@ impl Secrets {
     /// Takes what the record of an object calls sensitive: also what was made from secrets.
     pub fn take_recorded(&mut self, record: &Record, object: &Data) {
         let mut made = Self::default();
-        let paths = record.sensitive.iter();
+        let paths = record.extras.sensitive.iter();
         for path in paths.filter_map(|text| AttributePath::parse(text)) {
             if let Some(value) = value_at(object, &path) {
                 made.all(value);

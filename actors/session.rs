@@ -312,7 +312,8 @@ impl Drop for Session {
 /// Starts planner and evaluator.
 fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
     let planner = Planner::new().start();
-    let guard = EndGuard::new(Who::Evaluator, planner.clone().recipient());
+    let ends = Arc::new(planner.clone().recipient());
+    let guard = EndGuard::new(Who::Evaluator, Arc::clone(&ends));
     let desk = Desk::new(job.specification, Arc::clone(&estate));
     let evaluator = Evaluator::new(desk, guard).start();
     let (locker, outside) = (job.locker, job.outside);
@@ -327,6 +328,7 @@ fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
         estate,
         evaluator,
         planner,
+        ends,
         state: locker.state().clone(),
         locker,
         plugins,

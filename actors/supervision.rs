@@ -6,6 +6,11 @@
 
 use actix::{Message, Recipient};
 use pravo_state::Address;
+use std::sync::Arc;
+
+/// The mailbox capacity of an actor that all nodes ask. It is larger than the usual number of nodes
+/// at work, so that none has to wait for room.
+pub(crate) const ROOM_FOR_NODES: usize = 1024;
 
 /// Who ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,11 +35,11 @@ pub(crate) struct Ended {
 pub(crate) struct EndGuard {
     who: Who,
     /// The receiver of [`Ended`]; `None` after [`EndGuard::dismiss`].
-    reply_to: Option<Recipient<Ended>>,
+    reply_to: Option<Arc<Recipient<Ended>>>,
 }
 
 impl EndGuard {
-    pub(crate) fn new(who: Who, reply_to: Recipient<Ended>) -> Self {
+    pub(crate) fn new(who: Who, reply_to: Arc<Recipient<Ended>>) -> Self {
         let reply_to = Some(reply_to);
         Self { who, reply_to }
     }

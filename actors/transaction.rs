@@ -4,7 +4,7 @@
 //! means that nothing more is applied; the next run reads what is uncertain.
 
 use crate::run::{Class, RunError};
-use crate::supervision::{EndGuard, Who};
+use crate::supervision::{EndGuard, ROOM_FOR_NODES, Who};
 use actix::{
     Actor, ActorFutureExt, ActorTryFutureExt, AsyncContext, Context, Handler, Message,
     ResponseActFuture, ResponseFuture, WrapFuture,
@@ -201,6 +201,7 @@ impl Actor for Transaction {
     type Context = Context<Self>;
 
     fn started(&mut self, ctx: &mut Self::Context) {
+        ctx.set_mailbox_capacity(ROOM_FOR_NODES);
         ctx.run_interval(RENEW_EVERY, |transaction, ctx| {
             let Some(mut open) = transaction.open.take() else {
                 return;

@@ -1,4 +1,6 @@
 //! What the actors of one session share, on their one thread.
+//!
+//! Nodes share the address of an actor behind a counted pointer, as each copy of one allocates.
 
 use crate::estate::Estate;
 use crate::evaluator::desk::ProviderNow;
@@ -28,6 +30,8 @@ pub(crate) struct World {
     pub(crate) estate: Arc<Estate>,
     pub(crate) evaluator: Addr<Evaluator>,
     pub(crate) planner: Addr<Planner>,
+    /// The planner, for the ends of actors.
+    pub(crate) ends: Arc<Recipient<Ended>>,
     pub(crate) state: State,
     pub(crate) locker: Locker,
     pub(crate) plugins: Arc<dyn Plugins>,
@@ -52,14 +56,14 @@ pub(crate) struct World {
 pub(crate) struct Providers(BTreeMap<String, Vec<Running>>);
 
 /// A provider and what it was configured with.
-type Running = (Arc<Data>, Addr<Provider>);
+type Running = (Arc<Data>, Rc<Addr<Provider>>);
 
 impl Providers {
     fn get_or(
         &mut self,
         now: &ProviderNow,
         start: impl FnOnce() -> Addr<Provider>,
-    ) -> Addr<Provider> {
+    ) -> Rc<Addr<Provider>> {
         if !self.0.contains_key(&now.key) {
             self.0.insert(now.key.clone(), Vec::new());
         }
@@ -67,7 +71,7 @@ impl Providers {
         if let Some((_, provider)) = running.iter().find(|(config, _)| *config == now.config) {
             return provider.clone();
         }
-        let provider = start();
+        let provider = Rc::new(start());
         running.push((Arc::clone(&now.config), provider.clone()));
         provider
     }
@@ -78,7 +82,7 @@ impl Providers {
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = &Addr<Provider>> {
-        self.0.values().flatten().map(|(_, provider)| provider)
+        self.0.values().flatten().map(|(_, provider)| &**provider)
     }
 
     /// Forgets those whose actors ended.
@@ -91,7 +95,7 @@ impl Providers {
 
 impl World {
     /// The provider of an instance; starts its actor for the first who needs it.
-    pub(crate) fn provider(&self, now: &ProviderNow, source: &str) -> Addr<Provider> {
+    pub(crate) fn provider(&self, now: &ProviderNow, source: &str) -> Rc<Addr<Provider>> {
         self.providers.borrow_mut().get_or(now, || {
             let guard = self.guard(Who::Provider(now.key.clone()));
             let version = self.estate.version(source);
@@ -138,8 +142,7 @@ impl World {
 
     /// Lets the planner know of the end of an actor.
     pub(crate) fn guard(&self, who: Who) -> EndGuard {
-        let planner: Recipient<Ended> = self.planner.clone().recipient();
-        EndGuard::new(who, planner)
+        EndGuard::new(who, Arc::clone(&self.ends))
     }
 
     pub(crate) fn tell(&self, event: Event) {
@@ -180,14 +183,14 @@ impl World {
         };
         let mut own = Secrets::default();
         own.take(&typed.block, &object);
-        let paths = record.sensitive.iter();
+        let paths = record.extras.sensitive.iter();
         let mut paths = paths
             .filter_map(|text| AttributePath::parse(text))
             .collect();
         for secrets in [&*known, &own] {
             secrets.add_repeated(&mut paths, &typed.kind, &object);
         }
-        record.sensitive = paths.iter().map(ToString::to_string).collect();
+        record.extras.sensitive = paths.iter().map(ToString::to_string).collect();
     }
 
     /// Runs one call that people see: tells its start, its progress and its end.

@@ -184,7 +184,7 @@ fn as_judged(estate: &Estate, plan: &Plan) -> Plan {
         left_alone: Vec::from_iter(nodes.map(|node| LeftAlone {
             address: node.address.clone(),
             mode: node.mode,
-            type_name: node.kind.to_string(),
+            type_name: node.offered.kind.to_string(),
             skipped: true,
             reasons: Vec::new(),
         })),
@@ -198,7 +198,11 @@ fn secrets_in(change: &Change, after: Option<&Data>) -> Secrets {
     secrets_of(
         &change.schema,
         objects,
-        &[&change.sensitive[..], &change.sensitive_before].concat(),
+        &[
+            &change.extras.sensitive[..],
+            &change.extras.sensitive_before,
+        ]
+        .concat(),
     )
 }
 

@@ -29,7 +29,7 @@ pub(super) fn settle(
     let mut secrets = Secrets::default();
     let settled = spec.settle(&mut |address| {
         let record = records.get(address)?;
-        let typed = types.get(record.mode, &record.provider, &record.kind)?;
+        let typed = types.get(record.mode, &record.origin.provider, &record.origin.kind)?;
         if record.gone || record.schema_version != typed.schema.version {
             return None;
         }
@@ -48,8 +48,9 @@ impl Open {
         };
         let mut open = Self::default();
         for (place, node) in nodes.iter().enumerate() {
-            if !node.decl.hangs_on.is_empty() {
-                open.hanging.insert(place, places(&node.decl.hangs_on));
+            if !node.decl.extras.hangs_on.is_empty() {
+                open.hanging
+                    .insert(place, places(&node.decl.extras.hangs_on));
             }
         }
         for container in &containers {

@@ -146,17 +146,17 @@ fn what(decl: &TransientDecl, installed: &BTreeMap<String, Installed>) -> Result
         Transient::Ephemeral(offered) => (offered, "ephemeral resource"),
         Transient::Call(offered) => (offered, "function"),
     };
-    let plugin = installed.get(&offered.source);
+    let plugin = installed.get(&*offered.source);
     let plugin = plugin.ok_or_else(|| super::not_installed(&offered.source))?;
     let found = match &decl.what {
-        Transient::Call(_) => plugin.schema.functions.get(&offered.kind).map(|function| {
+        Transient::Call(_) => plugin.schema.functions.get(&*offered.kind).map(|function| {
             let typed = Typed::new(&function_schema(function));
             What::Call(offered.clone(), typed, function.clone())
         }),
         _ => plugin
             .schema
             .ephemerals
-            .get(&offered.kind)
+            .get(&*offered.kind)
             .map(|schema| What::Ephemeral(offered.clone(), Typed::new(schema))),
     };
     found.ok_or_else(|| {

@@ -19,6 +19,7 @@ use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, Type, hash};
 
 use pravo_store::Records;
+use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 pub(crate) use transients::Errand;
@@ -42,7 +43,7 @@ pub(crate) struct WalkInput {
     /// The present moment, the same for the whole plan.
     pub(crate) now: Time,
     /// Causes that neither text nor record shows: requested replacements and moves.
-    pub(crate) requests: Arc<HashMap<Address, Vec<Reason>>>,
+    pub(crate) requests: Arc<FxHashMap<Address, Vec<Reason>>>,
     /// Every resource goes to its provider.
     pub(crate) full: bool,
 }
@@ -182,7 +183,7 @@ pub(crate) struct Desk {
     books: Vec<Book>,
     ranks: Vec<usize>,
 
-    providers: HashMap<String, ProviderNow>,
+    providers: FxHashMap<String, ProviderNow>,
     /// The sensitive values that messages must not show; gathered when first needed.
     secrets: Option<Arc<Secrets>>,
     /// Those of them that no record holds.
@@ -208,7 +209,7 @@ impl Desk {
             estate,
             books: vec![Book::default(); ranks.len()],
             ranks,
-            providers: HashMap::new(),
+            providers: FxHashMap::default(),
             secrets: None,
         }
     }
@@ -400,7 +401,7 @@ impl Desk {
 
     fn triggers_at(&mut self, place: usize) -> Result<Triggers, SpecErrors> {
         let estate = Arc::clone(&self.estate);
-        let names = &estate.nodes[place].decl.lifecycle.triggers;
+        let names = &estate.nodes[place].decl.extras.lifecycle.triggers;
         if names.is_empty() {
             return Ok(Triggers::default());
         }
@@ -421,7 +422,9 @@ impl Desk {
     fn import(&mut self, place: usize) -> Result<Option<String>, SpecErrors> {
         let estate = Arc::clone(&self.estate);
         let decl = &estate.nodes[place].decl;
-        let imported = self.record(place).map(|record| record.imported.clone());
+        let imported = self
+            .record(place)
+            .map(|record| record.extras.imported.clone());
         if !decl.imports || matches!(imported, Some(None)) {
             return Ok(None);
         }

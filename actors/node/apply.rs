@@ -16,6 +16,7 @@ use actix::{Addr, MailboxError};
 use pravo_plan::{Action, Change, Frozen, Order, Triggers};
 use pravo_state::{Address, Diagnostic, Record, Revision, TransactionId};
 use pravo_store::Kept;
+use std::rc::Rc;
 use std::sync::Arc;
 use tokio::sync::SemaphorePermit;
 
@@ -41,7 +42,7 @@ impl Subject {
     /// Whether objects are destroyed after the one is made that takes their place.
     pub(crate) fn renews(&self) -> bool {
         let change = &self.change;
-        let leaves = change.order == Order::CreateFirst || !change.deposed.is_empty();
+        let leaves = change.order == Order::CreateFirst || !change.extras.deposed.is_empty();
         leaves && !change.removed && !self.ends_first()
     }
 }
@@ -66,7 +67,7 @@ pub(crate) struct ApplyWork {
     pub(crate) lock: Addr<Lock>,
     /// Whether the apply notes its creates in a journal.
     pub(crate) has_journal: bool,
-    pub(crate) transaction: Addr<Transaction>,
+    pub(crate) transaction: Rc<Addr<Transaction>>,
     pub(crate) txn: TransactionId,
 }
 
@@ -238,7 +239,7 @@ impl Run<'_> {
             return Err(Stopped::NotStarted);
         }
         if let Some(node) = declared
-            && !(change.removed || node.decl.lifecycle.triggers.is_empty())
+            && !(change.removed || node.decl.extras.lifecycle.triggers.is_empty())
         {
             self.triggers = self.evaluate_triggers(node).await?;
         }

@@ -54,9 +54,9 @@ pub(crate) struct Asked<'a> {
 
 /// The identity of a recorded object.
 pub(crate) fn identity_of(record: &Record) -> Option<Identity> {
-    let data = json::from_plain(&record.identity.as_ref()?.value()).ok()?;
+    let data = json::from_plain(&record.extras.identity.as_ref()?.value()).ok()?;
     Some(Identity {
-        version: record.identity_schema_version.unwrap_or_default(),
+        version: record.extras.identity_schema_version.unwrap_or_default(),
         data,
     })
 }
@@ -80,6 +80,7 @@ impl Asked<'_> {
 
     fn private(&self, record: &Record) -> Vec<u8> {
         record
+            .extras
             .private
             .as_ref()
             .map(|p| p.bytes().to_vec())

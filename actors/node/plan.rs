@@ -567,15 +567,15 @@ fn entry(
         read: None,
         gone,
         drifted: marked || found.is_some_and(Found::is_drift),
-        frozen: Frozen {
+        frozen: Box::new(Frozen {
             prior: before.unwrap_or_default(),
             planned,
-            private: prior.private.clone(),
-            planned_private: proposal.private,
+            private: prior.private.as_slice().into(),
+            planned_private: proposal.private.into(),
             schema_version: work.typed.schema.version,
             tainted,
-            config_hash: task.hash.clone(),
-        },
+            config_hash: task.hash.as_deref().map(Box::from),
+        }),
     }
 }
 
@@ -585,13 +585,13 @@ fn refuse_other_kind(work: &PlanWork) -> Result<(), Problem> {
     let Some(record) = &work.record else {
         return Ok(());
     };
-    let what = if record.mode != work.mode || record.kind != work.kind {
+    let what = if record.mode != work.mode || record.origin.kind != work.kind {
         format!(
             "{} {} to {} {}",
-            record.mode, record.kind, work.mode, work.kind
+            record.mode, record.origin.kind, work.mode, work.kind
         )
-    } else if record.provider != work.source {
-        format!("{} to {}", record.provider, work.source)
+    } else if record.origin.provider != work.source {
+        format!("{} to {}", record.origin.provider, work.source)
     } else {
         return Ok(());
     };
@@ -631,12 +631,12 @@ async fn delete(
         read: None,
         gone,
         drifted: refreshed.found.is_some_and(Found::is_drift),
-        frozen: Frozen {
+        frozen: Box::new(Frozen {
             prior: before,
-            private: prior.private,
-            planned_private: proposal.private,
+            private: prior.private.into(),
+            planned_private: proposal.private.into(),
             schema_version: work.typed.schema.version,
             ..Frozen::default()
-        },
+        }),
     })))
 }

@@ -40,32 +40,32 @@ impl Writer<'_> {
         (old, succession): (Option<&Record>, Succession),
     ) -> Result<Record, json::Error> {
         let decl = &node.decl;
-        let mut record = Record::new(decl.address.clone(), decl.mode, decl.kind.clone());
-        record.provider = decl.source.clone();
-        record.provider_key = decl.provider_key.clone();
-        record.provider_version = self.estate.version(&decl.source).into();
+        let mut record = Record::new(decl.address.clone(), decl.mode, decl.offered.kind.clone());
+        record.origin_mut().provider = decl.offered.source.clone();
+        record.origin_mut().provider_key = decl.offered.provider_key.clone();
+        record.origin_mut().provider_version = self.estate.version(&decl.offered.source).into();
         record.schema_version = node.typed.schema.version;
         record.attributes = Attributes::from_data(&object.data, &node.typed.kind)?;
-        record.private = Opaque::new(object.private.clone());
-        record.dependencies = node.dependencies.clone();
+        record.extras.private = Opaque::new(object.private.clone());
+        record.dependencies = Box::from(&*node.dependencies);
         record.config_hash = hash.to_owned();
-        record.provider_config = provider.digest.clone();
+        record.extras.provider_config = provider.digest.clone();
         if let Some((identity, version)) = kept_identity(object.identity.as_ref()) {
-            record.identity = Some(identity);
-            record.identity_schema_version = Some(version);
+            record.extras.identity = Some(identity);
+            record.extras.identity_schema_version = Some(version);
         }
         let by_schema = sensitive(&node.typed.schema.block, &object.data);
         let paths: BTreeSet<&AttributePath> = by_schema.iter().chain(self.sensitive).collect();
-        record.triggers = self.triggers.known();
-        record.promise(decl.lifecycle.promises(old));
-        record.sensitive = paths.into_iter().map(ToString::to_string).collect();
+        record.extras.triggers = self.triggers.known();
+        record.promise(decl.extras.lifecycle.promises(old));
+        record.extras.sensitive = paths.into_iter().map(ToString::to_string).collect();
         record.refreshed_at = Some(self.now);
         record.applied_at = (decl.mode == Mode::Managed).then_some(self.now);
         self.stamp(&mut record, old, succession);
         if let Some(old) = old {
-            record.rest = old.rest.clone();
-            record.configured = old.configured.clone();
-            record.deposed = old.deposed.clone();
+            record.extras.rest = old.extras.rest.clone();
+            record.extras.configured = old.extras.configured.clone();
+            record.extras.deposed = old.extras.deposed.clone();
         }
         Ok(record)
     }

@@ -80,7 +80,7 @@ pub(crate) fn shown_pair(
 
 /// Why a plan changes attributes of which the configuration is the same as at the last apply.
 pub(crate) fn reasons(record: &Record, config: &Data, prior: &Data, planned: &Data) -> Vec<Reason> {
-    let configured = record.configured.as_ref().map(Attributes::value);
+    let configured = record.extras.configured.as_ref().map(Attributes::value);
     let configured = configured.as_ref().and_then(|value| value.as_object());
     let normalised = configured.into_iter().flatten().filter_map(|(path, then)| {
         let path = AttributePath::parse(path)?;
@@ -88,7 +88,7 @@ pub(crate) fn reasons(record: &Record, config: &Data, prior: &Data, planned: &Da
         let (stored, shown) = simple(prior, &path)?;
         let is_same = json::from_plain(then).is_ok_and(|then| then == *now);
         let stays = value_at(planned, &path).is_some_and(|planned| planned.means(stored));
-        (is_same && !stays).then_some(Reason::Normalised(path, configured, shown))
+        (is_same && !stays).then(|| Reason::Normalised(Box::new((path, configured, shown))))
     });
     normalised.collect()
 }

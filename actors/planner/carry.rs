@@ -86,7 +86,7 @@ pub(super) async fn apply_plan(
         is_saved: later.is_some(),
         later: later.unwrap_or_default(),
         txn,
-        transaction,
+        transaction: Rc::new(transaction),
         locks: HashMap::new(),
         marks: None,
         finished: 0,
@@ -133,7 +133,7 @@ struct Carry<'a> {
     /// How many of the jobs have come to their end.
     finished: usize,
     txn: TransactionId,
-    transaction: Addr<Transaction>,
+    transaction: Rc<Addr<Transaction>>,
     locks: HashMap<Address, Addr<Lock>>,
     marks: Option<Arc<Marks>>,
     judge: Option<Arc<Judge>>,
@@ -284,7 +284,7 @@ impl Carry<'_> {
                     false => &subject.change.dependencies,
                 },
                 recorded: subject.record.as_ref().map_or(&[], |r| &r.dependencies),
-                heir: subject.change.heir.as_ref(),
+                heir: subject.change.extras.heir.as_ref(),
             })
             .collect();
         apply_order(&tasks, &self.world.estate.graph).map_err(|cycle| {

@@ -143,10 +143,11 @@ impl Findings {
         if node.decl.mode == Mode::Managed {
             reasons.push(Reason::RefreshSkipped);
         }
-        let private = record
+        let private: Box<[u8]> = record
+            .extras
             .private
             .as_ref()
-            .map(|p| p.bytes().to_vec())
+            .map(|p| Box::from(p.bytes()))
             .unwrap_or_default();
         let frozen = Frozen {
             prior: Arc::clone(&object),
@@ -154,7 +155,7 @@ impl Findings {
             private: private.clone(),
             planned_private: private,
             schema_version: record.schema_version,
-            config_hash: Some(record.config_hash.clone()),
+            config_hash: Some(record.config_hash.as_str().into()),
             ..Frozen::default()
         };
         let entry = Entry {
@@ -189,7 +190,10 @@ impl Findings {
             (Some(_), false) => (Some(ReadKind::Differs), Reason::DataDiffers),
             (Some(_), true) => {
                 let was = record.map(|r| r.config_hash.clone()).unwrap_or_default();
-                (None, Reason::SpecificationChanged(was, hash.clone()))
+                (
+                    None,
+                    Reason::SpecificationChanged(was.into(), hash.as_str().into()),
+                )
             }
         };
         let action = if read.is_some() {
@@ -200,7 +204,7 @@ impl Findings {
         let frozen = Frozen {
             planned: Arc::clone(&answer),
             schema_version: node.typed.schema.version,
-            config_hash: Some(hash),
+            config_hash: Some(hash.into()),
             ..Frozen::default()
         };
         let entry = Entry {
@@ -251,6 +255,6 @@ fn bare(action: Action, reasons: Vec<Reason>, frozen: Frozen) -> Entry {
         read: None,
         gone: false,
         drifted: false,
-        frozen,
+        frozen: Box::new(frozen),
     }
 }

@@ -23,8 +23,8 @@ use actix::Addr;
 use pravo_plan::outputs::output_changes;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{
-    Action, Change, Frozen, Header, LeftAlone, Order, OutputAction, OutputValue, Plan, PlanMode,
-    PlanProvider, Reason, Refresh, reach,
+    Action, Change, ChangeExtras, Frozen, Header, LeftAlone, Order, OutputAction, OutputValue,
+    Plan, PlanMode, PlanProvider, Reason, Refresh, reach,
 };
 use pravo_state::{Address, Outputs, Record, Revision, json};
 use pravo_store::Refusal;
@@ -132,10 +132,16 @@ struct Entries {
 }
 
 impl Entries {
-    fn push(&mut self, place: Option<usize>, (change, frozen): (Change, Frozen)) {
+    fn reserve(&mut self, count: usize) {
+        self.changes.reserve_exact(count);
+        self.places.reserve_exact(count);
+        self.frozen.reserve_exact(count);
+    }
+
+    fn push(&mut self, place: Option<usize>, (change, frozen): (Change, Box<Frozen>)) {
         self.changes.push(change);
         self.places.push(place);
-        self.frozen.push(Box::new(frozen));
+        self.frozen.push(frozen);
     }
 
     /// Each change with the place of its node.
@@ -156,8 +162,7 @@ fn entries(estate: &Estate, findings: &mut Findings) -> (Entries, usize) {
     if findings.entries.is_empty() && findings.gone.is_empty() {
         return (all, 0);
     }
-    all.changes
-        .reserve_exact(findings.entries.len() + findings.gone.len());
+    all.reserve(findings.entries.len() + findings.gone.len());
     for (place, entry) in std::mem::take(&mut findings.entries) {
         all.push(
             Some(place),
@@ -207,12 +212,13 @@ fn providers(world: &World, findings: &Findings, changes: &[Change]) -> Vec<Plan
         .iter()
         .filter(|change| change.action == Action::Delete);
     let records = removed.filter_map(|change| findings.records.get(&change.address));
-    let mut sources: BTreeMap<_, _> = records.map(|r| (&*r.provider_key, &*r.provider)).collect();
+    let mut sources: BTreeMap<_, _> = records
+        .map(|r| (&*r.origin.provider_key, &*r.origin.provider))
+        .collect();
     let runs = changes.chunk_by(|one, next| one.provider == next.provider);
-    let keys = runs.map(|run| &run[0].provider).chain(started.keys());
-    sources.extend(
-        keys.filter_map(|key| Some((key.as_str(), &*estate.instances.get(key)?.decl.source))),
-    );
+    let keys = runs.map(|run| run[0].provider.as_str());
+    let keys = keys.chain(started.keys().map(String::as_str));
+    sources.extend(keys.filter_map(|key| Some((key, &*estate.instances.get(key)?.decl.source))));
     let provider = |(key, source): (&str, &str)| PlanProvider {
         key: key.to_owned(),
         source: source.to_owned(),
@@ -266,7 +272,7 @@ pub(super) fn declared_change(
     findings: &Findings,
     place: usize,
     entry: Entry,
-) -> (Change, Frozen) {
+) -> (Change, Box<Frozen>) {
     let record = findings.records.at(place).map(|kept| &kept.value);
     let node = &estate.nodes[place];
     let address = node.decl.address.clone();
@@ -279,16 +285,12 @@ pub(super) fn declared_change(
     dependents.sort();
     let change = Change {
         mode: node.decl.mode,
-        type_name: node.decl.kind.to_string(),
+        type_name: node.decl.offered.kind.clone(),
         action: entry.action,
-        provider: node.decl.provider_key.to_string(),
+        provider: node.decl.offered.provider_key.clone(),
         reasons: entry.reasons,
-        requires_replace: entry.requires_replace,
         before: entry.before,
         after: entry.after,
-        write_only_set: entry.write_only_set,
-        sensitive: Vec::new(),
-        sensitive_before: sensitive::recorded(record),
         schema: Arc::clone(&node.typed.block),
         read: entry.read,
         refreshed: findings.is_read(&address),
@@ -298,11 +300,16 @@ pub(super) fn declared_change(
         dependencies: node.dependencies.clone(),
         dependents,
         order: order(estate, (place, record), entry.action),
-        deposed: deposed(estate, record),
-        imported: record.and_then(|r| r.imported.clone()),
-        heir: None,
-        applied: None,
-        warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+        extras: ChangeExtras {
+            requires_replace: entry.requires_replace,
+            write_only_set: entry.write_only_set,
+            sensitive_before: sensitive::recorded(record),
+            deposed: deposed(estate, record),
+            imported: record.and_then(|r| r.extras.imported.clone()),
+            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+            ..Default::default()
+        }
+        .into(),
         address,
     };
     (change, entry.frozen)
@@ -313,7 +320,11 @@ fn deposed(estate: &Estate, record: Option<&Record>) -> Vec<Option<String>> {
     let Some(record) = record else {
         return Vec::new();
     };
-    let objects = record.deposed.iter().map(|old| record.of_deposed(old));
+    let objects = record
+        .extras
+        .deposed
+        .iter()
+        .map(|old| record.of_deposed(old));
     let id = |old: Record| {
         let typed = estate.type_of(&old)?;
         shown_id(typed, &typed.object(&old).ok()?)
@@ -338,7 +349,7 @@ fn gone_change(
     (findings, edges): (&Findings, &RecordedEdges<'_>),
     (place, address): (Option<usize>, Address),
     entry: Entry,
-) -> (Change, Frozen) {
+) -> (Change, Box<Frozen>) {
     let record = findings.records.of(place, &address).map(|kept| &kept.value);
     let typed = record.and_then(|record| estate.type_of(record));
     let mut dependents: Vec<Address> = edges
@@ -350,19 +361,15 @@ fn gone_change(
     let change = Change {
         mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
         type_name: record
-            .map(|record| record.kind.to_string())
+            .map(|record| record.origin.kind.clone())
             .unwrap_or_default(),
         action: entry.action,
         provider: record
-            .map(|record| record.provider_key.to_string())
+            .map(|record| record.origin.provider_key.clone())
             .unwrap_or_default(),
         reasons: entry.reasons,
-        requires_replace: Vec::new(),
         before: entry.before,
         after: None,
-        write_only_set: Vec::new(),
-        sensitive: Vec::new(),
-        sensitive_before: sensitive::recorded(record),
         schema: typed.map(|t| Arc::clone(&t.block)).unwrap_or_default(),
         read: None,
         refreshed: findings.is_read(&address),
@@ -370,18 +377,21 @@ fn gone_change(
         gone: entry.gone,
         removed: true,
         dependencies: record
-            .map(|record| record.dependencies.clone())
+            .map(|record| Arc::from(&*record.dependencies))
             .unwrap_or_default(),
         dependents,
         order: Order::DeleteFirst,
-        deposed: match entry.action {
-            Action::Forget if !entry.gone => Vec::new(),
-            _ => deposed(estate, record),
-        },
-        imported: record.and_then(|record| record.imported.clone()),
-        heir: None,
-        applied: None,
-        warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+        extras: ChangeExtras {
+            sensitive_before: sensitive::recorded(record),
+            deposed: match entry.action {
+                Action::Forget if !entry.gone => Vec::new(),
+                _ => deposed(estate, record),
+            },
+            imported: record.and_then(|record| record.extras.imported.clone()),
+            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+            ..Default::default()
+        }
+        .into(),
         address,
     };
     (change, entry.frozen)
@@ -430,7 +440,7 @@ fn left_alone(
         left.push(LeftAlone {
             address: address.clone(),
             mode: node.decl.mode,
-            type_name: node.decl.kind.to_string(),
+            type_name: node.decl.offered.kind.to_string(),
             skipped: !reasons.contains(&Reason::Full),
             reasons,
         });

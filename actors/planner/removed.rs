@@ -11,9 +11,10 @@ use crate::world::World;
 use actix::Addr;
 use pravo_plan::propose::empty_value;
 use pravo_plan::reach::{Look, read_cause};
-use pravo_plan::{Action, Frozen, Reason, Refresh};
+use pravo_plan::{Action, Reason, Refresh};
 use pravo_state::{Address, Diagnostic, Lock, Mode, Record, Time, TransactionId};
 use pravo_store::Kept;
+use std::rc::Rc;
 use std::sync::Arc;
 
 /// What follows for a record that is to go.
@@ -37,9 +38,9 @@ pub(crate) async fn instance_of(
     world: &World,
     record: &Record,
 ) -> Result<ProviderNow, Option<RunError>> {
-    let key = record.provider_key.clone();
+    let key = record.origin.provider_key.clone();
     let declared = world.estate.instances.get(key.as_str());
-    if declared.is_some_and(|instance| instance.decl.source == record.provider) {
+    if declared.is_some_and(|instance| instance.decl.source == record.origin.provider) {
         let ready = world.run_errands(Reader::Instance(&key)).await;
         ready.map_err(Some)?;
         let asked = world
@@ -52,14 +53,14 @@ pub(crate) async fn instance_of(
             Err(_) => Err(Some(RunError::failed("the evaluator ended"))),
         };
     }
-    let Some(plugin) = world.estate.installed.get(record.provider.as_str()) else {
+    let Some(plugin) = world.estate.installed.get(record.origin.provider.as_str()) else {
         return Err(None);
     };
     let block = &plugin.schema.provider.block;
     let needs =
         block.attributes.iter().any(|a| a.required) || block.blocks.iter().any(|b| b.min_items > 0);
     // Without the configuration that it had, it would look for the object in another place.
-    if needs || declared.is_some() || record.provider_config.is_some() {
+    if needs || declared.is_some() || record.extras.provider_config.is_some() {
         return Err(None);
     }
     Ok(ProviderNow {
@@ -88,7 +89,7 @@ pub(super) fn missing(key: &str, source: &str, addresses: &[Address]) -> RunErro
 pub(super) async fn plan(
     world: &World,
     (kept, lock, destroy): (&Kept<Record>, Option<&Lock>, bool),
-    (transaction, txn): (Addr<Transaction>, TransactionId),
+    (transaction, txn): (Rc<Addr<Transaction>>, TransactionId),
     (refresh, now): (Refresh, Time),
 ) -> Follows {
     let causes = if destroy {
@@ -101,7 +102,7 @@ pub(super) async fn plan(
     }
     let promises = world.estate.promises(world.estate.place(&kept.addr), kept);
     // An object that no apply ever touched was only looked at.
-    if promises.forget || kept.imported.is_some() && !destroy {
+    if promises.forget || kept.extras.imported.is_some() && !destroy {
         return Follows::Entry(Box::new(alone(Action::Forget, causes)));
     }
     if promises.prevent_destroy {
@@ -140,10 +141,10 @@ pub(super) fn usable_type(
         )));
     }
     world.estate.type_of(record).cloned().ok_or_else(|| {
-        let named = world.estate.named(&record.provider);
+        let named = world.estate.named(&record.origin.provider);
         RunError::failed(format!(
             "{address}: the provider {named} has no resource {}",
-            record.kind
+            record.origin.kind
         ))
     })
 }
@@ -179,7 +180,7 @@ fn alone(action: Action, reasons: Vec<Reason>) -> Entry {
         read: None,
         gone: false,
         drifted: false,
-        frozen: Frozen::default(),
+        frozen: Box::default(),
     }
 }
 
@@ -188,7 +189,7 @@ fn work(
     (kept, lock): (&Kept<Record>, Option<&Lock>),
     (typed, provider): (Arc<Typed>, ProviderNow),
     causes: Vec<Reason>,
-    (transaction, txn): (Addr<Transaction>, TransactionId),
+    (transaction, txn): (Rc<Addr<Transaction>>, TransactionId),
     (refresh, now): (Refresh, Time),
 ) -> PlanWork {
     let declared = world
@@ -211,13 +212,13 @@ fn work(
         address: kept.addr.clone(),
         place: None,
         mode: kept.mode,
-        kind: kept.kind.clone(),
-        source: kept.provider.clone(),
+        kind: kept.origin.kind.clone(),
+        source: kept.origin.provider.clone(),
         typed,
         age,
         record: Some(Arc::new(kept.clone())),
         earlier: None,
-        provider: world.provider(&provider, &kept.provider),
+        provider: world.provider(&provider, &kept.origin.provider),
         aim: Aim::Delete {
             read,
             causes,

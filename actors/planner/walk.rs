@@ -27,6 +27,7 @@ use actix::{Actor, Addr};
 use crew::{Crew, Role};
 use pravo_plan::{Plan, Reason, Refresh};
 use pravo_state::{Address, Data, Diagnostic, Event, Lock, Status, TransactionId, TransactionKind};
+use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -68,10 +69,10 @@ struct Walk<'a> {
     world: &'a Rc<World>,
     options: Options,
     crew: Crew<'a>,
-    transaction: Addr<Transaction>,
+    transaction: Rc<Addr<Transaction>>,
     txn: TransactionId,
     /// Requested replacements, and moves.
-    requests: HashMap<Address, Vec<Reason>>,
+    requests: FxHashMap<Address, Vec<Reason>>,
     /// Data sources' answers: hash of the configuration and answer.
     answers: HashMap<Address, (String, Arc<Data>)>,
     /// Each with the place of its node.
@@ -110,9 +111,9 @@ impl<'a> Walk<'a> {
             world,
             options,
             crew: Crew::new(world, inbox, wave),
-            transaction: transaction.start(),
+            transaction: Rc::new(transaction.start()),
             txn,
-            requests: HashMap::new(),
+            requests: FxHashMap::default(),
             answers: HashMap::new(),
             errors: Vec::new(),
             losses: HashMap::new(),
@@ -278,7 +279,10 @@ impl<'a> Walk<'a> {
                     self.hear_records(Crew::has_room).await?;
                 }
                 removed::Follows::Missing => {
-                    let key = (kept.provider_key.clone(), kept.provider.clone());
+                    let key = (
+                        kept.origin.provider_key.clone(),
+                        kept.origin.provider.clone(),
+                    );
                     missing.entry(key).or_default().push(kept.addr.clone());
                 }
                 removed::Follows::Failed(error) => self.errors.push((LAST, error)),

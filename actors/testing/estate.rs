@@ -5,8 +5,8 @@ use super::SOURCE;
 use crate::Specified;
 use pravo_spec::saved::{Configured, Proof, Subject};
 use pravo_spec::{
-    Age, AttributeReads, Lifecycle, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
-    Recorded, Settings, SpecErrors,
+    Age, AttributeReads, Lifecycle, NodeDecl, NodeExtras, Offered, OpenContainer, OutputDecl,
+    OutputValue, ProviderDecl, Recorded, Settings, SpecErrors,
 };
 use pravo_state::{Address, AttributeKind, Block, Data, Mode, Schema, Type};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -311,15 +311,20 @@ impl Specified for Sketch {
             .map(|node| NodeDecl {
                 address: address(&node.name),
                 mode: node.mode,
-                kind: node.kind.into(),
-                source: SOURCE.into(),
-                provider_key: node.instance.into(),
-                refresh: node.refresh.clone(),
-                lifecycle: node.lifecycle.clone(),
+                offered: Arc::new(Offered {
+                    kind: node.kind.into(),
+                    source: SOURCE.into(),
+                    provider_key: node.instance.into(),
+                }),
                 imports: node.import.is_some(),
-                from: Vec::new(),
-                hangs_on: node.hangs_on.clone(),
                 position: None,
+                extras: NodeExtras {
+                    refresh: node.refresh.clone(),
+                    lifecycle: node.lifecycle.clone(),
+                    hangs_on: node.hangs_on.clone(),
+                    ..Default::default()
+                }
+                .into(),
             })
             .map(Arc::new)
             .collect()

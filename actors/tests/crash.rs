@@ -36,7 +36,7 @@ pub(super) fn dies(world: &World, sketch: &Sketch, step: u64) {
         .records()
         .values()
         .flat_map(|record| {
-            let old = record.deposed.iter().map(|old| &old.attributes);
+            let old = record.extras.deposed.iter().map(|old| &old.attributes);
             let all = old.chain([&record.attributes]);
             all.filter_map(|attributes| attributes.id())
                 .collect::<Vec<_>>()

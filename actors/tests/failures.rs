@@ -95,7 +95,7 @@ fn a_create_of_unknown_result_keeps_its_lock_and_every_plan_warns() {
             "tester on host here) stopped while it was being created; look for an object nobody \
              manages"
         ));
-        assert_eq!(plan.changes[0].warnings, plan.warnings);
+        assert_eq!(plan.changes[0].extras.warnings, plan.warnings);
         assert_eq!(world.locks(), ["a"], "a plan leaves the lock");
     }
     assert_eq!(world.apply(&chain()).unwrap().error, None);

@@ -57,7 +57,7 @@ fn a_plan_records_an_object_that_exists_and_an_apply_takes_it_over() {
     let applied = world.apply(&sketch(text("x"), "2")).unwrap();
     assert_eq!((applied.error, applied.changed), (None, 1));
     let record = world.records()[&address("a")].value.clone();
-    assert_eq!((record.revision, record.imported), (2, None));
+    assert_eq!((record.revision, &record.extras.imported), (2, &None));
     // The record counts now, whatever the specification goes on saying.
     assert!(world.plan(&sketch(text("gone"), "2")).unwrap().is_empty());
     assert_eq!(world.cloud.names(), ["a", "a"]);

@@ -32,7 +32,7 @@ fn a_new_estate_is_planned_in_its_order_and_then_there_is_nothing_to_do() {
     let records = world.records();
     assert_eq!(
         records[&address("c")].dependencies,
-        [address("a"), address("b")]
+        [address("a"), address("b")].into()
     );
     assert!(
         records
@@ -310,7 +310,7 @@ fn drift_is_marked_planned_and_ended_by_the_apply() {
     );
     assert_eq!(plan.summary.drifted, 1);
     let record = world.records()[&address("a")].value.clone();
-    assert!(record.drifted_at.is_some() && record.revision == 2);
+    assert!(record.extras.drifted_at.is_some() && record.revision == 2);
     let plan = world.plan(&sketch).unwrap();
     assert!(matches!(
         plan.changes[0].reasons[0],
@@ -406,7 +406,7 @@ fn only_other_edges_are_written_without_asking_the_provider() {
     let record = world.records()[&address("b")].value.clone();
     assert_eq!(
         (record.revision, record.dependencies),
-        (2, vec![address("a")])
+        (2, [address("a")].into())
     );
     assert!(world.plan(&sketch(true)).unwrap().is_empty());
 }

@@ -59,7 +59,10 @@ fn the_old_object_goes_when_everything_uses_the_new_one() {
         ]
     );
     let new = world.records()[&address("host")].value.clone();
-    assert_eq!((new.revision, new.deposed.len()), (old.revision + 1, 0));
+    assert_eq!(
+        (new.revision, new.extras.deposed.len()),
+        (old.revision + 1, 0)
+    );
     assert!(new.create_before_destroy);
     assert!(world.locks().is_empty());
     assert!(world.plan(&hosting("2")).unwrap().is_empty());
@@ -101,7 +104,7 @@ fn an_old_object_stands_when_there_is_no_new_one() {
     );
     drop(running);
     assert_eq!(world.records()[&address("host")].value, old);
-    assert_eq!(world.records()[&address("net")].deposed.len(), 1);
+    assert_eq!(world.records()[&address("net")].extras.deposed.len(), 1);
     world.cloud.heal();
     assert_eq!(world.apply(&hosting("2")).unwrap().error, None);
     assert_eq!(world.cloud.names(), ["host", "name", "net"]);
@@ -130,7 +133,7 @@ fn an_old_object_that_could_not_be_destroyed_goes_with_the_next_apply() {
     let plan = world.plan(&sketch("2")).unwrap();
     assert_eq!(actions(&plan), ["no-op a"]);
     assert_eq!(
-        (plan.changes[0].deposed.len(), plan.summary.destroy),
+        (plan.changes[0].extras.deposed.len(), plan.summary.destroy),
         (1, 1)
     );
     assert!(plan.has_changes());

@@ -39,8 +39,8 @@ fn a_resource_is_replaced_when_a_value_changes_that_it_names() {
     );
     let new = world.records()[&address("host")].value.clone();
     assert_ne!(
-        (&new.triggers, new.attributes.id()),
-        (&old.triggers, old.attributes.id())
+        (&new.extras.triggers, new.attributes.id()),
+        (&old.extras.triggers, old.attributes.id())
     );
     assert!(world.plan(&sketch("2")).unwrap().is_empty());
 }
@@ -91,7 +91,7 @@ fn a_record_takes_a_new_value_without_a_replacement() {
     let plan = world.plan(&estate("3", of("net", "echo"))).unwrap();
     assert_eq!(actions(&plan), ["update net", "replace host"]);
     world.apply(&plain).unwrap();
-    assert!(world.records()[&address("host")].triggers.is_empty());
+    assert!(world.records()[&address("host")].extras.triggers.is_empty());
 }
 
 #[test]

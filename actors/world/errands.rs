@@ -96,8 +96,8 @@ impl World {
             Some(UsedTransient {
                 address: passing.address().clone(),
                 is_call: passing.is_call(),
-                type_name: offered.kind.clone(),
-                provider: offered.provider_key.clone(),
+                type_name: offered.kind.to_string(),
+                provider: offered.provider_key.to_string(),
                 dependencies: passing.decl.dependencies.clone(),
             })
         };

@@ -5,10 +5,10 @@ use pravo_actors::Specified;
 use pravo_plan::order::Graph;
 use pravo_spec::saved::{Configured, Proof, Subject};
 use pravo_spec::{
-    Age, AttributeReads, Lifecycle, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
+    Age, AttributeReads, NodeDecl, Offered, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
     Recorded, Settings, SpecErrors,
 };
-use pravo_state::{Address, Attributes, Data, Mode, Name, Record, Schema, Time, hash};
+use pravo_state::{Address, Attributes, Data, Mode, Name, Origin, Record, Schema, Time, hash};
 use pravo_store::{Kept, Records, Version};
 use std::sync::{Arc, OnceLock};
 
@@ -75,14 +75,18 @@ impl Estate {
     pub fn records(&self) -> Records {
         let block = &schema().resources[KIND].block;
         let hash = hash::config_hash(&object(Data::Null, "made".into()), block, &[]).unwrap();
-        // Has the shape of what a directory gives: shared names, and versions of 22 characters.
-        let source = Name::from(SOURCE);
+        // Has the shape of what a directory gives: a shared origin, and versions of 22 characters.
+        let origin = Arc::new(Origin {
+            kind: KIND.into(),
+            provider: SOURCE.into(),
+            ..Origin::default()
+        });
         let record = |address: &Address| Kept {
             version: Version::new(&hash[..22]),
             value: Record {
-                provider: source.clone(),
+                origin: Arc::clone(&origin),
                 attributes: Attributes::parse(r#"{"id":"made","input":"made"}"#).unwrap(),
-                dependencies: self.dependencies(address),
+                dependencies: self.dependencies(address).into(),
                 config_hash: hash.clone(),
                 refreshed_at: Some(Time::EPOCH),
                 ..Record::new(address.clone(), Mode::Managed, KIND)
@@ -126,19 +130,18 @@ impl Specified for Estate {
     }
 
     fn nodes(&self) -> Vec<Arc<NodeDecl>> {
-        let source = Name::from(SOURCE);
+        let offered = Arc::new(Offered {
+            kind: KIND.into(),
+            source: SOURCE.into(),
+            provider_key: Name::default(),
+        });
         let node = |address: &Address| NodeDecl {
             address: address.clone(),
             mode: Mode::Managed,
-            kind: KIND.into(),
-            source: source.clone(),
-            provider_key: Default::default(),
-            refresh: None,
-            lifecycle: Lifecycle::default(),
+            offered: Arc::clone(&offered),
             imports: false,
-            from: Vec::new(),
-            hangs_on: Vec::new(),
             position: None,
+            extras: Default::default(),
         };
         self.addresses().map(node).map(Arc::new).collect()
     }

@@ -3,7 +3,7 @@
 use crate::reason::imported_as;
 use crate::{Path, Reason};
 use pravo_state::schema::Block;
-use pravo_state::{Address, Data, Mode, TransactionId};
+use pravo_state::{Address, Data, Mode, Name, Rare, TransactionId, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -80,28 +80,18 @@ pub struct Change {
     /// Resource or data source.
     pub mode: Mode,
     /// The provider's name of its type.
-    pub type_name: String,
+    pub type_name: Name,
     /// What happens.
     pub action: Action,
     /// The key of the provider instance.
-    pub provider: String,
+    pub provider: Name,
     /// Why, in the order of the texts: causes, refresh, consequences.
     pub reasons: Vec<Reason>,
-    /// Attributes that the provider cannot change in place and that change.
-    pub requires_replace: Vec<Path>,
     /// The object as it is; nothing before a create and for a first read.
-    #[serde(with = "crate::saved::forms::shared")]
     pub before: Option<Arc<Data>>,
     /// The object as it will be, with unknown parts; nothing after a delete. Write-only values
     /// are null in it.
-    #[serde(with = "crate::saved::forms::shared")]
     pub after: Option<Arc<Data>>,
-    /// Attributes that the configuration sets and that are never recorded.
-    pub write_only_set: Vec<Path>,
-    /// Attributes that are made from sensitive values, whatever their schema says.
-    pub sensitive: Vec<Path>,
-    /// Those that were when the record was written.
-    pub sensitive_before: Vec<Path>,
     /// The schema of both sides: which values are sensitive, which lists are sets.
     #[serde(skip)]
     pub schema: Arc<Block>,
@@ -116,11 +106,27 @@ pub struct Change {
     /// The node is not wanted any more: its record goes, with its object or alone.
     pub removed: bool,
     /// The direct dependencies, sorted.
-    pub dependencies: Vec<Address>,
+    pub dependencies: Arc<[Address]>,
     /// The nodes that depend on it directly, sorted.
     pub dependents: Vec<Address>,
     /// What a replacement does with the old object.
     pub order: Order,
+    /// The fields that most changes leave empty.
+    #[serde(flatten)]
+    pub extras: Rare<ChangeExtras>,
+}
+
+/// The fields of a [`Change`] that most changes leave empty.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ChangeExtras {
+    /// Attributes that the provider cannot change in place and that change.
+    pub requires_replace: Vec<Path>,
+    /// Attributes that the configuration sets and that are never recorded.
+    pub write_only_set: Vec<Path>,
+    /// Attributes that are made from sensitive values, whatever their schema says.
+    pub sensitive: Vec<Path>,
+    /// Those that were when the record was written.
+    pub sensitive_before: Vec<Path>,
     /// The objects that earlier replacements left and that are destroyed now: the `id` of each,
     /// where it has one to show.
     pub deposed: Vec<Option<String>>,
@@ -136,6 +142,20 @@ pub struct Change {
     pub applied: Option<TransactionId>,
 }
 
+impl Usual for ChangeExtras {
+    const USUAL: &'static Self = &Self {
+        requires_replace: Vec::new(),
+        write_only_set: Vec::new(),
+        sensitive: Vec::new(),
+        sensitive_before: Vec::new(),
+        deposed: Vec::new(),
+        imported: None,
+        heir: None,
+        warnings: Vec::new(),
+        applied: None,
+    };
+}
+
 impl Change {
     /// Whether the read waits for the apply.
     pub fn deferred(&self) -> bool {
@@ -146,7 +166,7 @@ impl Change {
     /// `destroy` is whether the whole plan is one of a destroy.
     pub fn heading(&self, destroy: bool) -> Option<String> {
         let mut moved = self.moved_from().map(|from| format!("moved from {from}"));
-        let mut imported = self.imported.as_deref().map(imported_as);
+        let mut imported = self.extras.imported.as_deref().map(imported_as);
         let mut heading = match self.action {
             Action::NoOp if moved.is_some() => format!("has {}", moved.take()?),
             Action::NoOp if imported.is_some() => format!("was {}", imported.take()?),
@@ -154,6 +174,7 @@ impl Change {
         };
         let first = (self.order == Order::CreateFirst).then(|| "created first".to_owned());
         let applied = self
+            .extras
             .applied
             .as_ref()
             .map(|txn| format!("already applied in txn {txn}"));
@@ -182,7 +203,7 @@ impl Change {
             Action::Replace if self.order == Order::LeaveOld => {
                 "must be replaced; the old object stays"
             }
-            Action::Replace if self.is_triggered() && self.requires_replace.is_empty() => {
+            Action::Replace if self.is_triggered() && self.extras.requires_replace.is_empty() => {
                 "will be replaced, as $lifecycle says"
             }
             Action::Replace => "must be replaced",
@@ -218,6 +239,6 @@ impl Change {
 
     /// Whether the entry changes an object: what `-detailed-exitcode` and a prompt ask.
     pub fn is_change(&self) -> bool {
-        self.action.is_change() || !self.deposed.is_empty()
+        self.action.is_change() || !self.extras.deposed.is_empty()
     }
 }

@@ -56,7 +56,7 @@ pub struct Summary {
 impl Summary {
     /// Counts the actions of one entry.
     pub fn count(&mut self, change: &Change) {
-        self.destroy += change.deposed.len();
+        self.destroy += change.extras.deposed.len();
         match change.action {
             Action::Create => self.add += 1,
             Action::Update => self.change += 1,

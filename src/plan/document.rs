@@ -70,7 +70,11 @@ pub fn redact(plan: &mut Plan) {
             .flatten()
         {
             let by_schema = pravo_state::sensitive(&change.schema, object);
-            let marked = change.sensitive.iter().chain(&change.sensitive_before);
+            let marked = change
+                .extras
+                .sensitive
+                .iter()
+                .chain(&change.extras.sensitive_before);
             for path in by_schema.iter().chain(marked) {
                 hide(Arc::make_mut(object), &path.0);
             }
@@ -161,7 +165,11 @@ fn entry(change: &Change) -> Value {
         fields.insert("provider".into(), json!(change.provider));
     }
     list(&mut fields, "reasons", &change.reasons);
-    list(&mut fields, "requires_replace", &change.requires_replace);
+    list(
+        &mut fields,
+        "requires_replace",
+        &change.extras.requires_replace,
+    );
     if let Some(before) = &change.before {
         fields.insert("before".into(), value(before));
     }
@@ -171,7 +179,7 @@ fn entry(change: &Change) -> Value {
     flag(&mut fields, "deferred", change.deferred());
     flag(&mut fields, "refreshed", change.refreshed);
     flag(&mut fields, "drifted", change.drifted);
-    if let Some(txn) = &change.applied {
+    if let Some(txn) = &change.extras.applied {
         fields.insert("applied".into(), json!(txn));
     }
     list(&mut fields, "dependencies", &change.dependencies);
@@ -179,7 +187,7 @@ fn entry(change: &Change) -> Value {
     if let Some(from) = change.moved_from() {
         fields.insert("moved_from".into(), json!(from));
     }
-    if let Some(id) = &change.imported {
+    if let Some(id) = &change.extras.imported {
         fields.insert("imported_id".into(), json!(id));
     }
     let order = match change.order {
@@ -190,10 +198,10 @@ fn entry(change: &Change) -> Value {
     if let Some(order) = order {
         fields.insert("order".into(), json!(order));
     }
-    if !change.deposed.is_empty() {
-        fields.insert("deposed".into(), json!(change.deposed));
+    if !change.extras.deposed.is_empty() {
+        fields.insert("deposed".into(), json!(change.extras.deposed));
     }
-    list(&mut fields, "warnings", &change.warnings);
+    list(&mut fields, "warnings", &change.extras.warnings);
     fields.into()
 }
 

@@ -54,11 +54,11 @@ pub fn note_attributes(record: &mut Record, recorded: &Data, read: &Data) {
     };
     for (name, value) in attributes {
         if !is_alike(recorded.get(name).unwrap_or(&Data::Null), value) {
-            record.drifted_in.push(name.to_owned());
+            record.extras.drifted_in.push(name.to_owned());
         }
     }
-    record.drifted_in.sort();
-    record.drifted_in.dedup();
+    record.extras.drifted_in.sort();
+    record.extras.drifted_in.dedup();
 }
 
 /// Whether two values are the same but for what is null in one and empty in the other.
@@ -119,20 +119,20 @@ pub fn read_back(
     next.refreshed_at = Some(read.now);
     next.updated_at = Some(read.now);
     next.txn = Some(read.txn.clone());
-    next.provider_config = read.provider_config.map(str::to_owned);
+    next.extras.provider_config = read.provider_config.map(str::to_owned);
     if next.generation.is_none() {
         next.generation = Some(read.txn.clone());
     }
     if !read.object.is_null() {
-        next.private = Opaque::new(read.private.to_vec());
+        next.extras.private = Opaque::new(read.private.to_vec());
         next.gone = false;
         if let Some((identity, version)) = &read.identity {
-            next.identity = Some(identity.clone());
-            next.identity_schema_version = Some(*version);
+            next.extras.identity = Some(identity.clone());
+            next.extras.identity_schema_version = Some(*version);
         }
     }
     if read.found.is_drift() {
-        next.drifted_at = next.drifted_at.or(Some(read.now));
+        next.extras.drifted_at = next.extras.drifted_at.or(Some(read.now));
         next.gone = read.object.is_null();
     }
     if read.found.is_news() {

@@ -28,7 +28,7 @@ pub mod triggers;
 pub mod wave;
 pub mod written;
 
-pub use change::{Action, Change, Order, ReadKind};
+pub use change::{Action, Change, ChangeExtras, Order, ReadKind};
 pub use closing::Summary;
 pub use document::{Shown, document};
 pub use outputs::{OutputAction, OutputChange, OutputValue};

@@ -109,16 +109,16 @@ pub struct Frozen {
     pub planned: Arc<Data>,
     /// The provider's private data of the prior object.
     #[serde(with = "crate::saved::forms::bytes")]
-    pub private: Vec<u8>,
+    pub private: Box<[u8]>,
     /// The private data of the provider's plan.
     #[serde(with = "crate::saved::forms::bytes")]
-    pub planned_private: Vec<u8>,
+    pub planned_private: Box<[u8]>,
     /// The schema version of these objects.
     pub schema_version: i64,
     /// The object is to be replaced because an earlier create of it failed.
     pub tainted: bool,
     /// The hash of the configuration, when that is wholly known.
-    pub config_hash: Option<String>,
+    pub config_hash: Option<Box<str>>,
 }
 
 /// The whole plan.

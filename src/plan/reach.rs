@@ -85,11 +85,11 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
         return vec![Reason::New];
     };
     let mut causes = Vec::new();
-    let unfinished = match &record.imported {
+    let unfinished = match &record.extras.imported {
         Some(id) => Reason::Imported(id.clone()),
         None => Reason::LastApplyUnfinished,
     };
-    let was_is = |was: &str, is: &str| (was.to_owned(), is.to_owned());
+    let was_is = |was: &str, is: &str| (Box::from(was), Box::from(is));
     match now.config_hash {
         None => causes.push(Reason::InputsUnknown(now.waits_for.to_vec())),
         Some(_) if record.config_hash.is_empty() => causes.push(unfinished),
@@ -102,34 +102,34 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     if record.tainted && !causes.contains(&Reason::LastApplyUnfinished) {
         causes.push(Reason::LastApplyUnfinished);
     }
-    if (record.mode, record.kind.as_str()) != (now.mode, now.kind) {
-        let (was, is) = was_is(&record.kind, now.kind);
+    if (record.mode, record.origin.kind.as_str()) != (now.mode, now.kind) {
+        let (was, is) = was_is(&record.origin.kind, now.kind);
         causes.push(Reason::TypeChanged(was, is));
     }
-    if record.provider != now.source {
-        let (was, is) = was_is(&record.provider, now.source);
+    if record.origin.provider != now.source {
+        let (was, is) = was_is(&record.origin.provider, now.source);
         causes.push(Reason::SourceChanged(was, is));
-    } else if record.provider_version != now.provider_version && !record.is_from_tfstate() {
-        let (is, was) = was_is(now.provider_version, &record.provider_version);
+    } else if record.origin.provider_version != now.provider_version && !record.is_from_tfstate() {
+        let (is, was) = was_is(now.provider_version, &record.origin.provider_version);
         causes.push(Reason::ProviderVersion(is, was));
     }
-    if record.provider_key != now.provider_key {
-        let (was, is) = was_is(&record.provider_key, now.provider_key);
+    if record.origin.provider_key != now.provider_key {
+        let (was, is) = was_is(&record.origin.provider_key, now.provider_key);
         causes.push(Reason::InstanceChanged(was, is));
     }
-    if record.schema_version != now.schema_version && record.kind == now.kind {
+    if record.schema_version != now.schema_version && record.origin.kind == now.kind {
         let (was, is) = (record.schema_version, now.schema_version);
         causes.push(Reason::SchemaVersion(was, is));
     }
     if drift {
         causes.push(Reason::Drift);
-    } else if let Some(since) = record.drifted_at {
+    } else if let Some(since) = record.extras.drifted_at {
         causes.push(Reason::DriftEarlier(since.to_string()));
     } else if record.gone {
         causes.push(Reason::Drift);
     }
     causes.extend(drift_in(record));
-    if causes.is_empty() && record.dependencies != now.dependencies {
+    if causes.is_empty() && *record.dependencies != *now.dependencies {
         causes.push(Reason::DependenciesChanged);
     }
     if let Some(triggers) = now.triggers.filter(|triggers| !triggers.are_of(record)) {
@@ -139,7 +139,7 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
             false => Reason::Triggered(changed),
         });
     }
-    if !record.deposed.is_empty() {
+    if !record.extras.deposed.is_empty() {
         causes.push(Reason::Deposed);
     }
     if record.promises() != now.promises {
@@ -151,15 +151,15 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
 
 /// Names the attributes of a marked record that changed outside pravo.
 pub fn drift_in(record: &Record) -> Option<Reason> {
-    let known = !record.gone && !record.drifted_in.is_empty();
-    known.then(|| Reason::DriftIn(record.drifted_in.clone()))
+    let known = !record.gone && !record.extras.drifted_in.is_empty();
+    known.then(|| Reason::DriftIn(record.extras.drifted_in.clone()))
 }
 
 /// Whether a record can be used as it stands, without an upgrade: same type, provider and schema.
 pub fn fits(record: &Record, now: &Present<'_>) -> bool {
     record.mode == now.mode
-        && record.kind == now.kind
-        && record.provider == now.source
+        && record.origin.kind == now.kind
+        && record.origin.provider == now.source
         && record.schema_version == now.schema_version
 }
 
@@ -193,7 +193,8 @@ pub enum ReadCause {
 pub fn lock_left(lock: &Lock) -> Option<Reason> {
     let holder = &lock.holder;
     let (who, host) = (holder.who().to_owned(), holder.host.name().to_owned());
-    Some(Reason::LockLeft(lock.txn.as_ref()?.to_string(), who, host))
+    let txn = lock.txn.as_ref()?.to_string();
+    Some(Reason::LockLeft(Box::new([txn, who, host])))
 }
 
 /// Why nobody can trust a record before its object is read: an apply stopped at it, or could not
@@ -215,7 +216,7 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
     if let Some(doubt) = doubt(record, look.lock) {
         return Some(ReadCause::Forced(doubt));
     }
-    if let (Some(was), Some(is)) = (&record.provider_config, look.provider_config)
+    if let (Some(was), Some(is)) = (&record.extras.provider_config, look.provider_config)
         && is != Some(was.as_str())
     {
         return Some(ReadCause::Forced(Reason::ProviderConfigChanged));
@@ -233,7 +234,7 @@ pub fn not_read(record: &Record, age: &Age, now: Time) -> Reason {
     let span = record
         .refreshed_at
         .map_or(Duration::ZERO, |at| now.since(at));
-    Reason::NotRead(brief_span(span), age.as_str().to_owned())
+    Reason::NotRead(brief_span(span).into(), age.as_str().into())
 }
 
 #[cfg(test)]

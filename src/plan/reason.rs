@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// One reason. Their order here is the order in which they are shown: causes, then the refresh,
-/// then consequences.
+/// then consequences. Long ones are boxed, as a plan holds several reasons for each node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reason {
@@ -15,7 +15,7 @@ pub enum Reason {
     /// There is a record and no declaration.
     NotInSpecification,
     /// The configuration hash differs: recorded, now.
-    SpecificationChanged(String, String),
+    SpecificationChanged(Box<str>, Box<str>),
     /// The configuration holds unknown parts that come from these nodes.
     InputsUnknown(Vec<Address>),
     /// These values changed, for which it is to be replaced.
@@ -32,15 +32,15 @@ pub enum Reason {
     /// The last apply left the configuration hash empty.
     LastApplyUnfinished,
     /// The record is of another provider version: now, recorded.
-    ProviderVersion(String, String),
+    ProviderVersion(Box<str>, Box<str>),
     /// The record is of another provider instance: recorded, now.
-    InstanceChanged(String, String),
+    InstanceChanged(Box<str>, Box<str>),
     /// The record is of another schema version: recorded, now.
     SchemaVersion(i64, i64),
     /// The record is of another type: recorded, now.
-    TypeChanged(String, String),
+    TypeChanged(Box<str>, Box<str>),
     /// The record is of another provider: recorded, now.
-    SourceChanged(String, String),
+    SourceChanged(Box<str>, Box<str>),
     /// The edges differ.
     DependenciesChanged,
     /// `$lifecycle` promises something else than the record: recorded, now.
@@ -58,7 +58,7 @@ pub enum Reason {
     /// A data source answered something else than its record holds.
     DataDiffers,
     /// An apply stopped while it held the node: transaction, holder, host.
-    LockLeft(String, String, String),
+    LockLeft(Box<[String; 3]>),
     /// The provider instance points somewhere else.
     ProviderConfigChanged,
     /// The record has no time of a refresh.
@@ -73,7 +73,7 @@ pub enum Reason {
     Refreshed(bool),
     /// The provider stored another value than the configured one, which is the same now: attribute,
     /// configured value, stored value.
-    Normalised(Path, String, String),
+    Normalised(Box<(Path, String, String)>),
     /// The provider cannot change these in place.
     RequiresReplace(Vec<Path>),
     /// Only an apply decides whether the node is wanted, or what it reads.
@@ -81,7 +81,7 @@ pub enum Reason {
     /// The node is not reached.
     Skipped,
     /// The record is not looked at: its age, its refresh age as written.
-    NotRead(String, String),
+    NotRead(Box<str>, Box<str>),
 }
 
 impl Reason {
@@ -150,7 +150,7 @@ impl fmt::Display for Reason {
                 f.write_str("refresh found the real state differs from the state (drift)")
             }
             Self::DataDiffers => f.write_str("the data source answered differently"),
-            Self::LockLeft(txn, who, host) => left_locked(f, txn, who, host),
+            Self::LockLeft(lock) => left_locked(f, lock),
             Self::ProviderConfigChanged => {
                 f.write_str("the non-sensitive configuration of its provider changed")
             }
@@ -172,7 +172,7 @@ impl fmt::Display for Reason {
                 "refreshed because the record is older than its refresh age; {}",
                 if *drift { "drift" } else { "no drift" }
             ),
-            Self::Normalised(path, wanted, stored) => normalised(f, path, wanted, stored),
+            Self::Normalised(attribute) => normalised(f, attribute),
             Self::RequiresReplace(paths) => write!(
                 f,
                 "the provider cannot change {} in place; replacement required",
@@ -215,7 +215,7 @@ fn changed<T: fmt::Display>(
     write!(f, "the {what} changed ({was} -> {now})")
 }
 
-fn left_locked(f: &mut fmt::Formatter<'_>, txn: &str, who: &str, host: &str) -> fmt::Result {
+fn left_locked(f: &mut fmt::Formatter<'_>, [txn, who, host]: &[String; 3]) -> fmt::Result {
     write!(
         f,
         "an apply (txn {txn}, {who} on host {host}) stopped while this node was locked; its real \
@@ -225,9 +225,7 @@ fn left_locked(f: &mut fmt::Formatter<'_>, txn: &str, who: &str, host: &str) -> 
 
 fn normalised(
     f: &mut fmt::Formatter<'_>,
-    path: &Path,
-    configured: &str,
-    stored: &str,
+    (path, configured, stored): &(Path, String, String),
 ) -> fmt::Result {
     write!(
         f,

@@ -157,7 +157,7 @@ impl Saved {
     pub fn mark(&mut self, txn: &TransactionId, done: &BTreeMap<Address, Revision>) {
         for change in &mut self.plan.changes {
             if let Some(revision) = done.get(&change.address) {
-                change.applied = Some(txn.clone());
+                change.extras.applied = Some(txn.clone());
                 self.plan
                     .expects
                     .insert(change.address.clone(), revision.clone());

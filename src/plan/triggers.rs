@@ -23,7 +23,7 @@ impl Triggers {
     /// that the record does not know yet is none of them: nothing says that it changed.
     pub fn changed(&self, record: &Record) -> Vec<String> {
         let known = self.0.iter().filter(|(name, digest)| {
-            let recorded = record.triggers.get(*name);
+            let recorded = record.extras.triggers.get(*name);
             recorded.is_some_and(|recorded| digest.as_ref() != Some(recorded))
         });
         known.map(|(name, _)| name.clone()).collect()
@@ -31,7 +31,7 @@ impl Triggers {
 
     /// Whether a record holds just these values.
     pub fn are_of(&self, record: &Record) -> bool {
-        self.0.keys().eq(record.triggers.keys()) && self.changed(record).is_empty()
+        self.0.keys().eq(record.extras.triggers.keys()) && self.changed(record).is_empty()
     }
 
     /// The digests for a record.

@@ -10,9 +10,9 @@ pub struct Position {
     /// The file as errors name it, relative to the root: `./web.cue`.
     pub file: pravo_state::Name,
     /// Counted from 1.
-    pub line: usize,
+    pub line: u32,
     /// Counted from 1, in bytes, as the `cue` command counts.
-    pub column: usize,
+    pub column: u32,
 }
 
 impl fmt::Display for Position {

@@ -163,11 +163,11 @@ impl StoredTypes {
                 return Ok(None);
             }
             Transient::Ephemeral(offered) => {
-                let text = self.schema.ephemerals.get(&offered.kind);
+                let text = self.schema.ephemerals.get(&*offered.kind);
                 text.map(|text| serde_json::from_str(text.get()))
             }
             Transient::Call(offered) => {
-                let text = self.schema.functions.get(&offered.kind);
+                let text = self.schema.functions.get(&*offered.kind);
                 let function = text.map(|text| serde_json::from_str::<Function>(text.get()));
                 function.map(|function| Ok(function_schema(&function?)))
             }

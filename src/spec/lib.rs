@@ -35,8 +35,8 @@ pub use error::{Position, SpecErrors};
 pub use lifecycle::{Ignored, Lifecycle};
 pub use load::{formatted, module_folder, provider_imports, provider_versions, root_package};
 pub use node::{
-    AttributeReads, Counts, Needs, NodeDecl, Offered, OpenContainer, OutputDecl, OutputValue,
-    ProviderDecl, Transient, TransientDecl,
+    AttributeReads, Counts, Needs, NodeDecl, NodeExtras, Offered, OpenContainer, OutputDecl,
+    OutputValue, ProviderDecl, Transient, TransientDecl,
 };
 pub use pravo_load::{decode, misnamed};
 pub use pravo_state::Mode;

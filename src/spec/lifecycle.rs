@@ -48,6 +48,17 @@ pub enum Ignored {
     All,
 }
 
+impl Lifecycle {
+    /// The lifecycle of a node that sets none of it.
+    pub(crate) const NONE: Self = Self {
+        prevent_destroy: None,
+        destroy: None,
+        create_before_destroy: None,
+        ignored: Ignored::Parts(Vec::new()),
+        triggers: Vec::new(),
+    };
+}
+
 impl Default for Ignored {
     fn default() -> Self {
         Self::Parts(Vec::new())
@@ -170,7 +181,7 @@ pub(crate) fn check(
     (path, node): (&[Label], &NodeDecl),
     block: &Block,
 ) -> Result<(), SpecErrors> {
-    let Ignored::Parts(parts) = &node.lifecycle.ignored else {
+    let Ignored::Parts(parts) = &node.extras.lifecycle.ignored else {
         return Ok(());
     };
     let mut errors = SpecErrors::default();

@@ -5,8 +5,9 @@ mod reads;
 pub use reads::AttributeReads;
 
 use crate::{Age, Lifecycle, Position};
-use pravo_state::{Address, Data, Mode, Name};
+use pravo_state::{Address, Data, Mode, Name, Rare, Usual};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// A resource or data source that the specification declares.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,24 +16,37 @@ pub struct NodeDecl {
     pub address: Address,
     /// Resource or data source.
     pub mode: Mode,
-    /// The type of the provider that builds it: its `$type`.
-    pub kind: Name,
-    /// The provider's source address with host: its `$source`.
-    pub source: Name,
-    /// The key of the provider instance that builds it, as in [`ProviderDecl::key`].
-    pub provider_key: Name,
+    /// Its type and provider, which many nodes share. An outline saves them in a table.
+    #[serde(skip)]
+    pub offered: Arc<Offered>,
+    /// Whether it says which existing object it is: `$import`.
+    pub imports: bool,
+    /// Where it is declared.
+    pub position: Option<Position>,
+    /// The fields that most nodes leave empty.
+    pub extras: Rare<NodeExtras>,
+}
+
+/// The fields of a [`NodeDecl`] that most nodes leave empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeExtras {
     /// `$lifecycle.refresh`, where it is set.
     pub refresh: Option<Age>,
     /// The other fields of `$lifecycle`.
     pub lifecycle: Lifecycle,
-    /// Whether it says which existing object it is: `$import`.
-    pub imports: bool,
     /// The addresses that it had before: `$from`.
     pub from: Vec<Address>,
     /// The nodes whose recorded values decided that it exists, sorted; it depends on each of them.
     pub hangs_on: Vec<Address>,
-    /// Where it is declared.
-    pub position: Option<Position>,
+}
+
+impl Usual for NodeExtras {
+    const USUAL: &'static Self = &Self {
+        refresh: None,
+        lifecycle: Lifecycle::NONE,
+        from: Vec::new(),
+        hangs_on: Vec::new(),
+    };
 }
 
 /// A place of the specification where values that only an apply makes known decide which nodes
@@ -108,15 +122,15 @@ pub enum Transient {
     Unread,
 }
 
-/// Who offers an ephemeral resource or a function.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The type of a node, an ephemeral resource or a function, and who offers it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Offered {
     /// Its type or name: its `$type`.
-    pub kind: String,
+    pub kind: Name,
     /// The provider's source address with host: its `$source`.
-    pub source: String,
+    pub source: Name,
     /// The key of the provider instance that it is built from, as in [`ProviderDecl::key`].
-    pub provider_key: String,
+    pub provider_key: Name,
 }
 
 /// The transients that are read, directly or through each other: each list has their places in

@@ -13,13 +13,13 @@ pub use cache::Cache;
 use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Resumable, Specification, secrets};
 use crate::{
-    AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, ProviderDecl, Settings,
-    SpecErrors, Transient, TransientDecl,
+    AttributeReads, Counts, Needs, NodeDecl, Offered, OpenContainer, OutputDecl, ProviderDecl,
+    Settings, SpecErrors, Transient, TransientDecl,
 };
 use pravo_load::{Disk, Seen, Snapshot};
 use pravo_state::Address;
 use pravo_state::policy::Rules;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -96,13 +96,28 @@ impl Outline {
     }
 }
 
+/// Writes each distinct type once, then each node with the place of its type.
 fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
-    to.collect_seq(nodes.iter().map(Arc::as_ref))
+    let (mut types, mut places) = (Vec::new(), FxHashMap::default());
+    let mut placed = Vec::with_capacity(nodes.len());
+    for node in nodes {
+        let place = places.entry(&node.offered).or_insert_with(|| {
+            types.push(&node.offered);
+            types.len() - 1
+        });
+        placed.push((*place, node));
+    }
+    (types, placed).serialize(to)
 }
 
 fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, D::Error> {
-    let nodes = Vec::<Box<NodeDecl>>::deserialize(from)?;
-    Ok(nodes.into_iter().map(Arc::from).collect())
+    let (types, placed) = <(Vec<Arc<Offered>>, Vec<(usize, NodeDecl)>)>::deserialize(from)?;
+    let node = |(place, node): (usize, NodeDecl)| {
+        let offered = Arc::clone(types.get(place)?);
+        Some(Arc::new(NodeDecl { offered, ..node }))
+    };
+    let nodes: Option<_> = placed.into_iter().map(node).collect();
+    nodes.ok_or_else(|| serde::de::Error::custom("a node has no type"))
 }
 
 /// What was proved of it.

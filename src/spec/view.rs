@@ -396,8 +396,8 @@ impl View {
         let location = self.ev.sources.locate(pos)?;
         Some(Position {
             file: self.file(pos)?.name.clone(),
-            line: location.line as usize,
-            column: location.column as usize,
+            line: location.line,
+            column: location.column,
         })
     }
 

@@ -27,6 +27,7 @@ pub mod output;
 pub mod outside;
 pub mod path;
 pub mod policy;
+pub mod rare;
 pub mod record;
 pub mod schema;
 
@@ -44,7 +45,10 @@ pub use number::Number;
 pub use output::{Output, OutputChanges, Outputs, Published};
 pub use outside::Outside;
 pub use path::{AttributePath, PathStep};
-pub use record::{Attributes, Deposed, Fit, Mode, Opaque, Promises, Record, Revision};
+pub use rare::{Rare, Usual};
+pub use record::{
+    Attributes, Deposed, Fit, Mode, Opaque, Origin, Promises, Record, RecordExtras, Revision,
+};
 pub use schema::sensitive;
 pub use schema::{
     Attribute, AttributeKind, Block, Function, Misplaced, NestedBlock, Nesting, Parameter,

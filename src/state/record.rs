@@ -8,10 +8,11 @@ pub use attributes::{Attributes, Opaque};
 pub use packed::Packed;
 
 use crate::json::{Fields, Writer};
-use crate::{Address, Name, Time, TransactionId};
+use crate::{Address, Name, Rare, Time, TransactionId, Usual};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Whether a node is managed by pravo or only read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -133,33 +134,19 @@ pub struct Record {
     pub addr: Address,
     /// Resource or data source.
     pub mode: Mode,
-    /// The provider's type, such as `local_file`.
-    pub kind: Name,
+    /// Its type and provider, which many records share.
+    pub origin: Arc<Origin>,
     /// The last step of the path; an index as digits.
     pub name: Name,
-    /// The source of the provider, with its host.
-    pub provider: Name,
-    /// The key of the provider instance.
-    pub provider_key: Name,
-    /// The version of the provider that wrote the record.
-    pub provider_version: Name,
     /// The schema version of the type.
     pub schema_version: i64,
     /// The attributes as the provider returned them.
     pub attributes: Attributes,
-    /// What the provider keeps with the object.
-    pub private: Option<Opaque>,
     /// The nodes it depended on directly when it was applied, sorted.
-    pub dependencies: Vec<Address>,
+    pub dependencies: Box<[Address]>,
     /// The digest of the configuration the provider last saw; empty after an apply that stopped
     /// halfway.
     pub config_hash: String,
-    /// The digest of where the provider instance points.
-    pub provider_config: Option<String>,
-    /// Since when reads find it different from its record.
-    pub drifted_at: Option<Time>,
-    /// The attributes in which reads found a difference since then, sorted.
-    pub drifted_in: Vec<String>,
     /// A read found the object gone.
     pub gone: bool,
     /// Counts the writes of the node.
@@ -182,6 +169,34 @@ pub struct Record {
     pub forget: bool,
     /// Its replacement is created first.
     pub create_before_destroy: bool,
+    /// The fields that many records do not have.
+    pub extras: Rare<RecordExtras>,
+}
+
+/// The type of a recorded object, and the provider that has it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Origin {
+    /// The provider's type, such as `local_file`.
+    pub kind: Name,
+    /// The source of the provider, with its host.
+    pub provider: Name,
+    /// The key of the provider instance.
+    pub provider_key: Name,
+    /// The version of the provider that wrote the record.
+    pub provider_version: Name,
+}
+
+/// The fields of a [`Record`] that many records do not have.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct RecordExtras {
+    /// What the provider keeps with the object.
+    pub private: Option<Opaque>,
+    /// The digest of where the provider instance points.
+    pub provider_config: Option<String>,
+    /// Since when reads find it different from its record.
+    pub drifted_at: Option<Time>,
+    /// The attributes in which reads found a difference since then, sorted.
+    pub drifted_in: Vec<String>,
     /// Replaced objects that are not deleted yet.
     pub deposed: Vec<Deposed>,
     /// What it was replaced for last (`replace_triggered_by`): the digest of each value, by its
@@ -202,30 +217,55 @@ pub struct Record {
     pub rest: Option<Box<Map<String, Value>>>,
 }
 
+impl Usual for RecordExtras {
+    const USUAL: &'static Self = &Self {
+        private: None,
+        provider_config: None,
+        drifted_at: None,
+        drifted_in: Vec::new(),
+        deposed: Vec::new(),
+        triggers: BTreeMap::new(),
+        imported: None,
+        identity: None,
+        identity_schema_version: None,
+        sensitive: Vec::new(),
+        configured: None,
+        rest: None,
+    };
+}
+
 impl Record {
     /// A record of an object about to be known: names filled in from the address, nothing else.
     pub fn new(addr: Address, mode: Mode, kind: impl Into<Name>) -> Self {
         let name = addr.name().into();
-        Self::bare(addr, mode, kind.into(), name, Attributes::default())
+        let origin = Arc::new(Origin {
+            kind: kind.into(),
+            ..Origin::default()
+        });
+        Self::bare(addr, mode, origin, name, Attributes::default())
     }
 
-    fn bare(addr: Address, mode: Mode, kind: Name, name: Name, attributes: Attributes) -> Self {
+    /// Returns its type and provider, to be changed for this record alone.
+    pub fn origin_mut(&mut self) -> &mut Origin {
+        Arc::make_mut(&mut self.origin)
+    }
+
+    fn bare(
+        addr: Address,
+        mode: Mode,
+        origin: Arc<Origin>,
+        name: Name,
+        attributes: Attributes,
+    ) -> Self {
         Self {
             name,
             addr,
             mode,
-            kind,
-            provider: Name::default(),
-            provider_key: Name::default(),
-            provider_version: Name::default(),
+            origin,
             schema_version: 0,
             attributes,
-            private: None,
-            dependencies: Vec::new(),
+            dependencies: Box::default(),
             config_hash: String::new(),
-            provider_config: None,
-            drifted_at: None,
-            drifted_in: Vec::new(),
             gone: false,
             revision: 1,
             generation: None,
@@ -237,14 +277,7 @@ impl Record {
             prevent_destroy: false,
             forget: false,
             create_before_destroy: false,
-            deposed: Vec::new(),
-            triggers: BTreeMap::new(),
-            imported: None,
-            identity: None,
-            identity_schema_version: None,
-            sensitive: Vec::new(),
-            configured: None,
-            rest: None,
+            extras: Rare::default(),
         }
     }
 
@@ -278,9 +311,9 @@ impl Record {
         Deposed {
             key: crate::hash::sha256_hex(text.as_bytes())[..8].to_owned(),
             attributes: self.attributes.clone(),
-            private: self.private.clone(),
+            private: self.extras.private.clone(),
             schema_version: self.schema_version,
-            provider_key: self.provider_key.clone(),
+            provider_key: self.origin.provider_key.clone(),
             txn: txn.clone(),
         }
     }
@@ -289,23 +322,26 @@ impl Record {
     pub fn of_deposed(&self, old: &Deposed) -> Self {
         let mut record = self.clone();
         record.attributes = old.attributes.clone();
-        record.private = old.private.clone();
+        record.extras.private = old.private.clone();
         record.schema_version = old.schema_version;
         if !old.provider_key.is_empty() {
-            record.provider_key = old.provider_key.clone();
+            record.origin_mut().provider_key = old.provider_key.clone();
         }
-        (record.identity, record.identity_schema_version) = (None, None);
+        (
+            record.extras.identity,
+            record.extras.identity_schema_version,
+        ) = (None, None);
         record
     }
 
     /// Whether a read found it changed or gone, and no apply has written it since.
     pub fn is_marked(&self) -> bool {
-        self.drifted_at.is_some() || self.gone
+        self.extras.drifted_at.is_some() || self.gone
     }
 
     /// Whether it comes from a state file, and no apply has written it since.
     pub fn is_from_tfstate(&self) -> bool {
-        self.imported.is_some() && self.provider_version.is_empty()
+        self.extras.imported.is_some() && self.origin.provider_version.is_empty()
     }
 
     /// The canonical text of the record.
@@ -313,18 +349,18 @@ impl Record {
         let mut out = Writer::new();
         out.put_text("addr", &self.addr)
             .put_text("mode", &self.mode)
-            .put("type", self.kind.as_str())
+            .put("type", self.origin.kind.as_str())
             .put("name", self.name.as_str())
-            .put("provider", self.provider.as_str())
-            .put("provider_key", self.provider_key.as_str())
-            .put("provider_version", self.provider_version.as_str())
+            .put("provider", self.origin.provider.as_str())
+            .put("provider_key", self.origin.provider_key.as_str())
+            .put("provider_version", self.origin.provider_version.as_str())
             .put("schema_version", self.schema_version)
             .put("attributes", self.attributes.value())
-            .put_some("private", self.private.as_ref())
+            .put_some("private", self.extras.private.as_ref())
             .put("dependencies", self.dependency_texts())
             .put("config_hash", self.config_hash.as_str())
-            .put_some("provider_config", self.provider_config.as_ref())
-            .put_some("drifted_at", self.drifted_at.as_ref())
+            .put_some("provider_config", self.extras.provider_config.as_ref())
+            .put_some("drifted_at", self.extras.drifted_at.as_ref())
             .put_if("gone", self.gone)
             .put("revision", self.revision)
             .put_some("generation", self.generation.as_ref())
@@ -332,48 +368,48 @@ impl Record {
             .put_some("applied_at", self.applied_at.as_ref())
             .put_some("updated_at", self.updated_at.as_ref())
             .put_some("txn", self.txn.as_ref());
-        self.put_extras(&mut out);
-        if let Some(rest) = &self.rest {
+        self.put_later_fields(&mut out);
+        if let Some(rest) = &self.extras.rest {
             out.put_rest(rest);
         }
         out.text()
     }
 
-    fn put_extras(&self, out: &mut Writer) {
+    fn put_later_fields(&self, out: &mut Writer) {
         out.put_if("tainted", self.tainted)
             .put_if("prevent_destroy", self.prevent_destroy);
         if self.forget {
             out.put("destroy", false);
         }
         out.put_if("create_before_destroy", self.create_before_destroy);
-        if !self.deposed.is_empty() {
-            let deposed: Vec<Value> = self.deposed.iter().map(Deposed::to_value).collect();
+        if !self.extras.deposed.is_empty() {
+            let deposed: Vec<Value> = self.extras.deposed.iter().map(Deposed::to_value).collect();
             out.put("deposed", deposed);
         }
-        if !self.triggers.is_empty() {
-            let digests = self.triggers.iter();
+        if !self.extras.triggers.is_empty() {
+            let digests = self.extras.triggers.iter();
             let digests = digests.map(|(name, digest)| (name.clone(), digest.as_str().into()));
             out.put(
                 "replace_triggered_by",
                 digests.collect::<Map<String, Value>>(),
             );
         }
-        if let Some(id) = &self.imported {
+        if let Some(id) = &self.extras.imported {
             out.put("imported_id", id.as_str());
         }
-        if let Some(identity) = &self.identity {
+        if let Some(identity) = &self.extras.identity {
             out.put("identity", identity.value());
         }
-        if let Some(version) = self.identity_schema_version {
+        if let Some(version) = self.extras.identity_schema_version {
             out.put("identity_schema_version", version);
         }
-        if !self.drifted_in.is_empty() {
-            out.put("drifted_in", self.drifted_in.clone());
+        if !self.extras.drifted_in.is_empty() {
+            out.put("drifted_in", self.extras.drifted_in.clone());
         }
-        if !self.sensitive.is_empty() {
-            out.put("sensitive", self.sensitive.clone());
+        if !self.extras.sensitive.is_empty() {
+            out.put("sensitive", self.extras.sensitive.clone());
         }
-        if let Some(configured) = &self.configured {
+        if let Some(configured) = &self.extras.configured {
             out.put("configured", configured.value());
         }
     }
@@ -402,16 +438,17 @@ impl Record {
             fields.take("name")?,
             fields.take("provider")?,
         );
-        let mut record = Self::bare(addr, mode, kind, name, fields.take("attributes")?);
-        record.provider = provider;
-        record.provider_key = fields.optional("provider_key")?.unwrap_or_default();
-        record.provider_version = fields.optional("provider_version")?.unwrap_or_default();
+        let attributes = fields.take("attributes")?;
+        let origin = Arc::new(Origin {
+            kind,
+            provider,
+            provider_key: fields.optional("provider_key")?.unwrap_or_default(),
+            provider_version: fields.optional("provider_version")?.unwrap_or_default(),
+        });
+        let mut record = Self::bare(addr, mode, origin, name, attributes);
         record.schema_version = fields.optional("schema_version")?.unwrap_or_default();
-        record.private = fields.optional("private")?;
         record.dependencies = parse_addresses(fields.optional("dependencies")?)?;
         record.config_hash = fields.optional("config_hash")?.unwrap_or_default();
-        record.provider_config = fields.optional("provider_config")?;
-        record.drifted_at = fields.optional("drifted_at")?;
         record.gone = fields.optional("gone")?.unwrap_or_default();
         record.revision = fields.take("revision")?;
         record.generation = fields.optional("generation")?;
@@ -419,37 +456,49 @@ impl Record {
         record.applied_at = fields.optional("applied_at")?;
         record.updated_at = fields.optional("updated_at")?;
         record.txn = fields.optional("txn")?;
-        record.read_extras(&mut fields)?;
-        record.rest = Some(fields.rest())
-            .filter(|rest| !rest.is_empty())
-            .map(Box::new);
+        record.tainted = fields.optional("tainted")?.unwrap_or_default();
+        record.promise(Promises {
+            prevent_destroy: fields.optional("prevent_destroy")?.unwrap_or_default(),
+            forget: fields.optional("destroy")? == Some(false),
+            create_before_destroy: fields
+                .optional("create_before_destroy")?
+                .unwrap_or_default(),
+        });
+        record.extras = RecordExtras::parse(fields)?.into();
         if record.revision == 0 {
             return Err("has the revision 0".to_owned());
         }
         Ok(record)
     }
+}
 
-    fn read_extras(&mut self, fields: &mut Fields<'_>) -> Result<(), String> {
-        self.tainted = fields.optional("tainted")?.unwrap_or_default();
-        self.prevent_destroy = fields.optional("prevent_destroy")?.unwrap_or_default();
-        self.forget = fields.optional("destroy")? == Some(false);
-        self.create_before_destroy = fields
-            .optional("create_before_destroy")?
-            .unwrap_or_default();
-        self.triggers = fields.optional("replace_triggered_by")?.unwrap_or_default();
-        self.imported = fields.optional("imported_id")?;
-        self.identity = fields.optional("identity")?;
-        self.identity_schema_version = fields.optional("identity_schema_version")?;
-        self.sensitive = fields.optional("sensitive")?.unwrap_or_default();
-        self.configured = fields.optional("configured")?;
+impl RecordExtras {
+    /// Reads the fields that are left of a record.
+    fn parse(mut fields: Fields<'_>) -> Result<Self, String> {
+        let drifted_at: Option<Time> = fields.optional("drifted_at")?;
         // An earlier release keeps the field when it ends the mark.
-        let drifted_in = fields.optional("drifted_in")?;
-        self.drifted_in = self.drifted_at.and(drifted_in).unwrap_or_default();
+        let drifted_in = drifted_at.and(fields.optional("drifted_in")?);
         let deposed: Option<Vec<&serde_json::value::RawValue>> = fields.optional("deposed")?;
-        for raw in deposed.unwrap_or_default() {
-            self.deposed.push(Deposed::parse(raw.get())?);
-        }
-        Ok(())
+        let deposed = deposed
+            .into_iter()
+            .flatten()
+            .map(|raw| Deposed::parse(raw.get()));
+        Ok(Self {
+            private: fields.optional("private")?,
+            provider_config: fields.optional("provider_config")?,
+            drifted_at,
+            drifted_in: drifted_in.unwrap_or_default(),
+            deposed: deposed.collect::<Result<_, _>>()?,
+            triggers: fields.optional("replace_triggered_by")?.unwrap_or_default(),
+            imported: fields.optional("imported_id")?,
+            identity: fields.optional("identity")?,
+            identity_schema_version: fields.optional("identity_schema_version")?,
+            sensitive: fields.optional("sensitive")?.unwrap_or_default(),
+            configured: fields.optional("configured")?,
+            rest: Some(fields.rest())
+                .filter(|rest| !rest.is_empty())
+                .map(Box::new),
+        })
     }
 }
 
@@ -480,7 +529,7 @@ impl Deposed {
     }
 }
 
-fn parse_addresses(texts: Option<Vec<Name>>) -> Result<Vec<Address>, String> {
+fn parse_addresses(texts: Option<Vec<Name>>) -> Result<Box<[Address]>, String> {
     let texts = texts.unwrap_or_default();
     texts.iter().map(|text| Address::parse(text)).collect()
 }

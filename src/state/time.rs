@@ -2,33 +2,41 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 /// A moment in UTC, to the millisecond. Its text is RFC 3339 with `Z`, such as
 /// `2026-01-01T00:00:00Z`; milliseconds are written only when they are not zero.
 ///
 /// The clock is read in one place of the program; everything else takes `now` as a parameter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Time(i64);
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct Time(
+    /// Milliseconds since `i64::MIN`. Never zero, so that an optional time takes one word.
+    NonZeroU64,
+);
 
 impl Time {
     /// The start of 1970.
-    pub const EPOCH: Self = Self(0);
+    pub const EPOCH: Self = Self::at(0);
 
     /// The last moment whose text can be read again, late in the year 9999.
-    const LAST: Self = Self(253_402_207_200_000);
+    const LAST: Self = Self::at(253_402_207_200_000);
+
+    const fn at(unix_ms: i64) -> Self {
+        Self(NonZeroU64::new(unix_ms.abs_diff(i64::MIN)).expect("no time is that early"))
+    }
 
     /// The moment that many milliseconds after the start of 1970; nothing when it is beyond the
     /// year 9999.
     pub fn from_unix_ms(milliseconds: i64) -> Option<Self> {
         jiff::Timestamp::from_millisecond(milliseconds)
             .is_ok()
-            .then_some(Self(milliseconds))
+            .then(|| Self::at(milliseconds))
     }
 
     /// Milliseconds since the start of 1970.
     pub fn unix_ms(self) -> i64 {
-        self.0
+        i64::MIN.wrapping_add_unsigned(self.0.get())
     }
 
     /// Reads an RFC 3339 text with any offset; what is finer than milliseconds is cut off.
@@ -53,7 +61,7 @@ impl std::ops::Add<Duration> for Time {
     /// The moment that much later, at most the end of the year 9999.
     fn add(self, span: Duration) -> Self {
         let span = i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
-        Self(self.0.saturating_add(span)).min(Self::LAST)
+        Self::at(self.unix_ms().saturating_add(span)).min(Self::LAST)
     }
 }
 
@@ -70,12 +78,18 @@ impl From<std::time::SystemTime> for Time {
 
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let time = jiff::Timestamp::from_millisecond(self.0).map_err(|_| fmt::Error)?;
-        if self.0 % 1000 == 0 {
+        let time = jiff::Timestamp::from_millisecond(self.unix_ms()).map_err(|_| fmt::Error)?;
+        if self.unix_ms() % 1000 == 0 {
             write!(f, "{time:.0}")
         } else {
             write!(f, "{time:.3}")
         }
+    }
+}
+
+impl fmt::Debug for Time {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Time({})", self.unix_ms())
     }
 }
 

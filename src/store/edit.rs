@@ -271,7 +271,7 @@ impl Edit {
         let state = self.locker.state().clone();
         for reader in readers {
             let mut next = self.next(reader);
-            follow(&mut next.dependencies, places);
+            next.dependencies = follow(&next.dependencies, places);
             state.put_record(&next, Some(&reader.version)).await?;
             self.note(&reader.addr, Action::Edges, reader.revision, next.revision);
         }
@@ -303,7 +303,7 @@ impl Edit {
             name: to.name().into(),
             ..self.next(from)
         };
-        follow(&mut moved.dependencies, places);
+        moved.dependencies = follow(&moved.dependencies, places);
         if let Err(error) = state.put_record(&moved, None).await {
             state.put_record(from, Some(&version)).await?;
             return Err(error);
@@ -373,14 +373,11 @@ impl Edit {
 }
 
 /// Lets edges lead to the new addresses of what moved.
-fn follow(dependencies: &mut Vec<Address>, places: &BTreeMap<Address, Address>) {
-    for addr in dependencies.iter_mut() {
-        if let Some(to) = places.get(addr) {
-            *addr = to.clone();
-        }
-    }
-    dependencies.sort();
-    dependencies.dedup();
+fn follow(dependencies: &[Address], places: &BTreeMap<Address, Address>) -> Box<[Address]> {
+    let moved = dependencies
+        .iter()
+        .map(|addr| places.get(addr).unwrap_or(addr));
+    BTreeSet::from_iter(moved).into_iter().cloned().collect()
 }
 
 #[cfg(test)]

@@ -71,6 +71,6 @@ pub(crate) fn address(text: &str) -> Address {
 pub(crate) fn record(addr: &str) -> Record {
     let mut record = Record::new(address(addr), Mode::Managed, "null_resource");
     record.attributes = Attributes::parse(r#"{"id":"x"}"#).unwrap();
-    record.provider = "registry.opentofu.org/hashicorp/null".into();
+    record.origin_mut().provider = "registry.opentofu.org/hashicorp/null".into();
     record
 }

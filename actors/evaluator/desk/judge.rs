@@ -61,7 +61,7 @@ impl Desk {
         let recorded = self.record(place).map(|record| &record.config_hash);
         self.books[place].as_recorded = recorded.is_some() && recorded == hash.as_ref();
         let import = self.import(place)?;
-        let provider = self.provider(&node.decl.provider_key)?;
+        let provider = self.provider(&node.decl.offered.provider_key)?;
         let waits_for = self.pending_upstream(place);
         let record = self.record(place);
         let present = Present {
@@ -245,15 +245,15 @@ pub(super) fn present<'a>(
     let node = &estate.nodes[place];
     Present {
         mode: node.decl.mode,
-        kind: &node.decl.kind,
-        source: &node.decl.source,
-        provider_key: &node.decl.provider_key,
-        provider_version: estate.version(&node.decl.source),
+        kind: &node.decl.offered.kind,
+        source: &node.decl.offered.source,
+        provider_key: &node.decl.offered.provider_key,
+        provider_version: estate.version(&node.decl.offered.source),
         schema_version: node.typed.schema.version,
         config_hash,
         waits_for,
         dependencies: &node.dependencies,
-        promises: node.decl.lifecycle.promises(record),
+        promises: node.decl.extras.lifecycle.promises(record),
         triggers: None,
     }
 }

@@ -9,7 +9,11 @@ impl Desk {
     /// Takes the values of a node, and answers what its readers may find changed. `reached` says
     /// that something has changed which the node reads itself.
     pub(crate) fn settle(&mut self, place: usize, settled: Settled, reached: bool) -> Outcome {
-        let outcome = self.outcome(place, &settled, reached);
+        let outcome = match self.estate.graph.downstream(place) {
+            // Nobody gets the message.
+            [] => Outcome::Same,
+            _ => self.outcome(place, &settled, reached),
+        };
         self.enter(place, settled);
         outcome
     }

@@ -26,7 +26,7 @@ impl Desk {
                 inputs: self.inputs(place),
                 ..Book::default()
             };
-            let key = &estate.nodes[place].decl.provider_key;
+            let key = &estate.nodes[place].decl.offered.provider_key;
             let provider = providers
                 .entry(key)
                 .or_insert_with(|| self.remembered_provider(key));

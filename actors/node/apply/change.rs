@@ -37,12 +37,12 @@ impl Run<'_> {
             Some(evaluated) => evaluated?,
             None => self.desired(node).await?,
         };
-        let provider = self.instance(&node.decl.provider_key).await?;
-        let plugin = self.plugin(&provider, &node.decl.source).await?;
-        let named = self.world.estate.named(&node.decl.source);
+        let provider = self.instance(&node.decl.offered.provider_key).await?;
+        let plugin = self.plugin(&provider, &node.decl.offered.source).await?;
+        let named = self.world.estate.named(&node.decl.offered.source);
         let asked = Asked {
             plugin: plugin.as_ref(),
-            kind: &node.decl.kind,
+            kind: &node.decl.offered.kind,
             typed: &node.typed,
             named: &named,
         };
@@ -87,7 +87,7 @@ impl Run<'_> {
         Object {
             identity: identity.filter(|_| !frozen.prior.is_null()),
             data: Data::clone(&frozen.prior),
-            private: frozen.private.clone(),
+            private: frozen.private.to_vec(),
         }
     }
 
@@ -119,7 +119,7 @@ impl Run<'_> {
         let Some(v) = violations.first() else {
             return Ok(false);
         };
-        let (path, sensitive) = (&v.path, &self.work.subject.change.sensitive);
+        let (path, sensitive) = (&v.path, &self.work.subject.change.extras.sensitive);
         let plan = if self.work.is_saved {
             "saved plan"
         } else {
@@ -217,7 +217,7 @@ impl Run<'_> {
             let stopped = Stopped::Failed(error);
             return Err(self.outcome_unknown(create, replaces, stopped).await);
         }
-        let sensitive = &self.work.subject.change.sensitive;
+        let sensitive = &self.work.subject.change.extras.sensitive;
         let values = (config, &made.object.data);
         let block = &asked.typed.schema.block;
         let stored = Stored::find(block, values, &made.otherwise, sensitive);
@@ -302,7 +302,7 @@ impl Run<'_> {
         let otherwise = settled.tolerated.into_iter().map(|v| v.path).collect();
         let mut error = self.told(answer.diagnostics);
         if !settled.errors.is_empty() {
-            let sensitive = &self.work.subject.change.sensitive;
+            let sensitive = &self.work.subject.change.extras.sensitive;
             let lines = settled.errors.iter().map(|v| {
                 match shown_pair(block, [planned, &settled.state], &v.path, sensitive) {
                     Some((old, new)) if old != new => {
@@ -370,16 +370,16 @@ impl Run<'_> {
             .writer()
             .record(node, &object, provider, hash, (old_record, succession));
         let mut record = written.map_err(|error| self.unkept(&error))?;
-        record.configured = made.configured;
+        record.extras.configured = made.configured;
         record.tainted = create && made.error.is_some();
         if self.work.subject.ends_first() {
-            record.deposed.clear();
+            record.extras.deposed.clear();
         } else if let (Some(old), Order::CreateFirst) = (old_record, self.work.subject.change.order)
         {
-            record.deposed.push(old.deposed_by(&self.work.txn));
+            record.extras.deposed.push(old.deposed_by(&self.work.txn));
         }
         if made.error.is_some() {
-            record.drifted_at = old_record.and_then(|old| old.drifted_at);
+            record.extras.drifted_at = old_record.and_then(|old| old.extras.drifted_at);
         }
         let done = match (create, replaces) {
             (_, true) => Done::Replace,
@@ -471,7 +471,7 @@ impl Run<'_> {
         let Some(typed) = self.world.estate.type_of(&kept).cloned() else {
             return Err(self.fail(format!(
                 "the provider {} has no {}",
-                kept.provider, kept.kind
+                kept.origin.provider, kept.origin.kind
             )));
         };
         let provider = match instance_of(self.world, &kept).await {
@@ -484,21 +484,21 @@ impl Run<'_> {
             }
             Err(Some(error)) => return Err(Stopped::Failed(error)),
             Err(None) => {
-                let key = &kept.provider_key;
+                let key = &kept.origin.provider_key;
                 return Err(self.fail(format!("its provider {key} is not declared any more")));
             }
         };
-        let plugin = self.plugin(&provider, &kept.provider).await?;
-        let named = self.world.estate.named(&kept.provider);
+        let plugin = self.plugin(&provider, &kept.origin.provider).await?;
+        let named = self.world.estate.named(&kept.origin.provider);
         let asked = Asked {
             plugin: plugin.as_ref(),
-            kind: &kept.kind,
+            kind: &kept.origin.kind,
             typed: &typed,
             named: &named,
         };
         let frozen = Arc::clone(&self.work.subject.frozen);
         let prior = self.prior();
-        let mut private = frozen.planned_private.clone();
+        let mut private = frozen.planned_private.to_vec();
         let mut operation = Operation::Delete;
         if let Some(node) = successor {
             if self.is_settled(node, &asked, &prior, &provider).await? {
@@ -599,7 +599,7 @@ impl Run<'_> {
         let attributes = pravo_state::Attributes::from_data(&object.data, &asked.typed.kind);
         record.attributes = attributes.map_err(|error| self.unkept(&error))?;
         record.schema_version = asked.typed.schema.version;
-        record.private = pravo_state::Opaque::new(object.private);
+        record.extras.private = pravo_state::Opaque::new(object.private);
         record.config_hash.clear();
         let old = kept.value;
         self.writer()

@@ -20,11 +20,11 @@ impl Run<'_> {
     /// gone, so that another run can go on.
     pub(super) async fn clear(&mut self) -> Result<(), Stopped> {
         while let Some(kept) = self.work.subject.record.clone()
-            && let Some(old) = kept.deposed.first()
+            && let Some(old) = kept.extras.deposed.first()
         {
             let destroyed = self.destroy_deposed(&kept, old).await?;
             let mut record = kept.value.clone();
-            record.deposed.remove(0);
+            record.extras.deposed.remove(0);
             // A replacement is one step of the record, and one line of the log.
             let own = !self.work.subject.is_replaced();
             if own {
@@ -75,19 +75,19 @@ impl Run<'_> {
     /// Finds the provider of a recorded object.
     async fn reach(&mut self, record: &Record) -> Result<Within, Stopped> {
         let Some(typed) = self.world.estate.type_of(record).cloned() else {
-            return Err(self.fail(format!("its provider has no {}", record.kind)));
+            return Err(self.fail(format!("its provider has no {}", record.origin.kind)));
         };
         let provider = match instance_of(self.world, record).await {
             Ok(provider) if provider.is_known() => provider,
             Err(Some(error)) => return Err(Stopped::Failed(error)),
             Ok(_) | Err(None) => {
-                let key = &record.provider_key;
+                let key = &record.origin.provider_key;
                 return Err(self.fail(format!("its provider {key} can't be used")));
             }
         };
         Ok(Within {
-            plugin: self.plugin(&provider, &record.provider).await?,
-            named: self.world.estate.named(&record.provider),
+            plugin: self.plugin(&provider, &record.origin.provider).await?,
+            named: self.world.estate.named(&record.origin.provider),
             typed,
             provider,
         })
@@ -96,7 +96,7 @@ impl Run<'_> {
     /// Looks whether the object is still there that was made in this run and may be the one that
     /// was destroyed just now, under another address. If it is not, its record says so from now on.
     pub(super) async fn check_heir(&mut self) -> Result<(), Stopped> {
-        let Some(heir) = self.work.subject.change.heir.clone() else {
+        let Some(heir) = self.work.subject.change.extras.heir.clone() else {
             return Ok(());
         };
         let found = self.world.state.record(&heir).await;
@@ -169,7 +169,7 @@ impl Within {
     fn asked<'a>(&'a self, record: &'a Record) -> Asked<'a> {
         Asked {
             plugin: self.plugin.as_ref(),
-            kind: &record.kind,
+            kind: &record.origin.kind,
             typed: &self.typed,
             named: &self.named,
         }

@@ -151,7 +151,7 @@ impl Run<'_> {
             estate: &self.world.estate,
             txn: &self.work.txn,
             now: self.world.outside.now(),
-            sensitive: &self.work.subject.change.sensitive,
+            sensitive: &self.work.subject.change.extras.sensitive,
             triggers: &self.triggers,
         }
     }
@@ -267,16 +267,16 @@ impl Run<'_> {
     /// Writes a record that differs from the plan only in what pravo itself notes: hash, edges,
     /// versions, mark.
     pub(super) async fn rewrite(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let provider = self.instance(&node.decl.provider_key).await?;
+        let provider = self.instance(&node.decl.offered.provider_key).await?;
         let frozen = Arc::clone(&self.work.subject.frozen);
         let hash = match &frozen.config_hash {
-            Some(hash) => hash.clone(),
+            Some(hash) => hash.to_string(),
             None => self.desired(node).await?.1,
         };
         let old = self.recorded();
         let object = Object {
             data: Data::clone(&frozen.planned),
-            private: frozen.planned_private.clone(),
+            private: frozen.planned_private.to_vec(),
             identity: old.and_then(identity_of),
         };
         let made = self
@@ -309,11 +309,11 @@ impl Run<'_> {
 
     /// A data source: keeps the answer of the plan, or asks now.
     pub(super) async fn read(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let provider = self.instance(&node.decl.provider_key).await?;
+        let provider = self.instance(&node.decl.offered.provider_key).await?;
         let frozen = Arc::clone(&self.work.subject.frozen);
         let deferred = self.work.subject.change.read == Some(ReadKind::Deferred);
         let (answer, hash) = match (&frozen.config_hash, deferred) {
-            (Some(hash), false) => (Data::clone(&frozen.planned), hash.clone()),
+            (Some(hash), false) => (Data::clone(&frozen.planned), hash.to_string()),
             _ => self.look_up(node, &provider).await?,
         };
         let object = Object {
@@ -330,7 +330,7 @@ impl Run<'_> {
                 && old.config_hash == record.config_hash
                 && old.dependencies == record.dependencies
         });
-        if same && !matches!(node.age, pravo_plan::Age::Every(..)) {
+        if same && !matches!(*node.age, pravo_plan::Age::Every(..)) {
             self.report.touched = true;
             return self.publish(&object.data).await;
         }
@@ -350,11 +350,11 @@ impl Run<'_> {
         provider: &ProviderNow,
     ) -> Result<(Data, String), Stopped> {
         let (config, hash) = self.desired(node).await?;
-        let plugin = self.plugin(provider, &node.decl.source).await?;
-        let named = self.world.estate.named(&node.decl.source);
+        let plugin = self.plugin(provider, &node.decl.offered.source).await?;
+        let named = self.world.estate.named(&node.decl.offered.source);
         let asked = Asked {
             plugin: plugin.as_ref(),
-            kind: &node.decl.kind,
+            kind: &node.decl.offered.kind,
             typed: &node.typed,
             named: &named,
         };

@@ -69,7 +69,7 @@ pub(super) async fn adopt(
     } else {
         String::new()
     };
-    record.imported = Some(shown.clone());
+    record.extras.imported = Some(shown.clone());
     let kept = work.transaction.send(Adopt(record)).await;
     let kept = Arc::new(kept.map_err(|_| RunError::failed("the transaction ended"))??);
     refreshed.written = match task.write {

@@ -46,7 +46,7 @@ pub(super) async fn look_up(
     refreshed.found = Some(if same { Found::Same } else { Found::Differs });
     let mut reasons = task.causes.clone();
     if same && task.causes.is_empty() {
-        if let (Age::Every(..), Some(kept)) = (&work.age, &work.record) {
+        if let (Age::Every(..), Some(kept)) = (&*work.age, &work.record) {
             let mut next = kept.value.clone();
             next.refreshed_at = Some(work.now);
             next.updated_at = Some(work.now);
@@ -103,11 +103,11 @@ fn answered(
         read,
         gone: false,
         drifted: false,
-        frozen: Frozen {
+        frozen: Box::new(Frozen {
             planned: answer,
             schema_version: work.typed.schema.version,
-            config_hash: task.hash.clone(),
+            config_hash: task.hash.as_deref().map(Box::from),
             ..Frozen::default()
-        },
+        }),
     }
 }

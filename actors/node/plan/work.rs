@@ -12,6 +12,7 @@ use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, Frozen, Path, ReadKind, Reason};
 use pravo_state::{Address, Data, Mode, Name, Record, Time, TransactionId};
 use pravo_store::Kept;
+use std::rc::Rc;
 use std::sync::Arc;
 
 /// What is to be found out about one node.
@@ -23,13 +24,13 @@ pub(crate) struct PlanWork {
     pub(crate) kind: Name,
     pub(crate) source: Name,
     pub(crate) typed: Arc<Typed>,
-    pub(crate) age: Age,
+    pub(crate) age: Arc<Age>,
     pub(crate) record: Option<Arc<Kept<Record>>>,
     /// An earlier walk of this plan read the record, because of this, and found this.
     pub(crate) earlier: Option<(ReadCause, Found)>,
     pub(crate) aim: Aim,
-    pub(crate) provider: Addr<Provider>,
-    pub(crate) transaction: Addr<Transaction>,
+    pub(crate) provider: Rc<Addr<Provider>>,
+    pub(crate) transaction: Rc<Addr<Transaction>>,
     pub(crate) txn: TransactionId,
     pub(crate) now: Time,
 }
@@ -39,7 +40,7 @@ pub(crate) struct Ticket {
     pub(crate) place: usize,
     pub(crate) record: Option<Arc<Kept<Record>>>,
     pub(crate) earlier: Option<(ReadCause, Found)>,
-    pub(crate) transaction: Addr<Transaction>,
+    pub(crate) transaction: Rc<Addr<Transaction>>,
     pub(crate) txn: TransactionId,
     pub(crate) now: Time,
 }
@@ -52,13 +53,13 @@ impl Ticket {
             address: node.decl.address.clone(),
             place: Some(self.place),
             mode: node.decl.mode,
-            kind: node.decl.kind.clone(),
-            source: node.decl.source.clone(),
+            kind: node.decl.offered.kind.clone(),
+            source: node.decl.offered.source.clone(),
             typed: Arc::clone(&node.typed),
-            age: node.age.clone(),
+            age: Arc::clone(&node.age),
             record: self.record,
             earlier: self.earlier,
-            provider: world.provider(aim.provider(), &node.decl.source),
+            provider: world.provider(aim.provider(), &node.decl.offered.source),
             aim,
             transaction: self.transaction,
             txn: self.txn,
@@ -144,7 +145,7 @@ pub(crate) struct Entry {
     pub(crate) read: Option<ReadKind>,
     pub(crate) gone: bool,
     pub(crate) drifted: bool,
-    pub(crate) frozen: Frozen,
+    pub(crate) frozen: Box<Frozen>,
 }
 
 impl Entry {

@@ -21,7 +21,7 @@ pub(super) fn find(
         .chain(plan.reads.keys())
     {
         let node = estate.place(address).map(|place| &estate.nodes[place]);
-        for dependency in node.into_iter().flat_map(|node| &node.dependencies) {
+        for dependency in node.into_iter().flat_map(|node| node.dependencies.iter()) {
             add(address, dependency);
         }
     }
@@ -29,7 +29,7 @@ pub(super) fn find(
     let ending = plan
         .changes
         .iter()
-        .filter(|c| c.removed || c.order == Order::CreateFirst || !c.deposed.is_empty());
+        .filter(|c| c.removed || c.order == Order::CreateFirst || !c.extras.deposed.is_empty());
     let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
     for change in &plan.changes {
         let used = records
@@ -39,7 +39,7 @@ pub(super) fn find(
         for used in used.filter(|used| ending.contains(used)) {
             add(used, &change.address);
         }
-        if let Some(heir) = &change.heir {
+        if let Some(heir) = &change.extras.heir {
             add(heir, &change.address);
         }
     }

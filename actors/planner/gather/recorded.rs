@@ -30,7 +30,7 @@ impl<'a> RecordedEdges<'a> {
             let declared = &estate.nodes[*place].dependencies;
             records
                 .at(*place)
-                .is_none_or(|record| record.dependencies != *declared)
+                .is_none_or(|record| *record.dependencies != **declared)
         });
         let mut differs = vec![false; estate.nodes.len()];
         places.iter().for_each(|place| differs[*place] = true);

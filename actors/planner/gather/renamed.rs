@@ -25,7 +25,7 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
         old: old(findings, place, change),
         new: place.and_then(|place| new(&estate.nodes[place], frozen, change)),
     });
-    let mut heirs = heirs(&turns.collect::<Vec<_>>());
+    let mut heirs = heirs(turns.enumerate());
     let changes = &mut entries.changes;
     let alike = heirs.len();
     heirs.extend(namesakes::find(changes, &heirs));
@@ -50,7 +50,7 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
     ];
     let warnings = warnings.into_iter().flatten().collect();
     for heir in heirs {
-        changes[heir.old].heir = Some(changes[heir.new].address.clone());
+        changes[heir.old].extras.heir = Some(changes[heir.new].address.clone());
     }
     warnings
 }
@@ -78,8 +78,8 @@ fn old<'a>(findings: &'a Findings, place: Option<usize>, change: &Change) -> Opt
     let record = record.filter(|_| ends(change))?;
     // A record without a hash is one of an apply that did not end well.
     (!record.config_hash.is_empty()).then_some(Making {
-        provider: &record.provider,
-        kind: &record.kind,
+        provider: &record.origin.provider,
+        kind: &record.origin.kind,
         config_hash: &record.config_hash,
     })
 }
@@ -89,8 +89,8 @@ fn new<'a>(node: &'a Declared, frozen: &'a Frozen, change: &Change) -> Option<Ma
     let config_hash = frozen.config_hash.as_deref()?;
     // The hash of a node with ignored parts leaves out what tells it from others.
     (makes(change) && node.ignored.is_empty()).then_some(Making {
-        provider: &node.decl.source,
-        kind: &node.decl.kind,
+        provider: &node.decl.offered.source,
+        kind: &node.decl.offered.kind,
         config_hash,
     })
 }

@@ -9,7 +9,9 @@ use pravo_state::Record;
 
 /// The parts of an object that its record names as sensitive.
 pub(super) fn recorded(record: Option<&Record>) -> Vec<Path> {
-    let paths = record.into_iter().flat_map(|record| &record.sensitive);
+    let paths = record
+        .into_iter()
+        .flat_map(|record| &record.extras.sensitive);
     paths.filter_map(|text| Path::parse(text)).collect()
 }
 
@@ -26,7 +28,7 @@ pub(in crate::planner) async fn mark(
         let found = world.evaluator.send(FindSecrets(addresses)).await;
         let found = found.map_err(|_| ended())?;
         for (change, paths) in wanted.iter_mut().zip(found?) {
-            change.sensitive = paths;
+            change.extras.sensitive = paths;
         }
     }
     mark_repeated(world, changes).await
@@ -51,12 +53,12 @@ async fn mark_repeated(world: &World, changes: &mut [Change]) -> Result<(), RunE
     for change in changes {
         let kind = change.schema.implied_type();
         if let Some(object) = &change.before {
-            secrets.add_repeated(&mut change.sensitive_before, &kind, object);
+            secrets.add_repeated(&mut change.extras.sensitive_before, &kind, object);
         }
         if let Some(object) = &change.after {
-            secrets.add_repeated(&mut change.sensitive, &kind, object);
+            secrets.add_repeated(&mut change.extras.sensitive, &kind, object);
         }
-        for id in &mut change.deposed {
+        for id in &mut change.extras.deposed {
             id.take_if(|id| secrets.is_in(id));
         }
     }

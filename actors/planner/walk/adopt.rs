@@ -76,7 +76,7 @@ impl Walk<'_> {
             true => Data::Null,
             false => self.world.evaluate(Desire(asked.address.clone())).await??,
         };
-        let key = node.decl.provider_key.clone();
+        let key = node.decl.offered.provider_key.clone();
         let task = Task {
             config,
             hash: None,

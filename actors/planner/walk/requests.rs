@@ -42,7 +42,7 @@ impl Walk<'_> {
         let mut claimed = HashMap::new();
         let (mut moves, mut errors) = (Vec::new(), SpecErrors::default());
         for decl in estate.nodes.iter().map(|node| &node.decl) {
-            let Some(record) = decl.from.iter().find_map(|from| records.get(from)) else {
+            let Some(record) = decl.extras.from.iter().find_map(|from| records.get(from)) else {
                 continue;
             };
             if records.get(&decl.address).is_some() {
@@ -105,12 +105,15 @@ impl Walk<'_> {
 
 /// Why a record can't become that of a declared node.
 fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
-    let (was, is) = if record.kind != decl.kind {
-        (format!("a {}", record.kind), format!("a {}", decl.kind))
-    } else if record.provider != decl.source {
+    let (was, is) = if record.origin.kind != decl.offered.kind {
         (
-            format!("of {}", record.provider),
-            format!("of {}", decl.source),
+            format!("a {}", record.origin.kind),
+            format!("a {}", decl.offered.kind),
+        )
+    } else if record.origin.provider != decl.offered.source {
+        (
+            format!("of {}", record.origin.provider),
+            format!("of {}", decl.offered.source),
         )
     } else if record.mode != decl.mode {
         (record.mode.to_string(), decl.mode.to_string())

@@ -94,8 +94,8 @@ impl Walk<'_> {
         let (estate, address) = (&self.world.estate, &kept.addr);
         let missing = || {
             removed::missing(
-                &kept.provider_key,
-                &kept.provider,
+                &kept.origin.provider_key,
+                &kept.origin.provider,
                 std::slice::from_ref(address),
             )
         };
@@ -106,13 +106,13 @@ impl Walk<'_> {
             address: address.clone(),
             place: estate.place(address),
             mode: kept.mode,
-            kind: kept.kind.clone(),
-            source: kept.provider.clone(),
+            kind: kept.origin.kind.clone(),
+            source: kept.origin.provider.clone(),
             typed: removed::usable_type(self.world, kept, &provider)?,
             age: estate.age_of(address).clone(),
             record: Some(Arc::new(kept.clone())),
             earlier: None,
-            provider: self.world.provider(&provider, &kept.provider),
+            provider: self.world.provider(&provider, &kept.origin.provider),
             aim: Aim::Read(provider),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),

@@ -185,7 +185,7 @@ impl Walk<'_> {
             provider_config: None,
         };
         read_cause(self.findings.records.at(place)?, &look, self.findings.now)?;
-        let key = &node.decl.provider_key;
+        let key = &node.decl.offered.provider_key;
         self.world.run_errands(Reader::Instance(key)).await.ok()?;
         let provider = self
             .world
@@ -223,8 +223,10 @@ impl Walk<'_> {
                 }
                 Some((address, Planned::Entry(entry))) => {
                     if let (Mode::Data, Some(hash)) = (decl.mode, &entry.frozen.config_hash) {
-                        self.answers
-                            .insert(address, (hash.clone(), Arc::clone(&entry.frozen.planned)));
+                        self.answers.insert(
+                            address,
+                            (hash.to_string(), Arc::clone(&entry.frozen.planned)),
+                        );
                     }
                     self.findings.entries.insert(place, entry);
                 }

@@ -61,7 +61,7 @@ fn fill(
     let mut secrets = Secrets::default();
     let filled = specification.fill_all(&mut |address| {
         let record = &records.get(address)?.value;
-        let schema = schemas.of(&record.provider, record.mode, &record.kind)?;
+        let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind)?;
         let data = recorded(record, declared.get(address).map(Arc::as_ref), schema)?;
         secrets.take(&schema.block, &data);
         secrets.take_recorded(record, &data);
@@ -69,7 +69,7 @@ fn fill(
     });
     let mut filled = filled.map_err(|errors| secrets.mask_errors(errors))?;
     for node in filled.nodes().to_vec() {
-        if let Some(schema) = schemas.of(&node.source, node.mode, &node.kind) {
+        if let Some(schema) = schemas.of(&node.offered.source, node.mode, &node.offered.kind) {
             filled.know(&node.address, schema);
         }
     }
@@ -79,7 +79,9 @@ fn fill(
 /// The recorded attributes. A record of another type or schema version says nothing of a node.
 fn recorded(record: &Record, node: Option<&NodeDecl>, schema: &Schema) -> Option<Data> {
     let is_its = |node: &NodeDecl| {
-        record.kind == node.kind && record.mode == node.mode && record.provider == node.source
+        record.origin.kind == node.offered.kind
+            && record.mode == node.mode
+            && record.origin.provider == node.offered.source
     };
     if !node.is_none_or(is_its) || record.schema_version != schema.version {
         return None;

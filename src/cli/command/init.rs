@@ -237,7 +237,7 @@ impl Work<'_> {
         }
         let recorded = records
             .into_values()
-            .map(|record| record.value.provider.clone());
+            .map(|record| record.value.origin.provider.clone());
         for source in recorded.collect::<BTreeSet<_>>() {
             if constraints.contains_key(source.as_str()) {
                 continue;

@@ -196,13 +196,13 @@ fn with_secrets(context: &Context, state: &State) -> Result<Vec<String>, Failure
     let mut schemas = Schemas::default();
     let mut is_plain = |record: &Record| {
         let block = &schemas
-            .of(&record.provider, record.mode, &record.kind)?
+            .of(&record.origin.provider, record.mode, &record.origin.kind)?
             .block;
         let object = record.attributes.data(&block.implied_type()).ok()?;
         let is_null =
             |path| pravo_plan::decide::value_at(&object, path).is_some_and(|value| value.is_null());
         Some(
-            record.sensitive.is_empty()
+            record.extras.sensitive.is_empty()
                 && pravo_state::sensitive(block, &object).iter().all(is_null),
         )
     };

@@ -316,7 +316,7 @@ fn why_stale(
 /// The sources whose plugins are asked for: declared ones must be there, recorded ones may be.
 fn sources(specification: &Remembered, records: &Records) -> BTreeMap<String, bool> {
     let mut recorded = BTreeSet::new();
-    recorded.extend(records.values().map(|record| &record.provider));
+    recorded.extend(records.values().map(|record| &record.origin.provider));
     let recorded = recorded
         .into_iter()
         .map(|source| (source.to_string(), false));

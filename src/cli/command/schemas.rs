@@ -36,7 +36,7 @@ impl Schemas {
         let (Transient::Ephemeral(offered) | Transient::Call(offered)) = what else {
             return None;
         };
-        let file = self.files.entry(offered.source.clone());
+        let file = self.files.entry(offered.source.to_string());
         let file = file.or_insert_with(|| read(&offered.source)).as_ref();
         file.and_then(|types| types.transient(what).ok()?)
     }

@@ -107,7 +107,7 @@ pub(super) fn check(specification: &mut Specification) -> Result<Vec<Diagnostic>
     let mut errors = SpecErrors::default();
     let mut warnings = Vec::new();
     for node in specification.nodes().to_vec() {
-        let Some(schema) = schemas.of(&node.source, node.mode, &node.kind) else {
+        let Some(schema) = schemas.of(&node.offered.source, node.mode, &node.offered.kind) else {
             continue;
         };
         match specification.desired(&node.address, schema) {

@@ -108,7 +108,7 @@ fn push_change(out: &mut String, change: &Change, destroy: bool, paint: Paint) {
 
 /// Tells which objects are destroyed that others took the place of.
 fn push_deposed(out: &mut String, change: &Change, paint: Paint) {
-    for id in &change.deposed {
+    for id in &change.extras.deposed {
         let heading = format!(
             "# {} ({}) will be destroyed (deposed)",
             change.address, change.type_name
@@ -135,15 +135,22 @@ fn push_body(out: &mut String, change: &Change, paint: Paint) {
         return;
     }
     let paths = change
+        .extras
         .requires_replace
         .iter()
         .map(ToString::to_string)
         .collect();
     let mut differ = Differ::new(paths);
     differ.hide_equal = change.action == Action::Read;
-    differ.hide(change.sensitive.iter().chain(&change.sensitive_before));
-    let before = with_written(change.before.as_deref(), &change.write_only_set);
-    let after = with_written(change.after.as_deref(), &change.write_only_set);
+    differ.hide(
+        change
+            .extras
+            .sensitive
+            .iter()
+            .chain(&change.extras.sensitive_before),
+    );
+    let before = with_written(change.before.as_deref(), &change.extras.write_only_set);
+    let after = with_written(change.after.as_deref(), &change.extras.write_only_set);
     let (before, after) = (before.as_deref(), after.as_deref());
     let pair = match change.action {
         Action::Create => Pair {

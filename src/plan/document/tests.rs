@@ -28,7 +28,6 @@ fn created() -> Change {
         action: Action::Create,
         provider: "null".into(),
         reasons: vec![Reason::New],
-        requires_replace: vec![],
         before: None,
         after: Some(Arc::new(object(&[
             ("id", Data::Unknown),
@@ -37,23 +36,16 @@ fn created() -> Change {
                 object(&[("zone", "a".into()), ("port", Data::Unknown)]),
             ),
         ]))),
-        write_only_set: vec![],
-        sensitive: Vec::new(),
-        sensitive_before: Vec::new(),
         schema: Arc::new(Block::default()),
         read: None,
         refreshed: false,
         drifted: false,
         gone: false,
         removed: false,
-        dependencies: vec![address("ports.a")],
+        dependencies: [address("ports.a")].into(),
         dependents: vec![],
         order: Order::DeleteFirst,
-        deposed: vec![],
-        imported: None,
-        heir: None,
-        applied: None,
-        warnings: vec![],
+        extras: Default::default(),
     }
 }
 

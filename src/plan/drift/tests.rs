@@ -44,9 +44,9 @@ fn the_same_object_moves_only_the_times() {
     let next = read(&record(), object(&[("a", "1".into())]));
     assert_eq!(next.revision, 3);
     assert_eq!(next.refreshed_at, Time::from_unix_ms(5000));
-    assert_eq!(next.provider_config.as_deref(), Some("d"));
+    assert_eq!(next.extras.provider_config.as_deref(), Some("d"));
     assert!(!next.is_marked());
-    assert_eq!(next.private.unwrap().bytes(), b"p");
+    assert_eq!(next.extras.private.as_ref().unwrap().bytes(), b"p");
 }
 
 #[test]
@@ -73,7 +73,7 @@ fn empty_and_null_are_no_difference() {
 fn another_object_is_recorded_with_a_mark_and_the_next_revision() {
     let next = read(&record(), object(&[("a", "2".into())]));
     assert_eq!((next.revision, next.gone), (4, false));
-    assert_eq!(next.drifted_at, Time::from_unix_ms(5000));
+    assert_eq!(next.extras.drifted_at, Time::from_unix_ms(5000));
     assert_eq!(next.config_hash, "h");
     let kind = schema().block.implied_type();
     assert_eq!(
@@ -91,5 +91,5 @@ fn a_gone_object_keeps_its_attributes_and_is_gone_once() {
     assert_eq!((again.revision, again.gone), (4, true));
     let back = read(&gone, object(&[("a", "1".into())]));
     assert_eq!((back.revision, back.gone), (5, false));
-    assert_eq!(back.drifted_at, gone.drifted_at);
+    assert_eq!(back.extras.drifted_at, gone.extras.drifted_at);
 }

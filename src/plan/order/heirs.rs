@@ -38,11 +38,14 @@ pub struct Heir {
 }
 
 /// An heir for each object that is destroyed while others of the same making are made, in the order
-/// of the list. There is one for each, not all for all: thousands may be alike.
-pub fn heirs(turns: &[Turn<'_>]) -> Vec<Heir> {
+/// of the places that come with the turns. There is one for each, not all for all: thousands may be
+/// alike.
+pub fn heirs<'a>(turns: impl IntoIterator<Item = (usize, Turn<'a>)>) -> Vec<Heir> {
     let mut alike: HashMap<Making<'_>, (Vec<usize>, Vec<usize>)> = HashMap::new();
     // An object that is made again as it was has its order already.
-    let moving = || turns.iter().enumerate().filter(|(_, t)| t.old != t.new);
+    let moving = turns.into_iter().filter(|(_, turn)| turn.old != turn.new);
+    let (places, turns): (Vec<usize>, Vec<Turn<'a>>) = moving.unzip();
+    let moving = || turns.iter().enumerate();
     if moving().all(|(_, turn)| turn.new.is_none()) {
         return Vec::new();
     }
@@ -60,7 +63,7 @@ pub fn heirs(turns: &[Turn<'_>]) -> Vec<Heir> {
     for (mut old, mut new) in alike.into_values() {
         old.sort_by_key(|at| turns[*at].address);
         new.sort_by_key(|at| turns[*at].address);
-        let near = near(turns, &old, &new);
+        let near = near(&turns, &old, &new);
         let free = |at: &&usize| !near.iter().any(|pair| pair.1 == **at);
         let mut free = new.iter().filter(free);
         for old in old {
@@ -68,8 +71,8 @@ pub fn heirs(turns: &[Turn<'_>]) -> Vec<Heir> {
             let heir = near.map(|pair| &pair.1);
             if let Some(new) = heir.or_else(|| free.next()).or(new.last()) {
                 heirs.push(Heir {
-                    old,
-                    new: *new,
+                    old: places[old],
+                    new: places[*new],
                     renamed: heir.is_some(),
                 });
             }

@@ -247,10 +247,12 @@ fn heirs_of(lines: &[Line]) -> String {
             new: making(new),
         })
         .collect();
-    let heirs = heirs(&turns).into_iter().map(|heir| {
-        let sign = if heir.renamed { "=>" } else { "->" };
-        format!("{}{sign}{}", lines[heir.old].0, lines[heir.new].0)
-    });
+    let heirs = heirs(turns.into_iter().enumerate())
+        .into_iter()
+        .map(|heir| {
+            let sign = if heir.renamed { "=>" } else { "->" };
+            format!("{}{sign}{}", lines[heir.old].0, lines[heir.new].0)
+        });
     heirs.collect::<Vec<String>>().join(" ")
 }
 

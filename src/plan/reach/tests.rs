@@ -15,12 +15,12 @@ fn at(seconds: i64) -> Time {
 
 fn record() -> Record {
     let mut record = Record::new(address("a"), Mode::Managed, "thing");
-    record.provider = "example.com/acme/demo".into();
-    record.provider_key = "demo".into();
-    record.provider_version = "1.0.0".into();
+    record.origin_mut().provider = "example.com/acme/demo".into();
+    record.origin_mut().provider_key = "demo".into();
+    record.origin_mut().provider_version = "1.0.0".into();
     record.config_hash = "h1".into();
     record.refreshed_at = Some(at(0));
-    record.dependencies = vec![address("b")];
+    record.dependencies = [address("b")].into();
     record
 }
 
@@ -120,7 +120,7 @@ fn each_difference_is_a_cause() {
 fn marks_and_unfinished_applies_are_causes() {
     let deps = [address("b")];
     let mut marked = record();
-    marked.drifted_at = Some(at(0));
+    marked.extras.drifted_at = Some(at(0));
     let found = causes(Some(&marked), &present(&deps), false);
     assert_eq!(found, [Reason::DriftEarlier("2001-09-09T01:46:40Z".into())]);
     assert_eq!(
@@ -189,7 +189,7 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
     let forced = ReadCause::Forced(Reason::OutcomeUnknown);
     assert_eq!(read_cause(&uncertain, &look, at(0)), Some(forced));
     let mut pointed = record();
-    pointed.provider_config = Some("d1".into());
+    pointed.extras.provider_config = Some("d1".into());
     let forced = Some(ReadCause::Forced(Reason::ProviderConfigChanged));
     for (now, expected) in [
         (None, None),

@@ -48,7 +48,7 @@ impl<'a> Overview<'a> {
             reads: &plan.reads,
             needs: &plan.needs,
             applied: changes
-                .filter_map(|c| Some((&c.address, c.applied.as_ref()?)))
+                .filter_map(|c| Some((&c.address, c.extras.applied.as_ref()?)))
                 .collect(),
             document,
         }

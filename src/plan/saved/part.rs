@@ -79,7 +79,7 @@ impl Saved {
         self.plan
             .changes
             .iter()
-            .filter(|change| change.applied.is_none())
+            .filter(|change| change.extras.applied.is_none())
     }
 
     /// How many changes remain.

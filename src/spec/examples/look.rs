@@ -63,7 +63,7 @@ fn walk(spec: &mut Specification, root: &Path) {
     }
     let nodes = spec.nodes().iter();
     let mut left: Vec<(Address, String, Mode)> = nodes
-        .map(|n| (n.address.clone(), n.kind.to_string(), n.mode))
+        .map(|n| (n.address.clone(), n.offered.kind.to_string(), n.mode))
         .collect();
     let mut done: HashSet<Address> = HashSet::new();
     while !left.is_empty() {

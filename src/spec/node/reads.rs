@@ -1,14 +1,17 @@
 //! Which attributes a node reads of each node that it depends on.
 
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 
 /// The attributes that edges read. Nodes are meant by their place in the specification. An edge
 /// that is not listed reads everything.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct AttributeReads {
     names: Vec<String>,
-    /// The reader, the node that is read, and a place in `names`; sorted by the first two.
-    edges: Vec<[u32; 3]>,
+    /// For each reader, the index in `edges` behind its last one.
+    ends: Vec<u32>,
+    /// The node that is read, and a place in `names`; sorted by reader, then by that node.
+    edges: Vec<[u32; 2]>,
 }
 
 impl AttributeReads {
@@ -19,23 +22,53 @@ impl AttributeReads {
             self.names.push(attribute.to_owned());
             self.names.len() - 1
         });
-        let [reader, read, name] = [reader, read, name].map(|number| number as u32);
-        let at = self
-            .edges
-            .partition_point(|[a, b, _]| (*a, *b) <= (reader, read));
-        self.edges.insert(at, [reader, read, name]);
+        if self.ends.len() <= reader {
+            self.ends.resize(reader + 1, self.edges.len() as u32);
+        }
+        let at = self.of(reader, read).end;
+        self.edges.insert(at, [read as u32, name as u32]);
+        self.ends[reader..].iter_mut().for_each(|end| *end += 1);
     }
 
     /// Whether the edge reads everything, or an attribute that passes the test.
     pub fn any(&self, reader: usize, read: usize, test: impl Fn(&str) -> bool) -> bool {
-        let (reader, read) = (reader as u32, read as u32);
-        let first = self
-            .edges
-            .partition_point(|[a, b, _]| (*a, *b) < (reader, read));
-        let edges = self.edges[first..].iter();
-        let mut own = edges
-            .take_while(|[a, b, _]| (*a, *b) == (reader, read))
-            .peekable();
-        own.peek().is_none() || own.any(|[.., name]| test(&self.names[*name as usize]))
+        let own = &self.edges[self.of(reader, read)];
+        own.is_empty()
+            || own
+                .iter()
+                .any(|[_, name]| test(&self.names[*name as usize]))
+    }
+
+    /// Finds where the attributes of an edge are in `edges`, or would be.
+    fn of(&self, reader: usize, read: usize) -> Range<usize> {
+        let Some(end) = self.ends.get(reader) else {
+            return 0..0;
+        };
+        let start = reader
+            .checked_sub(1)
+            .map_or(0, |before| self.ends[before] as usize);
+        let all = &self.edges[start..*end as usize];
+        let before = |node: usize| start + all.partition_point(|[at, _]| (*at as usize) < node);
+        before(read)..before(read + 1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::AttributeReads;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn an_edge_reads_what_was_added_in_any_order(
+            added in prop::collection::vec((0_usize..4, 0_usize..4, "[ab]"), 0..12),
+            (reader, read) in (0_usize..5, 0_usize..5),
+        ) {
+            let mut reads = AttributeReads::default();
+            added.iter().for_each(|(reader, read, name)| reads.add(*reader, *read, name));
+            let own: Vec<_> = added.iter().filter(|e| (e.0, e.1) == (reader, read)).collect();
+            let expected = own.is_empty() || own.iter().any(|edge| edge.2 == "a");
+            prop_assert_eq!(reads.any(reader, read, |name| name == "a"), expected);
+        }
     }
 }

@@ -12,13 +12,16 @@ use crate::lifecycle::{self, IMPORT};
 use crate::reason::Reasons;
 use crate::refill::Refill;
 use crate::view::{Path, Shape, View};
-use crate::{Age, Counts, Mode, NodeDecl, Offered, OutputDecl, ProviderDecl, SpecErrors};
+use crate::{
+    Age, Counts, Mode, NodeDecl, NodeExtras, Offered, OutputDecl, ProviderDecl, SpecErrors,
+};
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::Address;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 
 impl Specification {
     /// Finds what a package declares and how it hangs together.
@@ -255,7 +258,7 @@ fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
         imports: nodes.iter().filter(|(node, _)| node.imports).count(),
         moves: nodes
             .iter()
-            .filter(|(node, _)| !node.from.is_empty())
+            .filter(|(node, _)| !node.extras.from.is_empty())
             .count(),
         ..Counts::default()
     };
@@ -411,11 +414,15 @@ fn nodes(
     graph: &mut Graph<Label>,
     providers: &[ProviderDecl],
 ) -> Result<Vec<(NodeDecl, bool)>, SpecErrors> {
-    let mut nodes = Vec::new();
+    let (mut nodes, mut types) = (Vec::new(), FxHashSet::default());
     let mut errors = check::copied_containers(view, graph, found);
     for thing in found.iter().filter(|f| f.kind.is_node()) {
         match node(view, thing, graph, providers) {
-            Ok((node, copy)) => {
+            Ok((mut node, copy)) => {
+                match types.get(&node.offered) {
+                    Some(shared) => node.offered = Arc::clone(shared),
+                    None => drop(types.insert(Arc::clone(&node.offered))),
+                }
                 if copy && let Err(error) = check::handed_over(view, graph, thing) {
                     errors.append(error);
                 }
@@ -439,14 +446,7 @@ fn node(
     let address = &thing.address;
     let v = vertex(view, thing)?;
     let fail = |what: String| SpecErrors::at(what, thing.position.as_ref());
-    let (
-        Offered {
-            kind,
-            source,
-            provider_key,
-        },
-        copy,
-    ) = built(view, thing, graph, providers)?;
+    let (offered, copy) = built(view, thing, graph, providers)?;
     let refresh = match text_of(view, v, &["$lifecycle", "refresh"]) {
         Some(text) => Some(Age::parse(&text).ok_or_else(|| {
             fail(format!(
@@ -466,15 +466,16 @@ fn node(
     let node = NodeDecl {
         address: address.clone(),
         mode,
-        kind: kind.into(),
-        source: source.into(),
-        provider_key: provider_key.into(),
-        refresh,
-        lifecycle,
+        offered: Arc::new(offered),
         imports,
-        from: former::addresses(view, thing)?,
-        hangs_on: Vec::new(),
         position: thing.position.clone(),
+        extras: NodeExtras {
+            refresh,
+            lifecycle,
+            from: former::addresses(view, thing)?,
+            ..Default::default()
+        }
+        .into(),
     };
     Ok((node, copy))
 }
@@ -496,7 +497,7 @@ pub(super) fn built(
     let source = text(view, "$source")?;
     let (instances, copy) = graph.instances(&thing.path, view);
     let provider_key = match instances[..] {
-        [one] => providers[one].key.clone(),
+        [one] => providers[one].key.as_str().into(),
         [] => return Err(fail(without_provider(address, &source))),
         [one, two, ..] => {
             let (one, two) = (&providers[one].address, &providers[two].address);
@@ -506,8 +507,8 @@ pub(super) fn built(
         }
     };
     let offered = Offered {
-        kind,
-        source,
+        kind: kind.into(),
+        source: source.into(),
         provider_key,
     };
     Ok((offered, copy))

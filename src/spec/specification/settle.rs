@@ -108,7 +108,7 @@ impl Specification {
         {
             for container in once.around(&node.address) {
                 merge(
-                    &mut std::sync::Arc::make_mut(node).hangs_on,
+                    &mut std::sync::Arc::make_mut(node).extras.hangs_on,
                     container.waits_for.clone(),
                 );
             }

@@ -66,19 +66,19 @@ fn schema_of(spec: &Specification, address: &Address) -> Schema {
     let Some(node) = spec.node(address) else {
         let mut transients = spec.transients().iter();
         return match transients.find(|t| t.address == *address).map(|t| &t.what) {
-            Some(Transient::Ephemeral(of)) => schemas()[&of.source].ephemerals[&of.kind].clone(),
+            Some(Transient::Ephemeral(of)) => schemas()[&*of.source].ephemerals[&*of.kind].clone(),
             Some(Transient::Call(of)) => {
-                function_schema(&schemas()[&of.source].functions[&of.kind])
+                function_schema(&schemas()[&*of.source].functions[&*of.kind])
             }
             _ => Schema::default(),
         };
     };
-    let provider = &schemas()[node.source.as_str()];
+    let provider = &schemas()[node.offered.source.as_str()];
     let types = match node.mode {
         Mode::Managed => &provider.resources,
         Mode::Data => &provider.data_sources,
     };
-    types[node.kind.as_str()].clone()
+    types[node.offered.kind.as_str()].clone()
 }
 
 fn show_transients(spec: &Specification) -> String {
@@ -125,19 +125,27 @@ fn show(spec: &Specification) -> String {
     for node in spec.nodes() {
         let dependencies = spec.dependencies(&node.address).iter();
         let dependencies: Vec<&str> = dependencies.map(Address::as_str).collect();
-        let refresh = node.refresh.as_ref().map_or("-", |age| age.as_str());
+        let refresh = node.extras.refresh.as_ref().map_or("-", |age| age.as_str());
         text += &format!(
             "{} {} {} by {} {refresh} <- {}\n",
             node.mode.as_str(),
             node.address,
-            node.kind,
-            node.provider_key,
+            node.offered.kind,
+            node.offered.provider_key,
             dependencies.join(" ")
         );
     }
     text += &show_transients(spec);
-    for node in spec.nodes().iter().filter(|n| !n.hangs_on.is_empty()) {
-        text += &format!("{} hangs on {}\n", node.address, names(&node.hangs_on));
+    for node in spec
+        .nodes()
+        .iter()
+        .filter(|n| !n.extras.hangs_on.is_empty())
+    {
+        text += &format!(
+            "{} hangs on {}\n",
+            node.address,
+            names(&node.extras.hangs_on)
+        );
     }
     for open in spec.open_containers() {
         let path = open.path.as_ref().map_or("the package", Address::as_str);

@@ -113,7 +113,7 @@ impl Specification {
     /// What is not concrete for another reason.
     pub fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
         let number = self.number(address)?;
-        let names = self.nodes[number].lifecycle.triggers.clone();
+        let names = self.nodes[number].extras.lifecycle.triggers.clone();
         let list = lifecycle::triggers_path(&mut self.view, &self.links[number].path);
         let wary = self.waits(&self.links[number].dependencies, &self.needs.nodes[number]);
         self.refill.apply(&mut self.view, &self.graph);
@@ -332,7 +332,11 @@ impl Specification {
 
     fn type_of(&self, number: usize) -> (Mode, Name, Name) {
         let node = &self.nodes[number];
-        (node.mode, node.source.clone(), node.kind.clone())
+        (
+            node.mode,
+            node.offered.source.clone(),
+            node.offered.kind.clone(),
+        )
     }
 
     /// What a node holds, where its schema is known.

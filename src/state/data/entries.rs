@@ -2,12 +2,13 @@
 
 use super::Data;
 use crate::Name;
-use std::{fmt, iter, slice, vec};
+use ecow::EcoVec;
+use std::{fmt, iter, slice};
 
-/// Values by name, in the order of the names. They lie in one allocation, as most objects are small
-/// and a plan holds two for each node. Collect many entries: inserting one moves those behind it.
+/// Values by name, in the order of the names. They lie in one allocation, which copies share until
+/// one is changed. Collect many entries: inserting one moves those behind it.
 #[derive(Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Entries(Vec<(Name, Data)>);
+pub struct Entries(EcoVec<(Name, Data)>);
 
 /// The most entries that are searched one by one.
 const FEW: usize = 8;
@@ -18,12 +19,12 @@ type Iter<'a> = iter::Map<slice::Iter<'a, (Name, Data)>, fn(&(Name, Data)) -> (&
 impl Entries {
     /// No entries.
     pub const fn new() -> Self {
-        Self(Vec::new())
+        Self(EcoVec::new())
     }
 
     /// No entries, and room for so many.
     pub fn with_capacity(count: usize) -> Self {
-        Self(Vec::with_capacity(count))
+        Self(EcoVec::with_capacity(count))
     }
 
     fn find(&self, name: &str) -> Result<usize, usize> {
@@ -46,7 +47,7 @@ impl Entries {
     /// The value of a name, to be changed.
     pub fn get_mut(&mut self, name: &str) -> Option<&mut Data> {
         let at = self.index_of(name)?;
-        Some(&mut self.0[at].1)
+        Some(&mut self.0.make_mut()[at].1)
     }
 
     /// Whether a name has a value.
@@ -58,7 +59,7 @@ impl Entries {
     pub fn insert(&mut self, name: impl Into<Name>, value: Data) -> Option<Data> {
         let name = name.into();
         match self.find(&name) {
-            Ok(at) => Some(std::mem::replace(&mut self.0[at].1, value)),
+            Ok(at) => Some(std::mem::replace(&mut self.0.make_mut()[at].1, value)),
             Err(at) => {
                 self.0.insert(at, (name, value));
                 None
@@ -72,7 +73,7 @@ impl Entries {
             self.0.insert(at, (name.into(), Data::Null));
             at
         });
-        &mut self.0[at].1
+        &mut self.0.make_mut()[at].1
     }
 
     /// Takes a name out. Answers its value.
@@ -103,6 +104,7 @@ impl Entries {
     /// The names with their values, to be changed.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = (&str, &mut Data)> {
         self.0
+            .make_mut()
             .iter_mut()
             .map(|(name, value)| (name.as_str(), value))
     }
@@ -119,7 +121,7 @@ impl Entries {
 
     /// The values, to be changed.
     pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Data> {
-        self.0.iter_mut().map(|(_, value)| value)
+        self.0.make_mut().iter_mut().map(|(_, value)| value)
     }
 }
 
@@ -127,13 +129,14 @@ impl Entries {
 impl<K: Into<Name>> FromIterator<(K, Data)> for Entries {
     fn from_iter<I: IntoIterator<Item = (K, Data)>>(entries: I) -> Self {
         let entries = entries.into_iter().map(|(key, value)| (key.into(), value));
-        let mut all: Vec<(Name, Data)> = entries.collect();
-        if !all.is_sorted_by(|a, b| a.0 < b.0) {
-            all.reverse();
-            all.sort_by(|a, b| a.0.cmp(&b.0));
-            all.dedup_by(|a, b| a.0 == b.0);
+        let all: EcoVec<(Name, Data)> = entries.collect();
+        if all.is_sorted_by(|a, b| a.0 < b.0) {
+            return Self(all);
         }
-        Self(all)
+        let mut all: Vec<_> = all.into_iter().rev().collect();
+        all.sort_by(|a, b| a.0.cmp(&b.0));
+        all.dedup_by(|a, b| a.0 == b.0);
+        Self(all.into())
     }
 }
 
@@ -152,7 +155,7 @@ impl<K: Into<Name>> Extend<(K, Data)> for Entries {
 
 impl IntoIterator for Entries {
     type Item = (Name, Data);
-    type IntoIter = vec::IntoIter<(Name, Data)>;
+    type IntoIter = ecow::vec::IntoIter<(Name, Data)>;
 
     fn into_iter(self) -> Self::IntoIter {
         self.0.into_iter()

@@ -1,16 +1,17 @@
 //! Many records in a form that is read several times faster than their JSON. Only the build that
 //! packed them reads them, from a file that nobody else can write.
 
-use super::{Attributes, Mode, Opaque, Record};
-use crate::{Address, Name, Time, TransactionId};
+use super::{Attributes, Mode, Opaque, Origin, Record, RecordExtras};
+use crate::{Address, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::hash::Hash;
+use std::sync::Arc;
 
-/// Records, with the texts that they repeat in tables.
+/// Records, with what they repeat in tables.
 #[derive(Serialize, Deserialize)]
 pub struct Packed<'a> {
-    names: Vec<Name>,
+    origins: Vec<Arc<Origin>>,
     transactions: Vec<TransactionId>,
     #[serde(borrow)]
     entries: Vec<Entry<'a>>,
@@ -22,7 +23,7 @@ struct Entry<'a> {
     addr: &'a str,
     name: &'a str,
     mode: Mode,
-    names: [usize; 4],
+    origin: usize,
     transactions: [Option<usize>; 2],
     times: [Option<i64>; 3],
     schema_version: i64,
@@ -40,18 +41,18 @@ struct Entry<'a> {
 impl<'a> Packed<'a> {
     /// Packs records.
     pub fn new(records: impl IntoIterator<Item = &'a Record>) -> Self {
-        let (mut names, mut transactions) = (Table::new(), Table::new());
+        let (mut origins, mut transactions) = (Table::new(), Table::new());
         let pack = |record| {
-            let mut entry = Entry::new(record, &mut names, &mut transactions);
+            let mut entry = Entry::new(record, &mut origins, &mut transactions);
             // The comparison also covers fields that are added to records later.
-            if entry.record(&names.items, &transactions.items).as_ref() != Some(record) {
+            if entry.record(&origins.items, &transactions.items).as_ref() != Some(record) {
                 (entry.attributes, entry.text) = ("", Some(record.to_text()));
             }
             entry
         };
         Self {
             entries: records.into_iter().map(pack).collect(),
-            names: names.items,
+            origins: origins.items,
             transactions: transactions.items,
         }
     }
@@ -60,45 +61,39 @@ impl<'a> Packed<'a> {
     pub fn records(&self) -> impl Iterator<Item = Option<Record>> {
         self.entries
             .iter()
-            .map(|entry| entry.record(&self.names, &self.transactions))
+            .map(|entry| entry.record(&self.origins, &self.transactions))
     }
 }
 
 impl<'a> Entry<'a> {
     fn new(
         record: &'a Record,
-        names: &mut Table<Name>,
+        origins: &mut Table<Arc<Origin>>,
         transactions: &mut Table<TransactionId>,
     ) -> Self {
-        let repeated = [
-            &record.kind,
-            &record.provider,
-            &record.provider_key,
-            &record.provider_version,
-        ];
         let times = [record.refreshed_at, record.applied_at, record.updated_at];
-        let identity = record.identity.as_ref().map(Attributes::text);
+        let identity = record.extras.identity.as_ref().map(Attributes::text);
         Self {
             addr: record.addr.as_str(),
             name: &record.name,
             mode: record.mode,
-            names: repeated.map(|name| names.place(name)),
+            origin: origins.place(&record.origin),
             transactions: [&record.generation, &record.txn]
                 .map(|id| Some(transactions.place(id.as_ref()?))),
             times: times.map(|time| time.map(Time::unix_ms)),
             schema_version: record.schema_version,
             revision: record.revision,
             attributes: record.attributes.text(),
-            private: record.private.as_ref().map_or(&[], Opaque::bytes),
+            private: record.extras.private.as_ref().map_or(&[], Opaque::bytes),
             dependencies: record.dependencies.iter().map(Address::as_str).collect(),
             config_hash: &record.config_hash,
-            provider_config: record.provider_config.as_deref(),
-            identity: identity.zip(record.identity_schema_version),
+            provider_config: record.extras.provider_config.as_deref(),
+            identity: identity.zip(record.extras.identity_schema_version),
             text: None,
         }
     }
 
-    fn record(&self, names: &[Name], transactions: &[TransactionId]) -> Option<Record> {
+    fn record(&self, origins: &[Arc<Origin>], transactions: &[TransactionId]) -> Option<Record> {
         let dependencies = self
             .dependencies
             .iter()
@@ -112,7 +107,7 @@ impl<'a> Entry<'a> {
                 ..Record::parse(text.as_bytes()).ok()?
             });
         }
-        let [kind, provider, key, version] = self.names.map(|at| names.get(at).cloned());
+        let origin = Arc::clone(origins.get(self.origin)?);
         let [generation, txn] = self.transactions.map(|at| transactions.get(at?).cloned());
         let [refreshed_at, applied_at, updated_at] =
             self.times.map(|time| Time::from_unix_ms(time?));
@@ -120,24 +115,25 @@ impl<'a> Entry<'a> {
             Address::restored(self.addr),
             Attributes::restored(self.attributes),
         );
-        Some(Record {
-            provider: provider?,
-            provider_key: key?,
-            provider_version: version?,
-            schema_version: self.schema_version,
+        let extras = RecordExtras {
             private: Opaque::new(self.private.to_vec()),
+            provider_config: self.provider_config.map(str::to_owned),
+            identity: self.identity.map(|(text, _)| Attributes::restored(text)),
+            identity_schema_version: self.identity.map(|(_, version)| version),
+            ..RecordExtras::default()
+        };
+        Some(Record {
+            schema_version: self.schema_version,
             dependencies,
             config_hash: self.config_hash.to_owned(),
-            provider_config: self.provider_config.map(str::to_owned),
             revision: self.revision,
             generation,
             refreshed_at,
             applied_at,
             updated_at,
             txn,
-            identity: self.identity.map(|(text, _)| Attributes::restored(text)),
-            identity_schema_version: self.identity.map(|(_, version)| version),
-            ..Record::bare(addr, self.mode, kind?, self.name.into(), attributes)
+            extras: extras.into(),
+            ..Record::bare(addr, self.mode, origin, self.name.into(), attributes)
         })
     }
 }

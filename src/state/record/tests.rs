@@ -63,9 +63,9 @@ fn the_text_is_canonical_and_unknown_fields_survive() {
     assert_eq!(record.to_text(), HELLO);
     assert_eq!(record.at().count, 7);
     assert!(record.tainted && record.forget && !record.prevent_destroy);
-    assert_eq!(record.private.as_ref().unwrap().bytes(), [0, 1, 2]);
+    assert_eq!(record.extras.private.as_ref().unwrap().bytes(), [0, 1, 2]);
     assert_eq!(
-        record.rest.as_ref().unwrap()["newer"]["b"][0].to_string(),
+        record.extras.rest.as_ref().unwrap()["newer"]["b"][0].to_string(),
         "2.5"
     );
 }
@@ -73,7 +73,7 @@ fn the_text_is_canonical_and_unknown_fields_survive() {
 #[test]
 fn a_plain_record_has_no_extra_fields() {
     let mut record = Record::new(Address::parse("a.web").unwrap(), Mode::Data, "local_file");
-    record.provider = "registry.opentofu.org/hashicorp/local".into();
+    record.origin_mut().provider = "registry.opentofu.org/hashicorp/local".into();
     let keys: Map<String, Value> = serde_json::from_str(&record.to_text()).unwrap();
     let keys: Vec<&str> = keys.keys().map(String::as_str).collect();
     let want = [
@@ -179,22 +179,20 @@ prop_compose! {
         let time = |at: usize| times[at].and_then(Time::from_unix_ms);
         let attributes = serde_json::to_string(&texts).unwrap();
         Record {
-            attributes: Attributes::parse(&attributes).unwrap(),
-            private: Opaque::new(private),
-            dependencies: dependencies.iter().map(|d| Address::parse(d).unwrap()).collect(),
-            config_hash: hash,
-            revision,
-            refreshed_at: time(0),
-            applied_at: time(1),
-            updated_at: time(2),
-            drifted_at: time(3),
-            gone: flags[0],
-            tainted: flags[1],
-            prevent_destroy: flags[2],
-            forget: flags[3],
-            create_before_destroy: flags[4],
-            ..Record::new(address, if flags[0] { Mode::Managed } else { Mode::Data }, kind)
-        }
+attributes: Attributes::parse(&attributes).unwrap(),
+dependencies: dependencies.iter().map(|d| Address::parse(d).unwrap()).collect(),
+config_hash: hash,
+revision,
+refreshed_at: time(0),
+applied_at: time(1),
+updated_at: time(2),
+gone: flags[0],
+tainted: flags[1],
+prevent_destroy: flags[2],
+forget: flags[3],
+create_before_destroy: flags[4],
+extras: RecordExtras { private: Opaque::new(private), drifted_at: time(3), ..Default::default() }.into(),
+..Record::new(address, if flags[0] { Mode::Managed } else { Mode::Data }, kind)}
     }
 }
 

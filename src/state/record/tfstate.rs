@@ -4,7 +4,7 @@ mod places;
 
 pub use places::{Declared, LeftOut, places};
 
-use super::{Attributes, Deposed, Mode, Opaque, Record};
+use super::{Attributes, Deposed, Mode, Opaque, Origin, Record, RecordExtras};
 use crate::address::parse_quoted;
 use crate::{Address, AttributePath, Output, Outputs, PathStep, Step, TransactionId};
 use serde::Deserialize;
@@ -12,6 +12,7 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 use serde_json::error::Category;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The resources and outputs of a state file.
 #[derive(Debug, Default)]
@@ -188,21 +189,29 @@ impl Resource {
         });
         let sensitive = object.sensitive_attributes.iter().flatten();
         Ok(Record {
-            provider: source(object.provider.as_ref().unwrap_or(&self.provider)).into(),
+            origin: Arc::new(Origin {
+                kind: self.kind.as_str().into(),
+                provider: source(object.provider.as_ref().unwrap_or(&self.provider)).into(),
+                ..Origin::default()
+            }),
             schema_version: object.schema_version,
             attributes: attributes(object)?,
-            private: object.private.clone(),
             tainted: object.status.as_deref() == Some("tainted"),
             forget: object.skip_destroy,
             create_before_destroy: object.create_before_destroy,
-            deposed: deposed.collect::<Result<_, _>>()?,
-            imported: Some(String::new()),
-            identity: object.identity.clone(),
-            identity_schema_version: object
-                .identity
-                .as_ref()
-                .and(Some(object.identity_schema_version)),
-            sensitive: sensitive.map(|steps| path(steps).to_string()).collect(),
+            extras: RecordExtras {
+                private: object.private.clone(),
+                deposed: deposed.collect::<Result<_, _>>()?,
+                imported: Some(String::new()),
+                identity: object.identity.clone(),
+                identity_schema_version: object
+                    .identity
+                    .as_ref()
+                    .and(Some(object.identity_schema_version)),
+                sensitive: sensitive.map(|steps| path(steps).to_string()).collect(),
+                ..Default::default()
+            }
+            .into(),
             ..Record::new(addr, Mode::Managed, &self.kind)
         })
     }

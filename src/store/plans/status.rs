@@ -237,7 +237,7 @@ fn is_made_by(entry: &Entry, record: Option<&Record>, txn: &TransactionId) -> bo
     record.is_some_and(|record| {
         let is_sound = !record.config_hash.is_empty()
             && record.refreshed_at.is_some()
-            && record.deposed.is_empty();
+            && record.extras.deposed.is_empty();
         is_sound && record.txn.as_ref() == Some(txn)
     })
 }

@@ -345,7 +345,10 @@ async fn fields_of_a_newer_pravo_survive_a_rewrite() {
         .await
         .unwrap();
     let again = state.record(&address("a")).await.unwrap().unwrap();
-    assert_eq!(again.rest.as_ref().unwrap()["new"], json!([1.5, {"z": 1}]));
+    assert_eq!(
+        again.extras.rest.as_ref().unwrap()["new"],
+        json!([1.5, {"z": 1}])
+    );
 }
 
 #[tokio::test]

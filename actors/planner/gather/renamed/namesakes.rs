@@ -18,16 +18,21 @@ pub(super) fn find(changes: &[Change], known: &[Heir]) -> Vec<Heir> {
         let before = before.filter(|_| ends(change) && !old.contains(&at));
         let after = change.after.as_deref();
         let after = after.filter(|_| makes(change) && !new.contains(&at));
-        [before, after].map(|object| name(&change.schema, object?))
+        (
+            at,
+            [before, after].map(|object| name(&change.schema, object?)),
+        )
     });
-    let names: Vec<[Option<String>; 2]> = names.collect();
-    let turns = changes.iter().zip(&names);
-    let turns = turns.map(|(change, [old, new])| Turn {
-        address: &change.address,
-        old: old.as_deref().map(|name| making(change, name)),
-        new: new.as_deref().map(|name| making(change, name)),
-    });
-    heirs(&turns.collect::<Vec<_>>())
+    let names: Vec<_> = names.filter(|(_, [old, new])| old != new).collect();
+    heirs(names.iter().map(|(at, [old, new])| {
+        let change = &changes[*at];
+        let turn = Turn {
+            address: &change.address,
+            old: old.as_deref().map(|name| making(change, name)),
+            new: new.as_deref().map(|name| making(change, name)),
+        };
+        (*at, turn)
+    }))
 }
 
 fn making<'a>(change: &'a Change, name: &'a str) -> Making<'a> {
@@ -41,12 +46,8 @@ fn making<'a>(change: &'a Change, name: &'a str) -> Making<'a> {
 /// The name of an object: all that its type requires, if a text is among that and all is known.
 fn name(block: &Block, object: &Data) -> Option<String> {
     let required = block.attributes.iter().filter(|a| a.required);
-    let values: Option<Vec<&Data>> = required.map(|a| object.get(&a.name)).collect();
-    let values = values?;
-    let has_text = values.iter().any(|value| value.as_str().is_some());
-    let plain = values.into_iter().map(|value| json::to_plain(value).ok());
-    let plain: Option<Vec<Value>> = plain.collect();
-    plain
-        .filter(|_| has_text)
-        .map(|plain| Value::from(plain).to_string())
+    let values = required.map(|a| object.get(&a.name));
+    values.clone().find_map(|value| value?.as_str())?;
+    let plain: Option<Vec<Value>> = values.map(|value| json::to_plain(value?).ok()).collect();
+    Some(Value::from(plain?).to_string())
 }

@@ -42,7 +42,7 @@ pub(super) fn remove(
     }
     let lines = records
         .iter()
-        .map(|r| format!("  {} ({})\n", r.addr, r.kind));
+        .map(|r| format!("  {} ({})\n", r.addr, r.origin.kind));
     let question = format!(
         "pravo will forget these, and leave their objects as they are:\n\n{}\nWhat the \
          specification still declares is created anew by the next apply. Type \"yes\" to go on: ",
@@ -143,12 +143,12 @@ fn check_declared(context: &Context, moves: &[(Kept<Record>, Address)]) -> Resul
     let nodes: HashMap<&Address, _> = nodes.map(|node| (&node.address, node)).collect();
     for (record, to) in moves {
         if let Some(node) = nodes.get(to)
-            && (node.mode, &node.kind) != (record.mode, &record.kind)
+            && (node.mode, &node.offered.kind) != (record.mode, &record.origin.kind)
         {
             let (wanted, found) = (word(node.mode), word(record.mode));
             return Err(Failure::new(format!(
                 "{to} is a {wanted} of type {} in the specification, and {} is a {found} of type {}",
-                node.kind, record.addr, record.kind
+                node.offered.kind, record.addr, record.origin.kind
             )));
         }
     }

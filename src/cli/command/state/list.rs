@@ -19,7 +19,10 @@ impl Filter {
         self.prefix
             .as_ref()
             .is_none_or(|prefix| record.addr.as_str().starts_with(prefix.as_str()))
-            && self.kind.as_ref().is_none_or(|kind| record.kind == *kind)
+            && self
+                .kind
+                .as_ref()
+                .is_none_or(|kind| record.origin.kind == *kind)
             && self
                 .mode
                 .as_ref()

@@ -39,8 +39,8 @@ fn comments(record: &Record, now: Time) -> String {
     let mut out = format!(
         "// {} (provider {} as {}, schema version {}, revision {})\n",
         record.addr,
-        with_version(&record.provider, &record.provider_version),
-        record.provider_key,
+        with_version(&record.origin.provider, &record.origin.provider_version),
+        record.origin.provider_key,
         record.schema_version,
         record.revision
     );
@@ -68,19 +68,19 @@ fn comments(record: &Record, now: Time) -> String {
             .collect();
         out.push_str(&format!("// depends on {}\n", names.join(", ")));
     }
-    match &record.imported {
+    match &record.extras.imported {
         Some(_) => out.push_str("// imported, and not applied since\n"),
         None if record.config_hash.is_empty() => out.push_str("// last apply did not finish\n"),
         None => {}
     }
-    if let Some(drifted) = ago(record.drifted_at, "drifted") {
+    if let Some(drifted) = ago(record.extras.drifted_at, "drifted") {
         out.push_str(&format!("// {drifted}\n"));
     }
     if record.gone {
         out.push_str("// gone\n");
     }
-    if !record.deposed.is_empty() {
-        let left = record.deposed.len();
+    if !record.extras.deposed.is_empty() {
+        let left = record.extras.deposed.len();
         out.push_str(&format!("// replaced objects that still exist: {left}\n"));
     }
     out
@@ -120,8 +120,9 @@ pub(super) struct Public<'a> {
 
 impl<'a> Public<'a> {
     pub(super) fn of(record: &Record, schemas: &'a mut Schemas) -> Self {
-        let schema = schemas.of(&record.provider, record.mode, &record.kind);
+        let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind);
         let paths = record
+            .extras
             .sensitive
             .iter()
             .filter_map(|text| AttributePath::parse(text));

@@ -3,7 +3,7 @@
 use crate::command::schemas::Schemas;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_spec::{NodeDecl, Remembered};
+use pravo_spec::{NodeDecl, Offered, Remembered};
 use pravo_state::record::tfstate::{self, Declared, LeftOut, Tfstate};
 use pravo_state::{Address, Mode, OutputChanges, Record};
 use pravo_store::Records;
@@ -102,7 +102,7 @@ fn settle(specification: &mut Remembered, recorded: &Records) -> Result<(), Fail
     let mut schemas = Schemas::default();
     Ok(specification.settle(&mut |address| {
         let record = recorded.get(address)?;
-        let schema = schemas.of(&record.provider, record.mode, &record.kind)?;
+        let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind)?;
         let object = record.attributes.data(&schema.block.implied_type()).ok()?;
         Some((schema.clone(), object))
     })?)
@@ -115,7 +115,7 @@ fn object_key(record: &Record) -> (&str, String) {
         .id()
         .filter(|id| !matches!(id.as_str(), "" | "-" | "none"));
     (
-        &record.kind,
+        &record.origin.kind,
         id.unwrap_or_else(|| record.attributes.value().to_string()),
     )
 }
@@ -133,9 +133,10 @@ impl Import {
             .filter(|node| node.mode == Mode::Managed);
         let nodes: HashMap<&Address, &NodeDecl> =
             nodes.map(|node| (&node.address, &**node)).collect();
-        let declared = nodes
-            .iter()
-            .map(|(address, NodeDecl { kind, source, .. })| (*address, Declared { kind, source }));
+        let declared = nodes.iter().map(|(address, node)| {
+            let Offered { kind, source, .. } = &*node.offered;
+            (*address, Declared { kind, source })
+        });
         let places = tfstate::places(file, declared.collect(), map)
             .map_err(|problem| format!("-map: {problem}"))?;
         let mut import = Self::default();
@@ -152,6 +153,7 @@ impl Import {
                 let node = nodes[&address];
                 // A record under a former address is of this resource too.
                 match node
+                    .extras
                     .from
                     .iter()
                     .chain([&address])
@@ -179,15 +181,18 @@ impl Import {
         let mut record = Record {
             addr: node.address.clone(),
             name: node.address.name().into(),
-            provider: node.source.clone(),
-            provider_key: node.provider_key.clone(),
-            dependencies: specification.dependencies(&node.address),
+            dependencies: specification.dependencies(&node.address).into(),
             ..found.clone()
         };
-        record.promise(node.lifecycle.promises(Some(found)));
-        if found.provider != node.source {
-            self.renamed
-                .insert((found.provider.to_string(), node.source.to_string()));
+        let origin = record.origin_mut();
+        origin.provider = node.offered.source.clone();
+        origin.provider_key = node.offered.provider_key.clone();
+        record.promise(node.extras.lifecycle.promises(Some(found)));
+        if found.origin.provider != node.offered.source {
+            self.renamed.insert((
+                found.origin.provider.to_string(),
+                node.offered.source.to_string(),
+            ));
         }
         self.records.push((name.to_owned(), record));
     }
@@ -201,7 +206,7 @@ impl Import {
             if record.tainted {
                 warn(format!("{name} is tainted, so the next apply replaces it"));
             }
-            for old in &record.deposed {
+            for old in &record.extras.deposed {
                 warn(format!(
                     "{name} has the deposed object {}, which the next apply removes",
                     old.key

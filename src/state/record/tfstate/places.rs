@@ -85,7 +85,7 @@ pub fn places<'a>(
                 _ => format!("{addr} is given to more than one instance"),
             });
         };
-        if instance.record.kind != kind {
+        if instance.record.origin.kind != kind {
             return Err(format!("{addr} is of type {kind}, and {name} is not"));
         }
     }
@@ -156,7 +156,10 @@ fn pair<'a>(
             By::Path => record.addr.steps(),
             By::Name => record.addr.steps().split_off(*module_steps),
         };
-        match resources.get(&(&record.kind, steps)).map(Vec::as_slice) {
+        match resources
+            .get(&(&record.origin.kind, steps))
+            .map(Vec::as_slice)
+        {
             None => {}
             Some([addr]) => claims.entry(addr).or_default().push((name, record)),
             Some(_) => places.extend([(*name, Err(LeftOut::Ambiguous))]),
@@ -166,12 +169,12 @@ fn pair<'a>(
         for (name, record) in &claims {
             let place = if claims.len() > 1 {
                 Err(LeftOut::Ambiguous)
-            } else if is_same_provider(&record.provider, free[addr].source) {
+            } else if is_same_provider(&record.origin.provider, free[addr].source) {
                 Ok(addr.clone())
             } else {
                 Err(LeftOut::OtherProvider(
                     addr.clone(),
-                    record.provider.to_string(),
+                    record.origin.provider.to_string(),
                 ))
             };
             places.insert(name, place);

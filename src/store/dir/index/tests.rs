@@ -86,13 +86,13 @@ fn varied(number: usize) -> Record {
     made.attributes = Attributes::parse(r#"{"password":"hunter2"}"#).unwrap();
     made.txn = TransactionId::parse(&format!("T{}", number % 5)).ok();
     match number % 7 {
-        0 => made.private = Opaque::new(vec![0, 255]),
+        0 => made.extras.private = Opaque::new(vec![0, 255]),
         1 => made.refreshed_at = Time::from_unix_ms(1234),
         2 => made.prevent_destroy = true,
-        3 => made.rest = serde_json::from_str(r#"{"newer":1}"#).unwrap(),
-        4 => made.deposed = vec![made.deposed_by(&TransactionId::unknown())],
-        5 => made.identity = Some(Attributes::default()),
-        _ => made.dependencies = vec![record("r0").addr],
+        3 => made.extras.rest = serde_json::from_str(r#"{"newer":1}"#).unwrap(),
+        4 => made.extras.deposed = vec![made.deposed_by(&TransactionId::unknown())],
+        5 => made.extras.identity = Some(Attributes::default()),
+        _ => made.dependencies = [record("r0").addr].into(),
     }
     made
 }
