@@ -93,6 +93,11 @@ pub(crate) struct Append {
     pub(crate) touched: Option<Touched>,
 }
 
+/// An [`Append`] with the answer of the state.
+#[derive(Message)]
+#[rtype(result = "Result<Option<Version>, RunError>")]
+struct Appended(Append, Result<Option<Version>, Error>);
+
 /// Ends the run.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
@@ -372,17 +377,13 @@ impl Handler<Begin> for Transaction {
 }
 
 impl Handler<Append> for Transaction {
-    type Result = ResponseActFuture<Self, Result<Option<Version>, RunError>>;
+    // Each write is a task of its own, as an actor polls all its futures whenever one wakes.
+    type Result = ResponseFuture<Result<Option<Version>, RunError>>;
 
-    fn handle(&mut self, append: Append, _: &mut Self::Context) -> Self::Result {
-        let state = self.locker.state().clone();
-        let Append {
-            write,
-            expects,
-            touched,
-        } = append;
-        let work = async move {
-            let kept = match &write {
+    fn handle(&mut self, append: Append, ctx: &mut Self::Context) -> Self::Result {
+        let (state, this) = (self.locker.state().clone(), ctx.address());
+        Box::pin(async move {
+            let kept = match &append.write {
                 Write::Put(record, version) => {
                     state.put_record(record, version.as_ref()).await.map(Some)
                 }
@@ -390,31 +391,33 @@ impl Handler<Append> for Transaction {
                     state.delete_record(address, version).await.map(|()| None)
                 }
             };
-            (kept, write)
+            let noted = this.send(Appended(append, kept)).await;
+            noted.map_err(|_| RunError::failed("the transaction ended"))?
+        })
+    }
+}
+
+impl Handler<Appended> for Transaction {
+    type Result = Result<Option<Version>, RunError>;
+
+    fn handle(&mut self, Appended(append, kept): Appended, _: &mut Self::Context) -> Self::Result {
+        let error = match kept {
+            Ok(version) => {
+                self.touched.extend(append.touched);
+                return Ok(version);
+            }
+            Err(error) => error,
         };
-        let done = work
-            .into_actor(self)
-            .map(move |(kept, write), transaction, _| match kept {
-                Ok(version) => {
-                    transaction.touched.extend(touched);
-                    Ok(version)
-                }
-                Err(error) => {
-                    let (addr, record) = match write {
-                        Write::Put(record, _) => (record.addr.clone(), Some(*record)),
-                        Write::Remove(address, _) => (address, None),
-                    };
-                    Err(transaction.recover(
-                        Refused {
-                            addr,
-                            expects,
-                            record,
-                        },
-                        &error,
-                    ))
-                }
-            });
-        Box::pin(done)
+        let (addr, record) = match append.write {
+            Write::Put(record, _) => (record.addr.clone(), Some(*record)),
+            Write::Remove(address, _) => (address, None),
+        };
+        let refused = Refused {
+            addr,
+            expects: append.expects,
+            record,
+        };
+        Err(self.recover(refused, &error))
     }
 }
 
