@@ -242,3 +242,6 @@ impl Change {
         self.action.is_change() || !self.extras.deposed.is_empty()
     }
 }
+
+#[cfg(test)]
+mod tests;
