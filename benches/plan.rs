@@ -23,6 +23,9 @@ const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
 
 const PEERS: [&str; 2] = ["tofu", "terraform"];
 
+/// The names of the state, for pravo and for the peer.
+const STATES: [&str; 2] = ["pravo.state", "terraform.tfstate"];
+
 /// How often a plan is run, unless it takes more than so many seconds.
 const RUNS: (usize, f64) = (5, 10.0);
 
@@ -72,13 +75,15 @@ fn in_a_folder(work: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
     done
 }
 
-/// Gives both programs a plugin that writes a line for each call into the file `calls`.
+/// Gives both programs a plugin that writes a line for each call into the file `calls`, if that
+/// exists.
 fn install(dir: &Path) -> Result<()> {
     let (plugin, shown) = (dir.join("terraform-provider-null"), dir.display());
-    let serve = format!("exec '{PRAVO}' plugin serve null 2>> '{shown}/calls'");
+    let log = format!("export PRAVO_LOG=pravo_bundled=trace; exec 2>> '{shown}/calls'");
+    let serve = format!("exec '{PRAVO}' plugin serve null");
     fs::write(
         &plugin,
-        format!("#!/bin/sh\nexport PRAVO_LOG=pravo_bundled=trace\n{serve}\n"),
+        format!("#!/bin/sh\nif [ -e '{shown}/calls' ]; then {log}; fi\n{serve}\n"),
     )?;
     fs::set_permissions(plugin, fs::Permissions::from_mode(0o755))?;
     let overrides = format!("dev_overrides {{ \"hashicorp/null\" = \"{shown}\" }}");
@@ -156,26 +161,40 @@ fn rows(
     Ok(calls)
 }
 
-/// What a command takes, and how often it calls the provider.
+/// What a command takes, and how often it calls the provider. The calls are counted in a run of
+/// their own, as logging them slows the plugin.
 fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, usize)> {
-    fs::write(dir.join("calls"), "")?;
-    let mut figure = once(&mut command(program, dir, words), &[0])?;
-    let calls = fs::read_to_string(dir.join("calls"))?.lines().count();
-    if words.starts_with("plan") && (!PEERS.contains(&program) || figure.seconds < RUNS.1) {
-        figure = median(RUNS.0, || Ok(()), || command(program, dir, words))?;
+    let run = || command(program, dir, words);
+    let mut figure = once(&mut run(), &[0])?;
+    if !words.starts_with("plan") {
+        let folder = dir.join(folder(program));
+        let state = STATES.iter().find(|name| folder.join(name).exists());
+        let state = state.ok_or("the apply left no state")?;
+        fs::rename(folder.join(state), folder.join("timed"))?;
+    } else if !PEERS.contains(&program) || figure.seconds < RUNS.1 {
+        figure = median(RUNS.0, || Ok(()), run)?;
     }
+    let log = dir.join("calls");
+    fs::write(&log, "")?;
+    once(&mut run(), &[0])?;
+    let calls = fs::read_to_string(&log)?.lines().count();
+    fs::remove_file(log)?;
     Ok((figure, calls))
 }
 
-fn command(program: &str, dir: &Path, words: &str) -> Command {
-    let folder = match program {
+/// The folder in which a program runs.
+fn folder(program: &str) -> &'static str {
+    match program {
         PRAVO => "pravo",
         _ if PEERS.contains(&program) => "tf",
         _ => "earlier",
-    };
+    }
+}
+
+fn command(program: &str, dir: &Path, words: &str) -> Command {
     let mut command = Command::new(program);
     command
-        .current_dir(dir.join(folder))
+        .current_dir(dir.join(folder(program)))
         .args(words.split(' '))
         .env("TF_CLI_CONFIG_FILE", dir.join("cli.tfrc"))
         .env("CHECKPOINT_DISABLE", "1")
