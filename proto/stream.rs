@@ -1,10 +1,11 @@
 //! The bytes between a host and a plugin, on either side.
 
+use bytes::Bytes;
+use http_body::Frame;
 use std::io;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tonic::transport::server::Connected;
 
 trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
@@ -18,12 +19,6 @@ impl Stream {
     pub fn new(socket: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> Self {
         Self(Box::new(socket))
     }
-}
-
-impl Connected for Stream {
-    type ConnectInfo = ();
-
-    fn connect_info(&self) {}
 }
 
 impl AsyncRead for Stream {
@@ -51,5 +46,27 @@ impl AsyncWrite for Stream {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.0).poll_shutdown(context)
+    }
+}
+
+/// A body as it arrives over HTTP/2, in the form that tonic reads.
+pub struct Received(pub h2::RecvStream);
+
+impl http_body::Body for Received {
+    type Data = Bytes;
+    type Error = h2::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
+        let frame = match ready!(self.0.poll_data(context)?) {
+            Some(data) => {
+                self.0.flow_control().release_capacity(data.len())?;
+                Some(Frame::data(data))
+            }
+            None => ready!(self.0.poll_trailers(context))?.map(Frame::trailers),
+        };
+        Poll::Ready(frame.map(Ok))
     }
 }

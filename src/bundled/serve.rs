@@ -85,16 +85,12 @@ async fn host(plugin: Plugin, environment: &Environment) -> io::Result<u8> {
         .transpose()?;
     let socket = Socket::new(environment)?;
     let ending = Ending::default();
-    let incoming = connection::accept(socket.listener()?, tls.as_ref(), life.visits());
+    let listening = (socket.listener()?, tls.as_ref());
     let services = Services::new(Arc::new(plugin), &ending);
     announce(&socket, tls.as_ref(), environment)?;
-    let server = tonic::transport::Server::builder().serve_with_incoming_shutdown(
-        services,
-        incoming,
-        ending.clone().wait(),
-    );
+    let server = connection::accept(listening, services, life.visits(), ending.clone());
     tokio::select! {
-        served = server => served.map(|()| 0).map_err(io::Error::other),
+        () = server => Ok(0),
         end = life.end(&ending) => Ok(match end {
             End::Told | End::Abandoned => 0,
             End::Terminated => TERMINATED,

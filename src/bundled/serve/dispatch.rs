@@ -8,14 +8,14 @@ use pravo_proto::health::health_server::HealthServer;
 use pravo_proto::plugin::grpc_broker_server::GrpcBrokerServer;
 use pravo_proto::plugin::grpc_controller_server::GrpcControllerServer;
 use pravo_proto::plugin::grpc_stdio_server::GrpcStdioServer;
+use pravo_proto::stream::Received;
 use pravo_proto::tfplugin5::provider_server::ProviderServer;
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
-use tonic::codegen::{BoxFuture, Service};
+use tonic::codegen::{BoxFuture, Service as _};
 
 /// The largest message, both ways, as in released plugins.
 const MAX_MESSAGE: usize = 256 << 20;
@@ -44,18 +44,12 @@ impl Services {
             health: HealthServer::new(side),
         }
     }
-}
 
-impl Service<Request<Body>> for Services {
-    type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<Response<Body>, Infallible>;
-
-    fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn call(&mut self, request: Request<Body>) -> Self::Future {
+    /// Begins a call.
+    pub(super) fn call(
+        &mut self,
+        request: Request<Received>,
+    ) -> BoxFuture<Response<Body>, Infallible> {
         let name = request.uri().path().split('/').nth(1).unwrap_or_default();
         match name {
             "tfplugin5.Provider" => {

@@ -1,18 +1,18 @@
-//! One HTTP/2 connection as the transport of tonic's calls. The channel of tonic and the client of
+//! One HTTP/2 connection as the transport of all calls. The channel of tonic and the client of
 //! hyper would each add a queue and a task to every call.
 
 use bytes::Bytes;
 use h2::RecvStream;
 use h2::client::{Connection, SendRequest};
-use http_body::{Body as _, Frame};
-use pravo_proto::stream::Stream;
+use http_body::Body as _;
+use pravo_proto::stream::{Received, Stream};
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::task::{Context, Poll, Waker, ready};
 use tonic::body::Body;
-use tonic::codegen::http::{Request, Response};
+use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::codegen::{BoxFuture, Service, StdError};
 
 /// The connection to a plugin. Copies share it.
@@ -50,6 +50,38 @@ impl Channel {
         tokio::spawn(poll_fn(move |context| driven.drive(Some(context.waker()))));
         Self { sender, wire, peer }
     }
+
+    /// Sends a request, and reads all of the answer. Answers its body and its trailers, or its
+    /// headers if it has none.
+    pub(crate) async fn exchange(
+        self,
+        head: Request<()>,
+        body: Bytes,
+    ) -> Result<(Bytes, HeaderMap), h2::Error> {
+        let (head, mut stream) = self.send(head, body).await?.into_parts();
+        let mut parts = Vec::new();
+        while let Some(part) = stream.data().await.transpose()? {
+            stream.flow_control().release_capacity(part.len())?;
+            parts.push(part);
+        }
+        let body = match &mut parts[..] {
+            [only] => std::mem::take(only),
+            parts => parts.concat().into(),
+        };
+        Ok((body, stream.trailers().await?.unwrap_or(head.headers)))
+    }
+
+    async fn send(self, head: Request<()>, body: Bytes) -> Result<Response<RecvStream>, h2::Error> {
+        let (answer, mut stream) = self.sender.ready().await?.send_request(head, false)?;
+        stream.send_data(body, true)?;
+        if let Some(wire) = self.wire.upgrade()
+            && wire.unsent.fetch_add(1, Ordering::Relaxed) + 1 >= EARLY
+        {
+            // The task hears of the end of the connection.
+            let _ = wire.drive(None);
+        }
+        answer.await
+    }
 }
 
 impl Wire {
@@ -73,7 +105,7 @@ impl Wire {
 }
 
 impl Service<Request<Body>> for Channel {
-    type Response = Response<Answer>;
+    type Response = Response<Received>;
     type Error = StdError;
     type Future = BoxFuture<Self::Response, StdError>;
 
@@ -83,54 +115,17 @@ impl Service<Request<Body>> for Channel {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        Box::pin(send(self.clone(), request))
+        Box::pin(stream(self.clone(), request))
     }
 }
 
-/// Sends a request whole. Each call to a plugin has one message, which is in memory already.
-async fn send(
-    Channel { sender, wire, .. }: Channel,
-    request: Request<Body>,
-) -> Result<Response<Answer>, StdError> {
+/// Makes a call whose answer is a stream. Its request has one message, which is in memory already.
+async fn stream(channel: Channel, request: Request<Body>) -> Result<Response<Received>, StdError> {
     let (head, mut body) = request.into_parts();
-    let mut message = Bytes::new();
+    let mut message = Vec::new();
     while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
-        let more = frame?.into_data().unwrap_or_default();
-        message = match message.is_empty() {
-            true => more,
-            false => [message, more].concat().into(),
-        };
+        message.extend(frame?.into_data().unwrap_or_default());
     }
-    let mut sender = sender.ready().await?;
-    let (answer, mut stream) = sender.send_request(Request::from_parts(head, ()), false)?;
-    stream.send_data(message, true)?;
-    if let Some(wire) = wire.upgrade()
-        && wire.unsent.fetch_add(1, Ordering::Relaxed) + 1 >= EARLY
-    {
-        // The task hears of the end of the connection.
-        let _ = wire.drive(None);
-    }
-    Ok(answer.await?.map(Answer))
-}
-
-/// The body of an answer.
-pub(crate) struct Answer(RecvStream);
-
-impl http_body::Body for Answer {
-    type Data = Bytes;
-    type Error = h2::Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
-        let frame = match ready!(self.0.poll_data(context)?) {
-            Some(data) => {
-                self.0.flow_control().release_capacity(data.len())?;
-                Some(Frame::data(data))
-            }
-            None => ready!(self.0.poll_trailers(context))?.map(Frame::trailers),
-        };
-        Poll::Ready(frame.map(Ok))
-    }
+    let answer = channel.send(Request::from_parts(head, ()), message.into());
+    Ok(answer.await?.map(Received))
 }
