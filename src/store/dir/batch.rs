@@ -25,7 +25,8 @@ const ALONE: usize = 4;
 /// The most writes of a batch. Each keeps a file open.
 const MOST: usize = 128;
 
-/// A batch grows until no write has come for this long, at most [`PAUSES`] times.
+/// A batch grows until no write has come for this long, at most [`PAUSES`] times. An empty one
+/// waits too, as writes go one by one again when it ends.
 const PAUSE: Duration = Duration::from_millis(2);
 const PAUSES: usize = 10;
 
@@ -92,7 +93,7 @@ impl Root {
         let queue = &self.batches.queue;
         for _ in 0..PAUSES {
             let before = queue.len();
-            if before == 0 || before >= MOST / 2 {
+            if before >= MOST / 2 {
                 return;
             }
             std::thread::sleep(PAUSE);
