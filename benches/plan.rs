@@ -26,7 +26,7 @@ const PEERS: [&str; 2] = ["tofu", "terraform"];
 /// The names of the state, for pravo and for the peer.
 const STATES: [&str; 2] = ["pravo.state", "terraform.tfstate"];
 
-/// How often a plan is run, unless it takes more than so many seconds.
+/// How often a command is run, unless it takes more than so many seconds.
 const RUNS: (usize, f64) = (5, 10.0);
 
 /// What is measured: its name, our words and those of the peer.
@@ -165,21 +165,34 @@ fn rows(
 /// their own, as logging them slows the plugin.
 fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, usize)> {
     let run = || command(program, dir, words);
+    let prepare = || match words.starts_with("plan") {
+        true => Ok(()),
+        false => start_anew(program, dir).map_err(|error| error.to_string()),
+    };
     let mut figure = once(&mut run(), &[0])?;
-    if !words.starts_with("plan") {
-        let folder = dir.join(folder(program));
-        let state = STATES.iter().find(|name| folder.join(name).exists());
-        let state = state.ok_or("the apply left no state")?;
-        fs::rename(folder.join(state), folder.join("timed"))?;
-    } else if !PEERS.contains(&program) || figure.seconds < RUNS.1 {
-        figure = median(RUNS.0, || Ok(()), run)?;
+    if figure.seconds < RUNS.1 {
+        figure = median(RUNS.0, prepare, run)?;
     }
+    prepare()?;
     let log = dir.join("calls");
     fs::write(&log, "")?;
     once(&mut run(), &[0])?;
     let calls = fs::read_to_string(&log)?.lines().count();
     fs::remove_file(log)?;
     Ok((figure, calls))
+}
+
+/// Moves the state of a program and the saved evaluations aside. Deleting them would slow the next
+/// run.
+fn start_anew(program: &str, dir: &Path) -> std::io::Result<()> {
+    let states = STATES.map(|name| dir.join(folder(program)).join(name));
+    for path in states.iter().chain([&dir.join("cache/evaluations")]) {
+        if path.exists() {
+            let aside = tempfile::tempdir_in(dir)?.keep();
+            fs::rename(path, aside.join("old"))?;
+        }
+    }
+    Ok(())
 }
 
 /// The folder in which a program runs.
