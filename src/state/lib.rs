@@ -27,7 +27,6 @@ pub mod output;
 pub mod outside;
 pub mod path;
 pub mod policy;
-pub mod rare;
 pub mod record;
 pub mod schema;
 
@@ -45,9 +44,9 @@ pub use number::Number;
 pub use output::{Output, OutputChanges, Outputs, Published};
 pub use outside::Outside;
 pub use path::{AttributePath, PathStep};
-pub use rare::{Rare, Usual};
 pub use record::{
-    Attributes, Deposed, Fit, Mode, Opaque, Origin, Promises, Record, RecordExtras, Revision,
+    Attributes, Deposed, Fit, Mode, Opaque, Origin, Promises, Rare, Record, RecordExtras, Revision,
+    Usual,
 };
 pub use schema::sensitive;
 pub use schema::{

@@ -2,13 +2,15 @@
 
 mod attributes;
 mod packed;
+mod rare;
 pub mod tfstate;
 
 pub use attributes::{Attributes, Opaque};
 pub use packed::Packed;
+pub use rare::{Rare, Usual};
 
 use crate::json::{Fields, Writer};
-use crate::{Address, Name, Rare, Time, TransactionId, Usual};
+use crate::{Address, Name, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
