@@ -40,10 +40,12 @@ impl Writer<'_> {
         (old, succession): (Option<&Record>, Succession),
     ) -> Result<Record, json::Error> {
         let decl = &node.decl;
-        let mut record = Record::new(decl.address.clone(), decl.mode, decl.offered.kind.clone());
-        record.origin_mut().provider = decl.offered.source.clone();
-        record.origin_mut().provider_key = decl.offered.provider_key.clone();
-        record.origin_mut().provider_version = self.estate.version(&decl.offered.source).into();
+        let offered = &decl.offered;
+        let mut record = Record::new(decl.address.clone(), decl.mode, offered.kind.clone());
+        let origin = record.origin_mut();
+        origin.provider = offered.source.clone();
+        origin.provider_key = offered.provider_key.clone();
+        origin.provider_version = self.estate.version(&offered.source).into();
         record.schema_version = node.typed.schema.version;
         record.attributes = Attributes::from_data(&object.data, &node.typed.kind)?;
         record.extras.private = Opaque::new(object.private.clone());

@@ -19,7 +19,7 @@ use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::Address;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
@@ -414,15 +414,12 @@ fn nodes(
     graph: &mut Graph<Label>,
     providers: &[ProviderDecl],
 ) -> Result<Vec<(NodeDecl, bool)>, SpecErrors> {
-    let (mut nodes, mut types) = (Vec::new(), FxHashSet::default());
+    let (mut nodes, mut types) = (Vec::new(), FxHashMap::default());
     let mut errors = check::copied_containers(view, graph, found);
     for thing in found.iter().filter(|f| f.kind.is_node()) {
         match node(view, thing, graph, providers) {
             Ok((mut node, copy)) => {
-                match types.get(&node.offered) {
-                    Some(shared) => node.offered = Arc::clone(shared),
-                    None => drop(types.insert(Arc::clone(&node.offered))),
-                }
+                node.offered = Arc::clone(types.entry(node.offered).or_insert_with_key(Arc::clone));
                 if copy && let Err(error) = check::handed_over(view, graph, thing) {
                     errors.append(error);
                 }
