@@ -165,12 +165,14 @@ fn rows(
 /// their own, as logging them slows the plugin.
 fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, usize)> {
     let run = || command(program, dir, words);
-    let prepare = || match words.starts_with("plan") {
+    let is_plan = words.starts_with("plan");
+    let prepare = || match is_plan {
         true => Ok(()),
         false => start_anew(program, dir).map_err(|error| error.to_string()),
     };
     let mut figure = once(&mut run(), &[0])?;
-    if figure.seconds < RUNS.1 {
+    // The first plan of pravo saves the evaluation, so it is never the one that counts.
+    if figure.seconds < RUNS.1 || is_plan && !PEERS.contains(&program) {
         figure = median(RUNS.0, prepare, run)?;
     }
     prepare()?;
