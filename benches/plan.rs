@@ -161,8 +161,8 @@ fn rows(
     Ok(calls)
 }
 
-/// What a command takes, and how often it calls the provider. The calls are counted in a run of
-/// their own, as logging them slows the plugin.
+/// Times a command, and counts its calls to the provider. The calls are counted in a separate run,
+/// as logging them slows the plugin.
 fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, usize)> {
     let run = || command(program, dir, words);
     let is_plan = words.starts_with("plan");

@@ -21,7 +21,7 @@ pub struct NodeDecl {
     pub offered: Arc<Offered>,
     /// Whether it says which existing object it is: `$import`.
     pub imports: bool,
-    /// Where it is declared.
+    /// The position of its declaration.
     pub position: Option<Position>,
     /// The fields that most nodes leave empty.
     pub extras: Rare<NodeExtras>,
@@ -77,7 +77,7 @@ pub struct ProviderDecl {
     pub source: String,
     /// `$version`: a constraint on the provider's version, where it is set.
     pub version: Option<String>,
-    /// Where it is declared.
+    /// The position of its declaration.
     pub position: Option<Position>,
 }
 
@@ -90,7 +90,7 @@ pub struct OutputDecl {
     pub sensitive: bool,
     /// The nodes its value reads, sorted.
     pub dependencies: Vec<Address>,
-    /// Where it is declared.
+    /// The position of its declaration.
     pub position: Option<Position>,
 }
 
@@ -103,7 +103,7 @@ pub struct TransientDecl {
     pub what: Transient,
     /// The nodes that it reads, sorted.
     pub dependencies: Vec<Address>,
-    /// Where it is declared.
+    /// The position of its declaration.
     pub position: Option<Position>,
 }
 

@@ -191,7 +191,7 @@ pub struct Origin {
 /// The fields of a [`Record`] that many records do not have.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RecordExtras {
-    /// What the provider keeps with the object.
+    /// The provider's private data for the object.
     pub private: Option<Opaque>,
     /// The digest of where the provider instance points.
     pub provider_config: Option<String>,

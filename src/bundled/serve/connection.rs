@@ -23,7 +23,7 @@ use tonic::codegen::http::{Request, Response};
 /// How long to wait after a connection could not be accepted, as when there are too many files.
 const RECOVERY: Duration = Duration::from_millis(100);
 
-/// How many bytes a host may send before they are read, in one call and in all.
+/// The most unread bytes that a host may send, in one call and in all.
 const WINDOW: u32 = 1 << 20;
 
 /// Serves the connections to a listener until the end is told and their calls are answered. One

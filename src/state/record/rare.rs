@@ -6,7 +6,7 @@ use std::ops::{Deref, DerefMut};
 
 /// A group of fields with a value that it has most of the time.
 pub trait Usual: Clone + PartialEq + 'static {
-    /// That value.
+    /// The value that [`Rare`] keeps without an allocation.
     const USUAL: &'static Self;
 }
 
