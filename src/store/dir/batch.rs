@@ -23,10 +23,13 @@ const FIRST: usize = 128;
 const ALONE: usize = 4;
 
 /// The most writes of a batch. Each keeps a file open.
-const MOST: usize = 128;
+const MOST: usize = 256;
 
-/// A batch grows until no write has come for this long, at most [`PAUSES`] times. An empty one
-/// waits too, as writes go one by one again when it ends.
+/// How long writes go on in batches after one that had more than [`ALONE`]. A gap between two
+/// writes would else send the next ones to the disk one by one, which slows all that follow.
+const LULL: Duration = Duration::from_millis(100);
+
+/// A batch grows until no write has come for this long, at most [`PAUSES`] times.
 const PAUSE: Duration = Duration::from_millis(2);
 const PAUSES: usize = 10;
 
@@ -52,6 +55,14 @@ pub(super) struct Batches {
     pub(super) alone: AtomicUsize,
     /// No batch is begun before this moment.
     paused_until: Mutex<Option<Instant>>,
+    /// Until this moment batches are made without a look at [`Batches::alone`].
+    busy_until: Mutex<Option<Instant>>,
+}
+
+impl Batches {
+    fn are_busy(&self) -> bool {
+        lock(&self.busy_until).is_some_and(|until| Instant::now() < until)
+    }
 }
 
 impl Root {
@@ -60,18 +71,16 @@ impl Root {
         let batches = &self.batches;
         let is_due = |until: Instant| until <= Instant::now();
         batches.count.fetch_add(1, Ordering::Relaxed) >= FIRST
-            && (batches.queue.has_worker() || batches.alone.load(Ordering::Relaxed) >= ALONE)
+            && (batches.are_busy()
+                || batches.queue.has_worker()
+                || batches.alone.load(Ordering::Relaxed) >= ALONE)
             && lock(&batches.paused_until).is_none_or(is_due)
             && self.is_local()
     }
 
     /// How many writes fill a batch, while batches are made.
     pub(super) fn writes_at_once(&self) -> usize {
-        if self.batches.queue.has_worker() {
-            MOST
-        } else {
-            0
-        }
+        if self.batches.are_busy() { MOST } else { 0 }
     }
 
     /// Writes what waits, until nothing does.
@@ -81,6 +90,9 @@ impl Root {
             let Some(batch) = self.batches.queue.next_batch(MOST) else {
                 return;
             };
+            if batch.len() > ALONE {
+                *lock(&self.batches.busy_until) = Some(Instant::now() + LULL);
+            }
             let (puts, callers): (Vec<Put>, Vec<_>) = batch.into_iter().unzip();
             for (caller, written) in callers.into_iter().zip(self.write_batch(&puts)) {
                 // A caller that went away needs no answer.
@@ -93,7 +105,7 @@ impl Root {
         let queue = &self.batches.queue;
         for _ in 0..PAUSES {
             let before = queue.len();
-            if before >= MOST / 2 {
+            if before == 0 || before >= MOST / 2 {
                 return;
             }
             std::thread::sleep(PAUSE);

@@ -144,6 +144,13 @@ async fn many_writes_at_once_share_their_syncs() {
     assert_eq!(place.list("resources/").await.unwrap().len(), 601);
     let has_batches = seen.lock().unwrap().contains(&"sync all");
     assert_eq!(has_batches, place.0.is_local());
+    // Batches end some time after the last one, and a write by itself begins none.
+    while place.writes_at_once() > 0 || place.0.batches.queue.has_worker() {
+        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+    }
+    seen.lock().unwrap().clear();
+    done(place.create("one", Vec::new(), Lasting::Always).await);
+    assert!(!seen.lock().unwrap().contains(&"sync all"));
 }
 
 #[tokio::test]
