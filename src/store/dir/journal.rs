@@ -60,10 +60,14 @@ impl Journal for DirJournal {
         };
         if self.0.queue.push(line, 1) {
             let open = Arc::clone(&self.0);
-            tokio::task::spawn_blocking(move || {
-                while let Some(lines) = open.queue.next_batch(usize::MAX) {
-                    open.write(lines);
-                }
+            tokio::spawn(async move {
+                // Lets the tasks that are ready add their lines first.
+                tokio::task::yield_now().await;
+                tokio::task::spawn_blocking(move || {
+                    while let Some(lines) = open.queue.next_batch(usize::MAX) {
+                        open.write(lines);
+                    }
+                });
             });
         }
         Box::pin(answered(answer))
@@ -83,11 +87,8 @@ impl Journal for DirJournal {
 
 impl Open {
     fn write(&self, lines: Vec<Line>) {
-        let holds = |line: &Line| {
-            let (key, version) = &line.needs;
-            let found = self.root.get(key);
-            found.is_ok_and(|found| found.is_some_and(|found| found.version == *version))
-        };
+        let mut last = None;
+        let holds = |line: &Line| self.root.has_version(&line.needs, &mut last);
         let (taken, refused): (Vec<Line>, Vec<Line>) = lines.into_iter().partition(holds);
         let text: String = taken.iter().flat_map(|line| [&line.text, "\n"]).collect();
         let written = self.write_through(&text);

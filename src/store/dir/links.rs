@@ -4,11 +4,10 @@
 //! An object that meets any obstacle is left as it is, for the calls that take one object.
 
 use super::blocking::{Root, read, version_of};
-use super::swap::{self, Swap};
-use super::unnamed;
+use super::{swap, unnamed};
 use crate::Version;
-use std::fs::File;
-use std::sync::Arc;
+use std::fs::{self, File, Metadata};
+use std::path::Path;
 
 impl Root {
     /// Makes objects in one folder. Answers the version of each that it made.
@@ -25,34 +24,59 @@ impl Root {
 
     /// Deletes the objects that are names of one file with that version. Answers for each key
     /// whether it did.
+    ///
+    /// The lock on that file stands for the swap files of all its names, as [`Swap::finds`] waits
+    /// for it.
+    ///
+    /// [`Swap::finds`]: super::swap::Swap::finds
     pub(super) fn delete_alike(&self, keys: &[String], version: &Version) -> Vec<bool> {
         let mut held = None;
         let delete = |key: &String| {
+            let target = self.path_of(key);
             if held.is_none() {
-                held = self.hold_file(key, version);
+                held = Opened::at(&target)
+                    .filter(|opened| opened.version == *version && opened.file.try_lock().is_ok());
             }
-            held.as_ref().is_some_and(|file| self.unlink(key, file))
+            held.as_ref().is_some_and(|held| held.is_at(&target))
+                && self.step("unlink").is_ok()
+                && fs::remove_file(target).is_ok()
         };
         keys.iter().map(delete).collect()
     }
 
-    /// Opens and locks the file of an object, if it has that version.
-    fn hold_file(&self, key: &str, version: &Version) -> Option<Arc<File>> {
-        let file = File::open(self.path_of(key)).ok()?;
-        let is_it = version_of(&read(&file).ok()?) == *version;
-        (is_it && file.try_lock().is_ok()).then(|| Arc::new(file))
+    /// Whether the object of a key has a version. `last` keeps the file that was read last, so that
+    /// its other names are not read again.
+    pub(super) fn has_version(
+        &self,
+        (key, version): &(String, Version),
+        last: &mut Option<Opened>,
+    ) -> bool {
+        let target = self.path_of(key);
+        if !last.as_ref().is_some_and(|last| last.is_at(&target)) {
+            *last = Opened::at(&target);
+        }
+        last.as_ref().is_some_and(|last| last.version == *version)
+    }
+}
+
+/// The file of an object. While it is open no other file gets its inode.
+pub(super) struct Opened {
+    file: File,
+    metadata: Metadata,
+    version: Version,
+}
+
+impl Opened {
+    fn at(path: &Path) -> Option<Self> {
+        let file = File::open(path).ok()?;
+        Some(Self {
+            metadata: file.metadata().ok()?,
+            version: version_of(&read(&file).ok()?),
+            file,
+        })
     }
 
-    /// Deletes an object if it is a name of a locked file; whether it did.
-    fn unlink(&self, key: &str, file: &Arc<File>) -> bool {
-        let target = self.path_of(key);
-        let Some(swap) = Swap::hold_as(self, target.clone(), Arc::clone(file)) else {
-            return false;
-        };
-        let unlink = |swap: &mut Swap<'_>| match swap::is_at(file, &target) {
-            true => swap.unlink().map(|()| true),
-            false => Ok(false),
-        };
-        swap.run(unlink).unwrap_or(false)
+    fn is_at(&self, path: &Path) -> bool {
+        swap::is_named(&self.metadata, path)
     }
 }

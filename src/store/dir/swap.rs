@@ -5,11 +5,10 @@ use super::blocking::{Root, read, version_of};
 use super::{owner, sync, unnamed};
 use crate::Version;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File, Metadata, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How names of swap files end.
@@ -23,7 +22,10 @@ pub(super) struct Swap<'a> {
     root: &'a Root,
     target: PathBuf,
     path: PathBuf,
-    file: Arc<File>,
+    file: File,
+    /// The file of the object once it was looked at, with a shared lock on it.
+    found: Option<File>,
+    patience: Duration,
     /// The file has the name that it is for, and not its own any more.
     is_renamed: bool,
 }
@@ -49,7 +51,9 @@ impl<'a> Swap<'a> {
         Ok(Self {
             root,
             target,
-            file: Arc::new(hold(&path, patience)?),
+            file: hold(&path, patience)?,
+            found: None,
+            patience,
             path,
             is_renamed: false,
         })
@@ -60,17 +64,14 @@ impl<'a> Swap<'a> {
     pub(super) fn hold_linked(root: &'a Root, target: PathBuf) -> Option<Self> {
         let file = File::open(&target).ok()?;
         file.try_lock().ok()?;
-        Self::hold_as(root, target, Arc::new(file))
-    }
-
-    /// As [`Swap::hold_linked`], with a file that this process has locked.
-    pub(super) fn hold_as(root: &'a Root, target: PathBuf, file: Arc<File>) -> Option<Self> {
         let path = swap_path(&target);
         unnamed::link(&file, &path)?.then_some(Self {
             root,
             target,
             path,
             file,
+            found: None,
+            patience: PATIENCE,
             is_renamed: false,
         })
     }
@@ -90,12 +91,32 @@ impl<'a> Swap<'a> {
         Ok(())
     }
 
-    /// Whether the object has that version.
-    pub(super) fn finds(&self, version: &Version) -> io::Result<bool> {
-        match File::open(&self.target).and_then(|file| read(&file)) {
-            Ok(bytes) => Ok(version_of(&bytes) == *version),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
-            Err(error) => Err(error),
+    /// Whether the object has that version. If so it stays until the swap ends: on a local disk a
+    /// shared lock on its file keeps [`Root::delete_alike`] away, which holds no swap file.
+    pub(super) fn finds(&mut self, version: &Version) -> io::Result<bool> {
+        let mut wait = Wait::new(self.patience);
+        loop {
+            let file = match File::open(&self.target) {
+                Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+                opened => opened?,
+            };
+            let is_it = version_of(&read(&file)?) == *version;
+            // Network mounts treat a file that is replaced while it is open in ways of their own.
+            if !is_it || !self.root.is_local() {
+                return Ok(is_it);
+            }
+            let is_locked = match file.try_lock_shared() {
+                Ok(()) => true,
+                // A swap file that is a second name of the object has locked it already.
+                Err(TryLockError::WouldBlock) => is_same(&file.metadata()?, &self.file.metadata()?),
+                Err(TryLockError::Error(error)) => return Err(error),
+            };
+            let held = file.metadata()?;
+            if is_locked && fs::metadata(&self.target).is_ok_and(|named| is_same(&held, &named)) {
+                self.found = Some(file);
+                return Ok(true);
+            }
+            wait.pause()?;
         }
     }
 
@@ -183,8 +204,7 @@ fn swap_path(target: &Path) -> PathBuf {
 /// Makes the swap file and locks it. One that is there is waited for while a process holds it, and
 /// else removed: it may be another name of the very file that is to be changed.
 fn hold(path: &Path, patience: Duration) -> io::Result<File> {
-    let started = Instant::now();
-    let mut pause = Duration::from_millis(1);
+    let mut wait = Wait::new(patience);
     loop {
         match make(path) {
             Ok(file) => match file.try_lock() {
@@ -198,11 +218,32 @@ fn hold(path: &Path, patience: Duration) -> io::Result<File> {
             Err(_) if is_leftover(path) => continue,
             Err(_) => {}
         }
-        if started.elapsed() >= patience {
+        wait.pause()?;
+    }
+}
+
+/// A wait for another process, in pauses that grow.
+struct Wait {
+    until: Instant,
+    pause: Duration,
+}
+
+impl Wait {
+    fn new(patience: Duration) -> Self {
+        Self {
+            until: Instant::now() + patience,
+            pause: Duration::from_millis(1),
+        }
+    }
+
+    /// Sleeps, or fails with `TimedOut` when the time is over.
+    fn pause(&mut self) -> io::Result<()> {
+        if Instant::now() >= self.until {
             return Err(ErrorKind::TimedOut.into());
         }
-        std::thread::sleep(pause);
-        pause = (pause * 2).min(Duration::from_millis(20));
+        std::thread::sleep(self.pause);
+        self.pause = (self.pause * 2).min(Duration::from_millis(20));
+        Ok(())
     }
 }
 
@@ -230,9 +271,15 @@ pub(super) fn is_leftover(path: &Path) -> bool {
 }
 
 /// Whether the name still means the file that was opened by it.
-pub(super) fn is_at(file: &File, path: &Path) -> bool {
-    let (Ok(held), Ok(named)) = (file.metadata(), fs::symlink_metadata(path)) else {
-        return false;
-    };
-    (held.dev(), held.ino()) == (named.dev(), named.ino())
+fn is_at(file: &File, path: &Path) -> bool {
+    file.metadata().is_ok_and(|held| is_named(&held, path))
+}
+
+/// Whether a path is a name of an open file.
+pub(super) fn is_named(held: &Metadata, path: &Path) -> bool {
+    fs::symlink_metadata(path).is_ok_and(|named| is_same(held, &named))
+}
+
+fn is_same(one: &Metadata, other: &Metadata) -> bool {
+    (one.dev(), one.ino()) == (other.dev(), other.ino())
 }

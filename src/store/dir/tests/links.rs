@@ -1,6 +1,7 @@
 //! Objects that share a file, and reads of many objects.
 
 use super::*;
+use std::time::Duration;
 
 const KEYS: [&str; 4] = ["locks/a", "locks/b", "locks/c", "locks/d"];
 
@@ -53,15 +54,75 @@ fn an_object_that_was_replaced_or_is_being_changed_is_not_deleted_with_the_other
     };
     let version = root.create_alike(&keys(), b"own").remove(0).unwrap();
     done(root.replace("locks/c", b"taken", &version, Lasting::Always));
-    let changed = root.path_of("locks/d");
-    let deleted = swap::under(&root, changed, |_| Ok(root.delete_alike(&keys(), &version)));
-    assert_eq!(deleted.unwrap(), [true, false, false, false]);
-    assert_eq!(texts(&root), ["", "other", "taken", "own"]);
+    let deleted = swap::under(&root, root.path_of("locks/d"), |swap| {
+        assert!(swap.finds(&version)?);
+        Ok(root.delete_alike(&keys(), &version))
+    });
+    assert_eq!(deleted.unwrap(), [false; 4]);
+    assert_eq!(
+        root.delete_alike(&keys(), &version),
+        [true, false, false, true]
+    );
+    assert_eq!(texts(&root), ["", "other", "taken", ""]);
+}
+
+#[test]
+fn no_object_is_changed_in_the_middle_of_a_shared_delete() {
+    let folder = tempfile::tempdir().unwrap();
+    let (Some(mut deleter), other) = (with_other(folder.path()), root(folder.path())) else {
+        return;
+    };
+    other.prepare().unwrap();
+    let version = deleter.create_alike(&keys(), b"own").remove(0).unwrap();
+    let own = version.clone();
+    deleter.probe = Some(Arc::new(move |_| {
+        let swap = swap::Swap::hold(&other, other.path_of("locks/d"), Duration::ZERO).unwrap();
+        let refused = swap.run(|swap| swap.finds(&own)).unwrap_err();
+        assert_eq!(refused.kind(), io::ErrorKind::TimedOut);
+        Ok(())
+    }));
+    let deleted = deleter.delete_alike(&keys(), &version);
+    assert_eq!(deleted, [true, false, true, true]);
+}
+
+#[test]
+fn of_a_shared_delete_and_a_replacement_at_once_one_succeeds() {
+    for _ in 0..200 {
+        let folder = tempfile::tempdir().unwrap();
+        let Some(root) = with_other(folder.path()) else {
+            return;
+        };
+        let version = root.create_alike(&keys(), b"own").remove(0).unwrap();
+        let (deleted, written) = std::thread::scope(|scope| {
+            let delete = scope.spawn(|| root.delete_alike(&keys(), &version));
+            let written = root.replace("locks/d", b"taken", &version, Lasting::ForNow);
+            (delete.join().unwrap(), written.unwrap())
+        });
+        assert_eq!(deleted[3], written == Written::Refused);
+        assert_eq!(texts(&root)[3], if deleted[3] { "" } else { "taken" });
+    }
+}
+
+#[test]
+fn each_name_is_checked_for_its_own_version() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(root) = with_other(folder.path()) else {
+        return;
+    };
+    let version = root.create_alike(&keys(), b"own").remove(0).unwrap();
+    assert!(root.delete("locks/c", &version).unwrap());
+    let mut last = None;
+    let names = ["a", "d", "b", "a", "c", "d"];
+    let found = names.map(|name| {
+        let needs = (format!("locks/{name}"), version.clone());
+        root.has_version(&needs, &mut last)
+    });
+    assert_eq!(found, [true, true, false, true, false, true]);
 }
 
 #[test]
 fn any_step_of_a_shared_delete_may_be_the_last() {
-    for step in 0..6 {
+    for step in 0..3 {
         let folder = tempfile::tempdir().unwrap();
         let Some(mut dying) = with_other(folder.path()) else {
             return;
