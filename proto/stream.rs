@@ -1,5 +1,7 @@
 //! The bytes between a host and a plugin, on either side.
 
+mod socket;
+
 use bytes::Bytes;
 use http_body::Frame;
 use std::io;
@@ -18,6 +20,14 @@ impl Stream {
     /// Wraps a socket.
     pub fn new(socket: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> Self {
         Self(Box::new(socket))
+    }
+
+    /// Wraps a Unix socket.
+    ///
+    /// # Errors
+    /// Fails if the runtime can't watch the socket.
+    pub fn unix(socket: tokio::net::UnixStream) -> io::Result<Self> {
+        socket::Socket::new(socket).map(Self::new)
     }
 }
 

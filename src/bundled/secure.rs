@@ -73,7 +73,9 @@ impl Draws {
 /// # Errors
 /// That the system has no randomness to give.
 pub(crate) fn decimal() -> Result<String, Fault> {
-    Ok((Draws::default().next()? >> 1).to_string())
+    let mut drawn = [0; 8];
+    fill(&mut drawn)?;
+    Ok((u64::from_be_bytes(drawn) >> 1).to_string())
 }
 
 fn fill(bytes: &mut [u8]) -> Result<(), Fault> {

@@ -10,6 +10,7 @@ mod connection;
 mod dispatch;
 mod life;
 mod provider;
+mod schedule;
 mod side;
 mod socket;
 mod wire;
@@ -65,6 +66,7 @@ fn run(name: &str, environment: &Environment) -> Result<u8, String> {
         let names = crate::names().join(", ");
         format!("There is no bundled plugin {name:?}; there are {names}.")
     })?;
+    schedule::spare_host();
     // Calls that take time have threads of their own; a second one for the wire only adds wake-ups.
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -58,9 +58,10 @@ pub(super) async fn accept(
 }
 
 async fn proven(socket: UnixStream, acceptor: Option<TlsAcceptor>) -> std::io::Result<Stream> {
+    let socket = Stream::unix(socket)?;
     Ok(match acceptor {
         Some(acceptor) => Stream::new(acceptor.accept(socket).await?),
-        None => Stream::new(socket),
+        None => socket,
     })
 }
 

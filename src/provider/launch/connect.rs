@@ -41,7 +41,7 @@ async fn open(place: Place, tls: Option<TlsConnector>) -> io::Result<(Stream, Op
             let socket = UnixStream::connect(path).await?;
             let peer = socket.peer_cred().ok().and_then(|peer| peer.pid());
             (
-                Stream::new(socket),
+                Stream::unix(socket)?,
                 peer.and_then(|pid| pid.try_into().ok()),
             )
         }
