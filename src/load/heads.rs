@@ -44,24 +44,57 @@ impl Head {
 /// The heads of all files of the language in a directory, sorted by name; none if it cannot be
 /// read. Files that cannot be read are left out: loading says why.
 pub fn heads(disk: &Disk, dir: &Path) -> Vec<Head> {
-    let mut ev = Evaluator::new(std::sync::Arc::new(pravo_cue::builtin::StandardLibrary));
+    parse_all(&files(disk, dir))
+}
+
+/// As [`heads`], but parses the files on another thread while some work is done on this one.
+pub fn heads_beside<T>(disk: &Disk, dir: &Path, work: impl FnOnce() -> T) -> (Vec<Head>, T) {
+    let files = files(disk, dir);
+    let parse = || parse_all(&files);
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().spawn_scoped(scope, parse);
+        let done = work();
+        match thread.map(|thread| thread.join()) {
+            Ok(Ok(heads)) => (heads, done),
+            Ok(Err(panic)) => std::panic::resume_unwind(panic),
+            Err(_) => (parse(), done),
+        }
+    })
+}
+
+/// A file that is not parsed yet.
+struct Unparsed {
+    name: String,
+    path: String,
+    bytes: Vec<u8>,
+}
+
+fn files(disk: &Disk, dir: &Path) -> Vec<Unparsed> {
     let names = disk.files(dir).unwrap_or_default().known;
     let dir = path::clean(&dir.to_string_lossy());
-    names
-        .into_iter()
-        .filter(|n| n.ends_with(".cue"))
-        .filter_map(|name| head(disk, &mut ev, &dir, name))
+    let read = |name: String| {
+        let path = path::join(&dir, &name);
+        let bytes = disk.bytes(&path).ok()?;
+        Some(Unparsed { name, path, bytes })
+    };
+    let names = names.into_iter().filter(|name| name.ends_with(".cue"));
+    names.filter_map(read).collect()
+}
+
+fn parse_all(files: &[Unparsed]) -> Vec<Head> {
+    let mut ev = Evaluator::new(std::sync::Arc::new(pravo_cue::builtin::StandardLibrary));
+    files
+        .iter()
+        .filter_map(|file| head(&mut ev, file))
         .collect()
 }
 
-fn head(disk: &Disk, ev: &mut Evaluator, dir: &str, name: String) -> Option<Head> {
-    let full = path::join(dir, &name);
-    let bytes = disk.bytes(&full).ok()?;
-    let decoded = decode(&bytes);
+fn head(ev: &mut Evaluator, Unparsed { name, path, bytes }: &Unparsed) -> Option<Head> {
+    let decoded = decode(bytes);
     let text = decoded.text.replace("\r\n", "\n");
     // What such a file says of itself may not be what it was meant to say.
     let garbled = decoded.bad.is_some() || text.contains('\r');
-    let source = file::parse(ev, &full, text, &module::newest()).ok()?;
+    let source = file::parse(ev, path, text, &module::newest()).ok()?;
     // A file with a condition may take no part.
     let versions = match source.conditions.is_empty() {
         true => asked::versions(&source.tree, &ev.names),
@@ -70,8 +103,8 @@ fn head(disk: &Disk, ev: &mut Evaluator, dir: &str, name: String) -> Option<Head
     let imports = source.tree.imports();
     let imports = imports.filter_map(|(_, s)| unquote_string(source.tree.text(s.path)).ok());
     Some(Head {
-        name,
-        bytes,
+        name: name.clone(),
+        bytes: bytes.clone(),
         package: source.package.clone(),
         imports: imports.collect(),
         versions,

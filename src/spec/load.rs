@@ -49,10 +49,12 @@ impl Specification {
         options: &LoadOptions,
         member_of: Option<MemberOf>,
     ) -> Result<Self, SpecErrors> {
-        let heads = pravo_load::heads(disk, &options.root);
-        one_package(&heads)?;
         let mut ev = Evaluator::new(Arc::new(StandardLibrary));
-        let (package, set) = package(&mut ev, disk, options, (member_of, Omitted::default()))?;
+        let (heads, loaded) = pravo_load::heads_beside(disk, &options.root, || {
+            package(&mut ev, disk, options, (member_of, Omitted::default()))
+        });
+        one_package(&heads)?;
+        let (package, set) = loaded?;
         let mut view = view(ev, package, options);
         if disk.is_watching() {
             view.contents = Contents::of(&set, &mut view.ev);
