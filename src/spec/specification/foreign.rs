@@ -23,8 +23,21 @@ impl Specification {
 /// A warning for each text of a configuration that refers to a node in that syntax.
 pub fn foreign_references(config: &Data, is_node: &dyn Fn(&Address) -> bool) -> Vec<Diagnostic> {
     let mut found = Vec::new();
-    find(config, &mut AttributePath::default(), is_node, &mut found);
+    if may_refer(config) {
+        find(config, &mut AttributePath::default(), is_node, &mut found);
+    }
     found
+}
+
+/// Whether any text has a dollar sign. Most have none, and need no paths then.
+fn may_refer(data: &Data) -> bool {
+    match data {
+        Data::String(text) => text.contains('$'),
+        Data::List(items) => items.iter().any(may_refer),
+        Data::Map(entries) => entries.iter().any(|(_, value)| may_refer(value)),
+        Data::Dynamic(_, value) => may_refer(value),
+        Data::Null | Data::Bool(_) | Data::Number(_) | Data::Unknown => false,
+    }
 }
 
 /// The path ends at a list: the order of a set is not the one in which it is written.
