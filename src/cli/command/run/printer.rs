@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 const FRAME: Duration = Duration::from_millis(200);
 
 /// How long events gather after one was shown. Waking this thread for each would slow the engine.
-const PAUSE: Duration = Duration::from_millis(2);
+const PAUSE: Duration = Duration::from_millis(10);
 
 pub(super) struct Printer {
     screen: Screen,
@@ -55,15 +55,15 @@ impl Printer {
             select! {
                 recv(events) -> event => match event {
                     Ok(event) => {
-                        self.show(&event);
+                        self.show_all([event]);
                         std::thread::sleep(PAUSE);
-                        events.try_iter().take(events.len()).for_each(|event| self.show(&event));
+                        self.show_all(events.try_iter().take(events.len()));
                     }
                     Err(_) => break,
                 },
                 recv(frames) -> _ => self.draw(),
                 recv(asked) -> answer => {
-                    events.try_iter().for_each(|event| self.show(&event));
+                    self.show_all(events.try_iter());
                     self.erase();
                     match answer {
                         // Whoever asked and went away needs no answer.
@@ -76,6 +76,15 @@ impl Printer {
         self.erase();
     }
 
+    /// Prints some events, and draws the live view once below them.
+    fn show_all(&mut self, events: impl IntoIterator<Item = Event>) {
+        let was_drawn = self.drawn;
+        events.into_iter().for_each(|event| self.show(&event));
+        if was_drawn && !self.drawn {
+            self.draw();
+        }
+    }
+
     fn show(&mut self, event: &Event) {
         self.follow(event);
         if let Some(live) = &mut self.live
@@ -83,7 +92,6 @@ impl Printer {
         {
             return;
         }
-        let was_drawn = self.drawn;
         self.erase();
         if self.verbose
             && let Some(line) = progress::verbose(event)
@@ -104,9 +112,6 @@ impl Printer {
         } else if let Some(line) = progress::line(event) {
             self.screen.progress(&line);
             self.printed = true;
-        }
-        if was_drawn {
-            self.draw();
         }
     }
 
