@@ -8,12 +8,15 @@ use pravo_spec::{
     Age, AttributeReads, NodeDecl, Offered, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
     Recorded, Settings, SpecErrors,
 };
-use pravo_state::{Address, Attributes, Data, Mode, Name, Origin, Record, Schema, Time, hash};
+use pravo_state::{Address, Attributes, Data, Mode, Origin, Record, Schema, Time, hash};
 use pravo_store::{Kept, Records, Version};
 use std::sync::{Arc, OnceLock};
 
 /// The source of the provider.
 pub const SOURCE: &str = "example.com/bench/instant";
+
+/// The key of its instance.
+const KEY: &str = "instant";
 
 /// Gives the earlier nodes that a node depends on.
 pub type Shape = fn(usize) -> Vec<usize>;
@@ -79,6 +82,7 @@ impl Estate {
         let origin = Arc::new(Origin {
             kind: KIND.into(),
             provider: SOURCE.into(),
+            provider_key: KEY.into(),
             ..Origin::default()
         });
         let record = |address: &Address| Kept {
@@ -121,7 +125,7 @@ impl Specified for Estate {
 
     fn providers(&self) -> Vec<ProviderDecl> {
         vec![ProviderDecl {
-            key: String::new(),
+            key: KEY.to_owned(),
             address: Address::parse("$instant").unwrap(),
             source: SOURCE.into(),
             version: None,
@@ -133,7 +137,7 @@ impl Specified for Estate {
         let offered = Arc::new(Offered {
             kind: KIND.into(),
             source: SOURCE.into(),
-            provider_key: Name::default(),
+            provider_key: KEY.into(),
         });
         let node = |address: &Address| NodeDecl {
             address: address.clone(),
