@@ -20,6 +20,11 @@ use tokio::sync::oneshot;
 #[rtype(result = "Result<Arc<dyn Plugin>, Problem>")]
 pub(crate) struct Ready;
 
+/// Gives the plugin if it runs already.
+#[derive(Message)]
+#[rtype(result = "Option<Arc<dyn Plugin>>")]
+pub(crate) struct Running;
+
 /// Asks the process to cut short what it is doing. Sent once, at an interrupt.
 #[derive(Message)]
 #[rtype(result = "()")]
@@ -139,6 +144,21 @@ impl Provider {
         self.started = Some(started);
     }
 
+    /// Gives a node the plugin, or why there is none, unless the first process has yet to start.
+    fn serve(&mut self, ctx: &mut Context<Self>) -> Option<Started> {
+        let started = self.started.clone()?;
+        if let Ok(plugin) = &started
+            && self.is_worn(plugin.as_ref())
+        {
+            self.start_process(ctx);
+        }
+        let unused = self.unused();
+        if !unused.is_empty() {
+            ctx.spawn(close(unused).into_actor(self));
+        }
+        Some(started)
+    }
+
     /// Counts a node. Answers whether another process is to take the place of this one.
     fn is_worn(&mut self, plugin: &dyn Plugin) -> bool {
         self.served += 1;
@@ -195,16 +215,7 @@ impl Handler<Ready> for Provider {
     type Result = Response<Started>;
 
     fn handle(&mut self, _: Ready, ctx: &mut Self::Context) -> Self::Result {
-        if let Some(started) = self.started.clone() {
-            if let Ok(plugin) = &started
-                && self.is_worn(plugin.as_ref())
-            {
-                self.start_process(ctx);
-            }
-            let unused = self.unused();
-            if !unused.is_empty() {
-                ctx.spawn(close(unused).into_actor(self));
-            }
+        if let Some(started) = self.serve(ctx) {
             return Response::reply(started);
         }
         let (answer, waiting) = oneshot::channel();
@@ -219,6 +230,14 @@ impl Handler<Ready> for Provider {
                 ))
             })
         })
+    }
+}
+
+impl Handler<Running> for Provider {
+    type Result = Option<Arc<dyn Plugin>>;
+
+    fn handle(&mut self, _: Running, ctx: &mut Self::Context) -> Self::Result {
+        self.serve(ctx)?.ok()
     }
 }
 

@@ -336,7 +336,6 @@ fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
         events,
         parallelism: permits,
         permits: Arc::new(Semaphore::new(permits)),
-        way: tokio::sync::Mutex::default(),
         root,
         halt: Rc::new(Halt::default()),
         providers: RefCell::default(),

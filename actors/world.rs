@@ -40,8 +40,6 @@ pub(crate) struct World {
     /// Operations at once, and the permits for them.
     pub(crate) parallelism: usize,
     pub(crate) permits: Arc<Semaphore>,
-    /// Held by the node that gives way at the moment.
-    pub(crate) way: tokio::sync::Mutex<()>,
     pub(crate) root: PathBuf,
     pub(crate) halt: Rc<Halt>,
     pub(crate) providers: RefCell<Providers>,
@@ -118,15 +116,6 @@ impl World {
             records,
             took: started.elapsed(),
         })
-    }
-
-    /// Lets calls to providers go first while all permits are taken. Nodes pass here one at a time,
-    /// with a look at the sockets in between, so their work is done while the plugins answer.
-    pub(crate) async fn give_way(&self) {
-        if self.permits.available_permits() == 0 {
-            let _turn = self.way.lock().await;
-            tokio::task::yield_now().await;
-        }
     }
 
     /// Asks the evaluator.

@@ -4,6 +4,7 @@
 mod change;
 mod clear;
 mod keep;
+mod prepare;
 
 use super::plan::name_places;
 use crate::estate::Declared;
@@ -158,9 +159,6 @@ pub(crate) enum Stopped {
     NotStarted,
 }
 
-/// A configuration and its hash, or its error, if it was evaluated before the permit came.
-type Ahead = Option<Result<(pravo_state::Data, String), Stopped>>;
-
 /// One step while it runs.
 struct Run<'a> {
     world: &'a World,
@@ -217,24 +215,12 @@ impl Run<'_> {
             .map_err(Stopped::Whole)
     }
 
-    /// Evaluates the configuration of an object that is to be made, if that takes no call to a
-    /// provider. An error is kept for the turn of the node.
-    async fn evaluate_ahead(&self, node: Option<&Declared>) -> Ahead {
-        let action = self.work.subject.change.action;
-        let makes = matches!(action, Action::Create | Action::Update | Action::Replace);
-        let needs_no_call = self.world.estate.transients.list.is_empty();
-        let node = node.filter(|_| makes && self.work.part == Part::Make && needs_no_call)?;
-        self.world.give_way().await;
-        Some(self.desired(node).await)
-    }
-
     async fn carry_out(&mut self) -> Result<(), Stopped> {
         let place = self.world.estate.place(self.address);
         let change = Arc::clone(&self.work.subject.change);
         let estate = Arc::clone(&self.world.estate);
         let declared: Option<&Declared> = place.map(|place| &estate.nodes[place]);
-        let ahead = self.evaluate_ahead(declared).await;
-        self.permit = self.world.permits.acquire().await.ok();
+        let prepared = self.prepare(declared).await?;
         if self.permit.is_none() || self.halt().is_set() {
             return Err(Stopped::NotStarted);
         }
@@ -260,7 +246,7 @@ impl Run<'_> {
                 self.delete(Some(node)).await
             }
             (Action::Create | Action::Update | Action::Replace, Some(node)) => {
-                self.change(node, ahead).await
+                self.change(node, prepared).await
             }
             (action, None) => Err(Stopped::Failed(RunError::failed(format!(
                 "{}: the plan has the action {}, but the node is not declared",
@@ -284,11 +270,16 @@ impl Run<'_> {
         }
     }
 
-    /// Leaves a trace in the lock before an object is created that no record knows of.
-    async fn note_create(&self) -> Result<(), Stopped> {
+    /// Whether an object is going to be created that no record knows of.
+    fn needs_note(&self) -> bool {
         let subject = &self.work.subject;
         let is_first = subject.change.action == Action::Create && subject.record.is_none();
-        if !is_first && !subject.is_replaced() {
+        is_first || subject.is_replaced()
+    }
+
+    /// Leaves a trace in the lock before such an object is created.
+    async fn note_create(&self) -> Result<(), Stopped> {
+        if !self.needs_note() {
             return Ok(());
         }
         self.still_held(self.work.lock.send(NoteCreate).await)

@@ -56,7 +56,6 @@ pub(crate) async fn run(world: &World, duty: Duty) -> Report {
         }
     };
     let place = ticket.place;
-    world.give_way().await;
     let finding = match judge(world, place).await {
         Ok(Verdict::Reach(task)) => {
             let work = ticket.work(world, Aim::Declared(task));

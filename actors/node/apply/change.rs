@@ -1,6 +1,7 @@
 //! Steps that change objects: create, update, replace, delete.
 
-use super::{Ahead, Run, Stopped};
+use super::prepare::Prepared;
+use super::{Run, Stopped};
 use crate::estate::Declared;
 use crate::evaluator::desk::ProviderNow;
 use crate::lock::NoteRecorded;
@@ -32,13 +33,23 @@ pub(super) struct Made {
 
 impl Run<'_> {
     /// Makes an object or changes it, also in place of one that is destroyed.
-    pub(super) async fn change(&mut self, node: &Declared, ahead: Ahead) -> Result<(), Stopped> {
-        let (config, hash) = match ahead {
+    pub(super) async fn change(
+        &mut self,
+        node: &Declared,
+        prepared: Prepared,
+    ) -> Result<(), Stopped> {
+        let (config, hash) = match prepared.config {
             Some(evaluated) => evaluated?,
             None => self.desired(node).await?,
         };
-        let provider = self.instance(&node.decl.offered.provider_key).await?;
-        let plugin = self.plugin(&provider, &node.decl.offered.source).await?;
+        let (provider, plugin, checked) = match prepared.checked {
+            Some((provider, plugin, checked)) => (provider, plugin, Some(checked)),
+            None => {
+                let provider = self.instance(&node.decl.offered.provider_key).await?;
+                let plugin = self.plugin(&provider, &node.decl.offered.source).await?;
+                (provider, plugin, None)
+            }
+        };
         let named = self.world.estate.named(&node.decl.offered.source);
         let asked = Asked {
             plugin: plugin.as_ref(),
@@ -58,10 +69,10 @@ impl Run<'_> {
             false => (self.work.subject.change.action, self.prior()),
         };
         let tainted = self.work.subject.frozen.tainted && !replaces;
-        let proposed = asked.propose(&prior, tainted, node.wants(&config, false));
+        let proposed = asked.propose_checked(checked, &prior, tainted, node.wants(&config, false));
         // A journal is written while the provider plans, so that no permit waits for the disk.
         let noted = async {
-            match self.work.has_journal {
+            match self.work.has_journal && !prepared.is_noted {
                 true => self.note_create().await,
                 false => Ok(()),
             }
@@ -207,7 +218,6 @@ impl Run<'_> {
             }
         };
         self.permit = None;
-        self.world.give_way().await;
         let mut made = self.judge(asked, &proposal.planned, answer);
         // A provider that was asked to stop may have left what it does not tell of.
         if made.object.data.is_null()

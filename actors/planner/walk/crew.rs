@@ -11,6 +11,9 @@ use pravo_state::Address;
 use rustc_hash::FxHashMap;
 use std::rc::Rc;
 
+/// The number of nodes that wait for a permit.
+const AHEAD: usize = 48;
+
 /// What an actor was started for; a declared node is meant by its place.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Role {
@@ -47,10 +50,10 @@ impl<'a> Crew<'a> {
         self.next - self.first
     }
 
-    /// Whether another actor would have something to do. There are up to twice as many as may call
-    /// providers, so that the next ones are evaluated meanwhile.
+    /// Whether another actor would have something to do. There are more than may call providers,
+    /// so that the next ones are evaluated and checked meanwhile.
     pub(super) fn has_room(&self) -> bool {
-        self.at_work.len() < 2 * self.world.parallelism
+        self.at_work.len() < self.world.parallelism.saturating_add(AHEAD)
     }
 
     pub(super) fn is_idle(&self) -> bool {

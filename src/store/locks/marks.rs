@@ -18,6 +18,10 @@ const CREATING: &str = "creating";
 /// The field that says that this holds only if the journal of the transaction names the node.
 const JOURNALED: &str = "journaled";
 
+/// The start of a line of a journal that takes back an earlier one. An earlier release can't read
+/// it, and then takes every create for begun.
+const WITHDRAWN: &str = "not ";
+
 /// The number of creates from which an apply uses a journal.
 const MANY: usize = 128;
 
@@ -53,6 +57,18 @@ impl Marks {
     pub(super) fn announce(lock: &mut Lock) {
         let fields = [CREATING, JOURNALED].map(|name| (name.to_owned(), true.into()));
         Arc::make_mut(&mut lock.rest).extend(fields);
+    }
+
+    /// Notes that a create which the journal names has not begun after all.
+    ///
+    /// # Errors
+    /// Fails if the state does not confirm the write.
+    pub async fn withdraw(&self, held: &HeldLock) -> Result<(), LockLost> {
+        let addr = &held.lock.addr;
+        let own = (lock_key(addr), held.version.clone());
+        // A lock that is lost is found when the create is noted again.
+        let added = self.journal.append(format!("{WITHDRAWN}{addr}"), own).await;
+        added.map(drop).map_err(LockLost::Unconfirmed)
     }
 
     /// Removes the journal, once no lock of its apply is left.
@@ -137,8 +153,14 @@ impl State {
         let text = String::from_utf8(journal.bytes).ok()?;
         // A line without its end was never on the disk as a whole, so its create did not begin.
         let lines = text.split_inclusive('\n');
-        let lines = lines.filter_map(|line| line.strip_suffix('\n'));
-        lines.map(|line| Address::parse(line).ok()).collect()
+        let mut begun = HashSet::new();
+        for line in lines.filter_map(|line| line.strip_suffix('\n')) {
+            match line.strip_prefix(WITHDRAWN) {
+                Some(addr) => begun.remove(&Address::parse(addr).ok()?),
+                None => begun.insert(Address::parse(line).ok()?),
+            };
+        }
+        Some(begun)
     }
 }
 

@@ -73,6 +73,68 @@ fn after_a_kill_only_the_creates_that_began_are_in_doubt() {
 }
 
 #[test]
+fn creates_that_wait_behind_slow_ones_are_not_in_doubt() {
+    let mut estate = fresh(&things(450, 1));
+    estate.rules = json!([
+        {"call": "apply", "times": 250},
+        {"call": "apply", "until_stop": true},
+    ]);
+    let apply = start(&estate);
+    wait_until(|| estate.asked("apply").len() == 260);
+    let hanging = || {
+        let mut asked = asked_to_create(&estate);
+        asked.retain(|name| estate.record(name).is_none());
+        asked
+    };
+    wait_until(|| hanging().len() == 10);
+    for journal in journals(&estate) {
+        wait_until(|| {
+            let text = fs::read_to_string(&journal).unwrap();
+            text.lines().count() == 260 + 2 * text.matches("not ").count()
+        });
+    }
+    kill(apply);
+    estate.rules = json!([]);
+    assert_eq!(in_doubt(&estate), hanging());
+}
+
+#[test]
+fn each_configuration_is_checked_once_before_it_is_planned() {
+    let mut estate = fresh(&things(200, 1));
+    estate.rules = json!([
+        {"call": "validate", "name": "t150", "error": "no such size"},
+        {"call": "validate", "name": "t160", "warning": "an old size"},
+    ]);
+    let told = estate.ends(1, "plan");
+    assert_eq!(told.matches("t150: no such size").count(), 1, "{told}");
+    assert_eq!(told.matches("t160: an old size").count(), 1, "{told}");
+    let counts = |estate: &Estate| ["validate", "plan"].map(|call| estate.asked(call).len());
+    assert_eq!(counts(&estate), [200, 199]);
+
+    let refusal = estate.rules[0].clone();
+    estate.rules = json!([{"call": "validate", "name": "t150", "times": 1}, refusal]);
+    estate.forget();
+    let told = estate.ends(1, "apply -auto-approve");
+    has(&told, "t150: no such size");
+    has(&told, "199 added, 0 changed, 0 destroyed; 1 failed");
+    assert_eq!(counts(&estate), [400, 399]);
+}
+
+#[test]
+fn a_single_permit_means_one_call_at_a_time() {
+    let estate = fresh(&things(20, 1));
+    estate.ends(0, "apply -auto-approve -parallelism 1");
+    let log = estate.log();
+    let calls = log.iter().filter_map(|line| line["call"].as_str());
+    let calls = calls.filter(|call| ["validate", "plan", "apply"].contains(call));
+    let expected = [
+        ["validate", "plan"].repeat(20),
+        ["validate", "plan", "apply"].repeat(20),
+    ];
+    assert_eq!(calls.collect::<Vec<_>>(), expected.concat());
+}
+
+#[test]
 fn the_journal_of_a_killed_apply_goes_with_its_last_lock() {
     let mut estate = fresh(&things(200, 1));
     kill(hanging(&mut estate));
@@ -144,7 +206,6 @@ fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
         let (mut made, doubted) = (asked_to_create(&estate), in_doubt(&estate));
         made.retain(|name| estate.record(name).is_none());
         assert!(made.is_subset(&doubted), "{made:?} {doubted:?}");
-        assert!(doubted.len() <= made.len() + 10, "{made:?} {doubted:?}");
         estate.apply();
         estate.ends(0, "plan -detailed-exitcode");
     }

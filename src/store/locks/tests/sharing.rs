@@ -115,3 +115,28 @@ async fn one_held_lock_among_many_leaves_none_taken() {
     );
     assert_eq!(folder.path().join("locks").read_dir().unwrap().count(), 1);
 }
+
+#[tokio::test]
+async fn the_last_line_about_a_create_says_whether_it_began() {
+    let folder = tempfile::tempdir().unwrap();
+    let scene = in_folder(folder.path()).await;
+    let (one, txn) = (scene.command(1, "u"), id("T1"));
+    let marks = one.open_marks(&txn, many().into_iter().collect()).await;
+    let Some(marks) = marks.unwrap().map(Arc::new) else {
+        return;
+    };
+    let purpose = Purpose {
+        marks: Some(Arc::clone(&marks)),
+        ..apply("T1")
+    };
+    let mut held = one.acquire_all(&many(), &purpose).await.unwrap();
+    for lock in &mut held[..4] {
+        one.mark_create(lock, Some(&marks)).await.unwrap();
+    }
+    for lock in &held[..3] {
+        marks.withdraw(lock).await.unwrap();
+    }
+    one.mark_create(&mut held[1], Some(&marks)).await.unwrap();
+    let begun = [1, 3].map(|at| held[at].lock.addr.clone());
+    assert_eq!(scene.state.begun_creates(&txn).await, Some(begun.into()));
+}
