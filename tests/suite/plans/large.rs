@@ -81,12 +81,12 @@ fn creates_that_wait_behind_slow_ones_are_not_in_doubt() {
     ]);
     let apply = start(&estate);
     wait_until(|| estate.asked("apply").len() == 260);
-    let hanging = || {
-        let mut asked = asked_to_create(&estate);
+    let unrecorded = |estate: &Estate| {
+        let mut asked = asked_to_create(estate);
         asked.retain(|name| estate.record(name).is_none());
         asked
     };
-    wait_until(|| hanging().len() == 10);
+    wait_until(|| unrecorded(&estate).len() == 10);
     for journal in journals(&estate) {
         wait_until(|| {
             let text = fs::read_to_string(&journal).unwrap();
@@ -95,7 +95,7 @@ fn creates_that_wait_behind_slow_ones_are_not_in_doubt() {
     }
     kill(apply);
     estate.rules = json!([]);
-    assert_eq!(in_doubt(&estate), hanging());
+    assert_eq!(in_doubt(&estate), unrecorded(&estate));
 }
 
 #[test]
