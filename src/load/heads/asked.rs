@@ -15,8 +15,7 @@ pub(super) fn versions(tree: &Tree, names: &Names) -> Vec<(String, String)> {
         let Decl::Field(field) = tree.decl(*decl) else {
             continue;
         };
-        let mut parts = Vec::new();
-        operands(tree, field.value, &mut parts);
+        let parts = operands(tree, field.value);
         let provider = parts.iter().find_map(|part| provider(tree, names, *part));
         let version = parts.iter().find_map(|part| version(tree, names, *part));
         found.extend(provider.zip(version));
@@ -25,14 +24,15 @@ pub(super) fn versions(tree: &Tree, names: &Names) -> Vec<(String, String)> {
 }
 
 /// The parts of `a & b & c`.
-fn operands(tree: &Tree, id: ExprId, parts: &mut Vec<ExprId>) {
-    match tree.expr(id) {
-        Expr::Binary(Op::And, left, right, _) => {
-            operands(tree, left, parts);
-            operands(tree, right, parts);
+fn operands(tree: &Tree, id: ExprId) -> Vec<ExprId> {
+    let (mut parts, mut rest) = (Vec::new(), vec![id]);
+    while let Some(id) = rest.pop() {
+        match tree.expr(id) {
+            Expr::Binary(Op::And, left, right, _) => rest.extend([right, left]),
+            _ => parts.push(id),
         }
-        _ => parts.push(id),
     }
+    parts
 }
 
 /// The import path of `aws` in `aws.#Provider`.

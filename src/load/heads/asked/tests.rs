@@ -36,3 +36,11 @@ fn versions_are_read_beside_their_providers() {
         ]
     );
 }
+
+#[test]
+fn a_chain_of_any_length_is_read() {
+    let folder = tempfile::tempdir().unwrap();
+    let text = TEXT.replace("{region: \"x\"} & ", &"{} & ".repeat(200_000));
+    std::fs::write(folder.path().join("a.cue"), text).unwrap();
+    assert_eq!(heads(&Disk::default(), folder.path())[0].versions.len(), 2);
+}
