@@ -81,10 +81,10 @@ fn creates_that_wait_behind_slow_ones_are_not_in_doubt() {
     ]);
     let apply = start(&estate);
     wait_until(|| estate.asked("apply").len() == 260);
+    let asked = asked_to_create(&estate);
     let unrecorded = |estate: &Estate| {
-        let mut asked = asked_to_create(estate);
-        asked.retain(|name| estate.record(name).is_none());
-        asked
+        let names = asked.iter().filter(|name| estate.record(name).is_none());
+        names.cloned().collect::<BTreeSet<_>>()
     };
     wait_until(|| unrecorded(&estate).len() == 10);
     for journal in journals(&estate) {
