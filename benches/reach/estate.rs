@@ -15,6 +15,9 @@ use std::sync::{Arc, OnceLock};
 /// The source of the provider.
 pub const SOURCE: &str = "example.com/bench/instant";
 
+/// Its version.
+pub const VERSION: &str = "1.0.0";
+
 /// The key of its instance.
 const KEY: &str = "instant";
 
@@ -83,7 +86,7 @@ impl Estate {
             kind: KIND.into(),
             provider: SOURCE.into(),
             provider_key: KEY.into(),
-            ..Origin::default()
+            provider_version: VERSION.into(),
         });
         let record = |address: &Address| Kept {
             version: Version::new(&hash[..22]),

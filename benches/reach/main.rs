@@ -88,7 +88,7 @@ fn one_message(estate: &Estate) -> Duration {
 fn plan(estate: &Estate, reach: usize) -> (Duration, u64) {
     let (events, heard) = crossbeam_channel::unbounded();
     let installed = Installed {
-        version: String::new(),
+        version: estate::VERSION.to_owned(),
         schema: Arc::new(provider::schema()),
     };
     let replace = estate
