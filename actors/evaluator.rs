@@ -7,8 +7,8 @@
 //! them for the nodes it is asked about. Whose turn it is, the messages of a wave decide.
 //!
 //! The evaluator runs on the thread of the other actors, because waking another thread takes
-//! longer than most answers. Only the survey runs on a second thread, so that it blocks no
-//! interrupt.
+//! longer than most answers. Only its passes over all nodes run on a second thread, so that they
+//! hold up nothing else.
 
 pub(crate) mod desk;
 pub(crate) mod errands;
@@ -36,6 +36,11 @@ pub(crate) struct Load(pub(crate) WalkInput);
 #[derive(Message)]
 #[rtype(result = "Vec<(usize, Suspicion)>")]
 pub(crate) struct Survey(pub(crate) WalkInput, pub(crate) Vec<usize>);
+
+/// Prepares for the values of many nodes.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct PrepareFills;
 
 /// Answers for each of these nodes whether its record stands for it.
 #[derive(Message)]
@@ -111,7 +116,7 @@ pub(crate) struct KnownSecrets;
 pub(crate) struct PlaceOf(pub(crate) Address, pub(crate) AttributePath);
 
 pub(crate) struct Evaluator {
-    /// Lent to another thread for a survey, during which no other message is handled.
+    /// Absent while it is lent to another thread.
     desk: Option<Box<Desk>>,
     _guard: EndGuard,
 }
@@ -126,7 +131,21 @@ impl Evaluator {
     }
 
     fn desk(&mut self) -> &mut Desk {
-        self.desk.as_mut().expect("no survey runs")
+        self.desk.as_mut().expect("the desk is not lent")
+    }
+
+    /// Does work on another thread. No other message is handled meanwhile.
+    fn lend<T: Send + 'static>(
+        &mut self,
+        work: impl FnOnce(&mut Desk) -> T + Send + 'static,
+    ) -> AtomicResponse<Self, T> {
+        let mut desk = self.desk.take().expect("the desk is not lent");
+        let work = tokio::task::spawn_blocking(move || (work(&mut desk), desk));
+        AtomicResponse::new(Box::pin(work.into_actor(self).map(|done, evaluator, _| {
+            let (answer, desk) = done.expect("the work ends with its result");
+            evaluator.desk = Some(desk);
+            answer
+        })))
     }
 }
 
@@ -142,15 +161,15 @@ impl Handler<Survey> for Evaluator {
     type Result = AtomicResponse<Self, Vec<(usize, Suspicion)>>;
 
     fn handle(&mut self, Survey(input, places): Survey, _: &mut Self::Context) -> Self::Result {
-        let mut desk = self.desk.take().expect("no survey runs");
-        let survey = tokio::task::spawn_blocking(move || (desk.survey(input, &places), desk));
-        AtomicResponse::new(Box::pin(survey.into_actor(self).map(
-            |done, evaluator, _| {
-                let (suspects, desk) = done.expect("a survey ends with its result");
-                evaluator.desk = Some(desk);
-                suspects
-            },
-        )))
+        self.lend(move |desk| desk.survey(input, &places))
+    }
+}
+
+impl Handler<PrepareFills> for Evaluator {
+    type Result = AtomicResponse<Self, ()>;
+
+    fn handle(&mut self, _: PrepareFills, _: &mut Self::Context) -> Self::Result {
+        self.lend(Desk::prepare_fills)
     }
 }
 

@@ -99,6 +99,9 @@ pub trait Specified: Send + 'static {
     /// Constraints of the specification that the values do not meet.
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors>;
 
+    /// Does now what would hold up the first [`Specified::fill`].
+    fn prepare_fills(&mut self) {}
+
     /// Tells the schema of a node, so that what is sensitive is known.
     fn know(&mut self, _address: &Address, _schema: &Schema) {}
 
@@ -245,6 +248,10 @@ impl Specified for Remembered {
 
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors> {
         self.about(address)?.fill(address, schema, data)
+    }
+
+    fn prepare_fills(&mut self) {
+        Self::prepare_fills(self);
     }
 
     fn know(&mut self, address: &Address, schema: &Schema) {

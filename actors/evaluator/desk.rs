@@ -219,6 +219,11 @@ impl Desk {
         self.spec.place_of(address, path)
     }
 
+    /// Prepares the specification for the values of nodes.
+    pub(crate) fn prepare_fills(&mut self) {
+        self.spec.prepare_fills();
+    }
+
     /// Takes the records, with nothing settled.
     pub(crate) fn load(&mut self, input: WalkInput) {
         self.take_input(input);

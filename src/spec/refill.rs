@@ -110,6 +110,12 @@ impl Refill {
         self.readers.insert(Readers::new(view, graph)).units()
     }
 
+    /// Finds out who reads what, which the first fill would else do.
+    pub(crate) fn index(&mut self, view: &mut View, graph: &Graph<Label>) {
+        self.readers
+            .get_or_insert_with(|| Readers::new(view, graph));
+    }
+
     /// Resets whatever reads what was filled or taken away since the last time.
     pub(crate) fn apply(&mut self, view: &mut View, graph: &Graph<Label>) {
         let pending = std::mem::take(&mut self.pending);

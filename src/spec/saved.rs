@@ -294,6 +294,13 @@ impl Remembered {
         }
     }
 
+    /// Does now what would hold up the first fill, if the specification is evaluated already.
+    pub fn prepare_fills(&mut self) {
+        if let Some(specification) = &mut self.specification {
+            specification.prepare_fills();
+        }
+    }
+
     /// The specification, for questions about providers, transients and the expected nodes.
     ///
     /// # Errors

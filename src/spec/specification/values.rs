@@ -211,6 +211,11 @@ impl Specification {
         Ok(())
     }
 
+    /// Does now what would hold up the first [`Self::fill`].
+    pub(crate) fn prepare_fills(&mut self) {
+        self.refill.index(&mut self.view, &self.graph);
+    }
+
     /// Takes away the values at the address of a node.
     pub(super) fn empty(&mut self, address: &Address) {
         if let Some(number) = self.numbers.get(address) {
