@@ -6,7 +6,7 @@ use crate::outside;
 use crate::render::live::{self, Live};
 use crate::render::{events, progress};
 use crate::screen::Screen;
-use crossbeam_channel::{Receiver, Sender, never, select, tick};
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, never, select, tick};
 use pravo_state::Event;
 use std::sync::PoisonError;
 use std::time::{Duration, Instant};
@@ -52,26 +52,28 @@ impl Printer {
             never()
         };
         loop {
-            select! {
-                recv(events) -> event => match event {
-                    Ok(event) => {
-                        self.show_all([event]);
-                        std::thread::sleep(PAUSE);
-                        self.show_all(events.try_iter().take(events.len()));
-                    }
-                    Err(_) => break,
-                },
-                recv(frames) -> _ => self.draw(),
-                recv(asked) -> answer => {
-                    self.show_all(events.try_iter());
-                    self.erase();
-                    match answer {
-                        // Whoever asked and went away needs no answer.
-                        Ok(answer) => drop(answer.send(std::mem::take(&mut self.printed))),
-                        Err(_) => break,
+            let question = select! {
+                recv(events) -> event => {
+                    let Ok(event) = event else { break };
+                    self.show_all([event]);
+                    let question = asked.recv_timeout(PAUSE);
+                    self.show_all(events.try_iter().take(events.len()));
+                    match question {
+                        Err(RecvTimeoutError::Timeout) => continue,
+                        question => question.ok(),
                     }
                 }
-            }
+                recv(frames) -> _ => {
+                    self.draw();
+                    continue;
+                }
+                recv(asked) -> question => question.ok(),
+            };
+            self.show_all(events.try_iter());
+            self.erase();
+            let Some(answer) = question else { break };
+            // Whoever asked and went away needs no answer.
+            let _ = answer.send(std::mem::take(&mut self.printed));
         }
         self.erase();
     }
