@@ -103,6 +103,8 @@ pub struct Specification {
     pub(crate) fingerprint: Fingerprint,
     /// Bodies taken lately, without the values filled at their own addresses.
     bodies: FxHashMap<usize, Body>,
+    /// All bodies are kept, and no value has changed since they were taken.
+    has_current_bodies: bool,
     /// The schemas of the types that were seen.
     schemas: values::Schemas,
 }

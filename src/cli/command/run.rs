@@ -94,7 +94,9 @@ impl Run {
         }
         if found.meta().is_none() && matches!(footing, Footing::Whole) {
             // A wrong specification makes no state.
-            validate::check(specification.specification()?)?;
+            let whole = specification.specification()?;
+            whole.expect_second_pass();
+            validate::check(whole)?;
         }
 
         let (installed, plugins) = installer(context, &specification)?

@@ -115,6 +115,7 @@ impl Specification {
             outputs,
             fingerprint,
             bodies: Default::default(),
+            has_current_bodies: false,
             schemas: Default::default(),
         })
     }

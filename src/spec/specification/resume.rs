@@ -143,6 +143,7 @@ impl Specification {
             counts: outline.counts,
             fingerprint: outline.fingerprint.clone(),
             bodies: Default::default(),
+            has_current_bodies: false,
             schemas: Default::default(),
         })
     }

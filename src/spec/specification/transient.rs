@@ -131,6 +131,7 @@ impl Specification {
         for (number, value) in &secrets {
             let links = &mut self.links[first + number];
             links.known = true;
+            self.has_current_bodies = false;
             let path = links.path.clone();
             let value = ("value".to_owned(), Filling::String(value.clone()));
             let filling = Filling::Struct(vec![value]);

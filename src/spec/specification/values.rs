@@ -4,7 +4,7 @@ use super::{Specification, secret};
 use crate::body::{Body, Open};
 use crate::desired::{Subject, convert};
 use crate::extract::Extract;
-use crate::fill::overlay;
+use crate::fill::{Filling, overlay};
 use crate::lifecycle::{self, IMPORT};
 use crate::view::Path;
 use crate::{Mode, OutputValue, SpecErrors, Transient};
@@ -33,7 +33,10 @@ impl Specification {
             let node = (&self.links[number].path[..], &**node);
             lifecycle::check(&mut self.view, node, &schema.block)?;
         }
-        let body = self.body_of(number)?;
+        let body = match self.bodies.remove(&number) {
+            Some(body) if self.has_current_bodies => body,
+            _ => self.body_of(number)?,
+        };
         let subject = Subject {
             name: address.as_str(),
             position: self.position(number),
@@ -45,6 +48,13 @@ impl Specification {
             self.check_recorded(number, &schema.block)?;
         }
         data
+    }
+
+    /// Keeps what [`Self::desired`] works out from now on, for a second pass over the nodes. The
+    /// first value that is filled ends that.
+    pub fn expect_second_pass(&mut self) {
+        self.bodies.clear();
+        self.has_current_bodies = self.refill.covers_all();
     }
 
     /// The configuration object of a provider instance, as [`Self::desired`] gives a node's.
@@ -202,8 +212,12 @@ impl Specification {
         };
         let filling = overlay(&schema.block, &body, data);
         let path = self.links[number].path.clone();
+        let known = data.is_wholly_known();
+        self.has_current_bodies &= filling == Filling::Open
+            && !self.refill.is_filled(&path)
+            && known == self.links[number].known;
         self.refill.set(&mut self.view, &path, &filling);
-        self.links[number].known = data.is_wholly_known();
+        self.links[number].known = known;
         if self.is_constrained(&path, &filling) {
             self.refill.apply(&mut self.view, &self.graph);
             return self.view.evaluate_path(&path);
@@ -221,6 +235,7 @@ impl Specification {
         if let Some(number) = self.numbers.get(address) {
             let links = &mut self.links[*number];
             links.known = false;
+            self.has_current_bodies = false;
             self.refill.take(&links.path);
         }
     }
@@ -236,7 +251,7 @@ impl Specification {
     }
 
     fn keep(&mut self, number: usize, body: Body) {
-        if self.bodies.len() >= KEPT_BODIES {
+        if self.bodies.len() >= KEPT_BODIES && !self.has_current_bodies {
             self.bodies.clear();
         }
         self.bodies.insert(number, body);
@@ -303,8 +318,8 @@ impl Specification {
 
     /// Whether the specification itself says something about an attribute that is filled, so that
     /// the value may not fit it.
-    fn is_constrained(&self, path: &[Label], filling: &crate::fill::Filling) -> bool {
-        let crate::fill::Filling::Struct(fields) = filling else {
+    fn is_constrained(&self, path: &[Label], filling: &Filling) -> bool {
+        let Filling::Struct(fields) = filling else {
             return false;
         };
         let Some(v) = self.view.vertex(path) else {

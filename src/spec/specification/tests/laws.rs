@@ -243,8 +243,36 @@ fn a_filled_value_is_seen_by_what_a_label_of_the_package_reads() {
     }
 }
 
+/// Fills each node with an unknown value, and then with what an apply gives it.
+fn kept_bodies_change_nothing(root: &Root, estate: &Estate, seed: u64) -> Result<(), String> {
+    let files = &estate.declarations;
+    let (Ok(mut plain), Ok(mut keeping)) = (load(root, files), load(root, files)) else {
+        return Ok(());
+    };
+    keeping.expect_second_pass();
+    for is_applied in [false, true] {
+        for number in plain.in_order() {
+            let (expected, found) = (wants(&mut plain), wants(&mut keeping));
+            if expected != found {
+                return Err(format!("kept: {found:?}, not {expected:?}"));
+            }
+            let address = plain.nodes()[number].address.clone();
+            let schema = schema_of(&plain, &address);
+            let data = match is_applied {
+                true => applied(&mut plain, &address, seed).unwrap_or(Data::Unknown),
+                false => Data::Unknown,
+            };
+            if plain.fill(&address, &schema, &data) != keeping.fill(&address, &schema, &data) {
+                return Err(format!("{address} is filled in two ways"));
+            }
+        }
+    }
+    Ok(())
+}
+
 fn check(root: &Root, seed: u64) -> Result<bool, String> {
     let estate = estate(seed);
+    kept_bodies_change_nothing(root, &estate, seed)?;
     nothing_is_lost(root, &estate)?;
     order_changes_nothing(root, &estate)?;
     asking_less_changes_nothing(root, &estate, seed)?;
