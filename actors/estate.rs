@@ -124,6 +124,8 @@ pub(crate) struct Estate {
     /// The parts of the specification whose resources are known only after an apply.
     pub(crate) open: Open,
     pub(crate) installed: BTreeMap<String, Installed>,
+    /// The installed sources with their versions, for messages.
+    names: BTreeMap<String, String>,
     pub(crate) types: Types,
     pub(crate) default_age: Arc<Age>,
     pub(crate) fingerprint: String,
@@ -256,6 +258,7 @@ impl Estate {
             instances,
             outputs: spec.outputs(),
             rules: spec.rules(),
+            names: names(&installed),
             installed,
             types,
             default_age,
@@ -308,8 +311,8 @@ impl Estate {
     }
 
     /// A source with its installed version, where it has one: what a person runs has none.
-    pub(crate) fn named(&self, source: &str) -> String {
-        with_version(source, self.version(source))
+    pub(crate) fn named<'a>(&'a self, source: &'a str) -> &'a str {
+        self.names.get(source).map_or(source, String::as_str)
     }
 
     /// The type of a record, as the installed provider has it now.
@@ -317,6 +320,13 @@ impl Estate {
         self.types
             .get(record.mode, &record.origin.provider, &record.origin.kind)
     }
+}
+
+fn names(installed: &BTreeMap<String, Installed>) -> BTreeMap<String, String> {
+    let named = |(source, plugin): (&String, &Installed)| {
+        (source.clone(), with_version(source, &plugin.version))
+    };
+    installed.iter().map(named).collect()
 }
 
 fn not_installed(source: &str) -> RunError {

@@ -109,7 +109,7 @@ async fn work_on(
         plugin: plugin.as_ref(),
         kind: &work.kind,
         typed: &work.typed,
-        named: &named,
+        named,
     };
     let result = match (&work.aim, work.mode) {
         (Aim::Declared(task), Mode::Data) => {

@@ -55,7 +55,7 @@ impl Run<'_> {
             plugin: plugin.as_ref(),
             kind: &node.decl.offered.kind,
             typed: &node.typed,
-            named: &named,
+            named,
         };
         let replaces = self.work.subject.is_replaced();
         if replaces && !self.work.subject.ends_first() {
@@ -403,7 +403,7 @@ impl Run<'_> {
         };
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        if create && self.work.lock.send(NoteRecorded).await.is_err() {
+        if create && self.work.lock.try_send(NoteRecorded).is_err() {
             tracing::debug!("a lock ended before a note");
         }
         if let Some(error) = made.error {
@@ -504,7 +504,7 @@ impl Run<'_> {
             plugin: plugin.as_ref(),
             kind: &kept.origin.kind,
             typed: &typed,
-            named: &named,
+            named,
         };
         let frozen = Arc::clone(&self.work.subject.frozen);
         let prior = self.prior();

@@ -87,7 +87,7 @@ impl Run<'_> {
         };
         Ok(Within {
             plugin: self.plugin(&provider, &record.origin.provider).await?,
-            named: self.world.estate.named(&record.origin.provider),
+            named: self.world.estate.named(&record.origin.provider).to_owned(),
             typed,
             provider,
         })

@@ -356,7 +356,7 @@ impl Run<'_> {
             plugin: plugin.as_ref(),
             kind: &node.decl.offered.kind,
             typed: &node.typed,
-            named: &named,
+            named,
         };
         let about = (self.address, Operation::Read);
         let id_of = |(answer, _): &(Data, Vec<Diagnostic>)| shown_id(&node.typed, answer);

@@ -33,7 +33,7 @@ pub(super) async fn adopt(
         plugin,
         kind: &work.kind,
         typed: &work.typed,
-        named: &named,
+        named,
     };
     if !task.provider.is_known() {
         return Err(RunError::failed(format!(
