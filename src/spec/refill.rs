@@ -112,8 +112,12 @@ impl Refill {
 
     /// Finds out who reads what, which the first fill would else do.
     pub(crate) fn index(&mut self, view: &mut View, graph: &Graph<Label>) {
-        self.readers
-            .get_or_insert_with(|| Readers::new(view, graph));
+        self.readers = Some(self.take_readers(view, graph));
+    }
+
+    /// Takes the index of the readers out, and makes it if there is none.
+    fn take_readers(&mut self, view: &mut View, graph: &Graph<Label>) -> Readers {
+        (self.readers.take()).unwrap_or_else(|| Readers::new(view, graph))
     }
 
     /// Resets whatever reads what was filled or taken away since the last time.
@@ -122,7 +126,7 @@ impl Refill {
         if pending.is_empty() {
             return;
         }
-        let mut readers = (self.readers.take()).unwrap_or_else(|| Readers::new(view, graph));
+        let mut readers = self.take_readers(view, graph);
         match readers.stale(view, &pending) {
             Some(stale) if self.reset(view, &stale.paths) => readers.rest(view, graph, &stale),
             _ => {
