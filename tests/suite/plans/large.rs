@@ -206,6 +206,8 @@ fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
         let (mut made, doubted) = (asked_to_create(&estate), in_doubt(&estate));
         made.retain(|name| estate.record(name).is_none());
         assert!(made.is_subset(&doubted), "{made:?} {doubted:?}");
+        // Ten nodes have a permit, and the writes of one batch are under way beside them.
+        assert!(doubted.len() <= 10 + 256, "{made:?} {doubted:?}");
         estate.apply();
         estate.ends(0, "plan -detailed-exitcode");
     }
