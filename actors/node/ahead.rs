@@ -1,4 +1,4 @@
-//! What a node does with its provider while it waits for a permit.
+//! Has a provider check the configuration of a node that waits for a permit.
 //!
 //! The check of a configuration touches no infrastructure, so it needs no permit. The checks of
 //! many nodes then travel together, and the plugin has work while its other answers are read.

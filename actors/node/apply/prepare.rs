@@ -1,4 +1,4 @@
-//! What a step that makes or changes an object does before it has a permit.
+//! Prepares a step that makes or changes an object, before it has a permit.
 
 use super::{Part, Run, Stopped};
 use crate::estate::Declared;

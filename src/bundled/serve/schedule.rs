@@ -1,4 +1,4 @@
-//! How the system schedules a plugin beside its host.
+//! Sets the scheduling policy of a bundled plugin.
 
 /// Keeps this process from taking the processor away from its host whenever a call wakes it. The
 /// two would then take turns on one core while another is idle. Its share of time stays the same.

@@ -22,7 +22,7 @@ const FIRST: usize = 128;
 /// How many writes wait for the disk by themselves before the next begins a batch.
 const ALONE: usize = 4;
 
-/// The most writes of a batch. Each keeps a file open.
+/// The most writes of a batch. Each keeps a file open, and a replacement two.
 const MOST: usize = 256;
 
 /// How long writes go on in batches after one that had more than [`ALONE`]. A gap between two

@@ -72,7 +72,7 @@ impl Printer {
             self.show_all(events.try_iter());
             self.erase();
             let Some(answer) = question else { break };
-            // Whoever asked and went away needs no answer.
+            // Sending fails only if the caller has stopped waiting.
             let _ = answer.send(std::mem::take(&mut self.printed));
         }
         self.erase();
