@@ -22,6 +22,9 @@ const ATTEMPTS: u32 = 14;
 /// The same for a store that has never answered, or that another request has given up on.
 const FEW_ATTEMPTS: u32 = 4;
 
+/// How often a request has expired credentials read again.
+const RENEWALS: u32 = 3;
+
 /// An entity tag, without quotes. It is never empty: stores take that for "no condition".
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Tag(String);
@@ -254,7 +257,7 @@ impl Requests {
     where
         F: Future<Output = Result<T, Failure>>,
     {
-        let mut attempt = 1;
+        let (mut attempt, mut renewals) = (1, 0);
         loop {
             let client = lock(&self.client).clone();
             let Failure { cause, text } = match Box::pin(send(client, attempt)).await {
@@ -265,7 +268,7 @@ impl Requests {
                 Err(failure) => failure,
             };
             tracing::debug!(verb, key, attempt, text, "a request failed");
-            if attempt >= self.attempts_after(cause) {
+            if attempt >= self.attempts_after(cause, renewals) {
                 self.has_given_up
                     .fetch_or(cause != Cause::Lasting, Ordering::Relaxed);
                 return Err(self.failed(verb, key, text));
@@ -275,18 +278,20 @@ impl Requests {
                 let (client, _) =
                     Box::pin(connect(&self.location, self.has_proxy, &self.meter)).await;
                 *lock(&self.client) = client;
+                renewals += 1;
             }
             self.pause(attempt).await;
             attempt += 1;
         }
     }
 
-    fn attempts_after(&self, cause: Cause) -> u32 {
+    fn attempts_after(&self, cause: Cause, renewals: u32) -> u32 {
         let is_down = self.meter.clock().is_none() || self.has_given_up.load(Ordering::Relaxed);
         match cause {
             Cause::Lasting => 1,
-            Cause::Passing if !is_down => self.attempts,
-            Cause::Passing | Cause::Expired => self.attempts.min(FEW_ATTEMPTS),
+            Cause::Expired if renewals == RENEWALS => 1,
+            Cause::Passing | Cause::Expired if is_down => self.attempts.min(FEW_ATTEMPTS),
+            Cause::Passing | Cause::Expired => self.attempts,
         }
     }
 

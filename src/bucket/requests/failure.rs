@@ -74,9 +74,11 @@ impl Failure {
 
 impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E>> for Failure {
     fn from(error: SdkError<E>) -> Self {
+        // An answer that breaks off has lost its code, without which a 404 or a 400 says nothing.
+        let is_whole = matches!(error, SdkError::ServiceError(_));
         if let Some(answer) = error
             .raw_response()
-            .filter(|answer| !answer.status().is_success())
+            .filter(|answer| is_whole && !answer.status().is_success())
         {
             let region = answer.headers().get("x-amz-bucket-region");
             return Self::answered(

@@ -109,7 +109,7 @@ fn survives_faults(quirks: &[Quirk]) {
     }
     estate.ends(0, "plan -detailed-exitcode");
     println!("exit codes {codes:?} after {:?}", server.store().injected);
-    assert!(codes[&0] * 2 > round, "{codes:?}");
+    assert!(codes[&0] * 4 > round * 3, "{codes:?}");
 }
 
 #[test]
@@ -139,6 +139,35 @@ fn an_apply_whose_every_write_loses_its_first_answer_succeeds() {
     estate.ends(0, "destroy -auto-approve");
     assert_eq!(estate.deeds(), ["create a", "delete a"]);
     assert_eq!(server.keys("locks/"), [""; 0]);
+}
+
+/// Answers that say "no such key" are among them, which differ from other 404s by their body.
+#[test]
+fn an_apply_whose_every_first_answer_breaks_off_succeeds() {
+    for quirks in [&[][..], &MINIO] {
+        let (estate, server) = served(quirks, "a: T");
+        let mut seen = std::collections::HashSet::new();
+        server.fail(move |request| {
+            let is_first = seen.insert(format!("{} {}", request.method, request.key));
+            is_first.then_some(Fault::CutBody)
+        });
+        estate.apply();
+        estate.ends(0, "destroy -auto-approve");
+        assert_eq!(estate.deeds(), ["create a", "delete a"]);
+    }
+}
+
+#[test]
+fn credentials_are_read_again_three_times_whatever_else_failed() {
+    let (estate, server) = served(&[], "a: T");
+    estate.apply();
+    for (others, expired, code) in [(0, 3, 0), (3, 3, 0), (0, 4, 1), (2, 4, 1)] {
+        let mut faults = std::iter::repeat_n(Fault::Refuse(503, "SlowDown"), others).chain(
+            std::iter::repeat_n(Fault::Refuse(400, "ExpiredToken"), expired),
+        );
+        server.fail(move |request| (request.key == "outputs.json").then(|| faults.next())?);
+        estate.ends(code, "plan");
+    }
 }
 
 #[test]
