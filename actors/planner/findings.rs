@@ -1,9 +1,12 @@
 //! What a plan wave finds, as it goes along.
 
+mod by_place;
+
 use crate::estate::{Estate, open};
 use crate::known::Known;
 use crate::node::plan::{Entry, Planned, Report};
 use crate::run::RunError;
+use by_place::ByPlace;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Frozen, ReadKind, Reason};
@@ -24,7 +27,7 @@ pub(super) struct Findings {
     /// The nodes whose objects were imported in this plan.
     pub(super) imported: BTreeSet<Address>,
     /// Entries of declared nodes, by place.
-    pub(super) entries: BTreeMap<usize, Box<Entry>>,
+    pub(super) entries: ByPlace,
     /// Entries of nodes that go, by address.
     pub(super) gone: BTreeMap<Address, Entry>,
     /// Nodes at which a provider looked and that stay as they are, with the reasons.
@@ -52,7 +55,7 @@ impl Findings {
             outputs,
             reads: HashMap::new(),
             imported: BTreeSet::new(),
-            entries: BTreeMap::new(),
+            entries: ByPlace::default(),
             gone: BTreeMap::new(),
             same: HashMap::new(),
             warnings: BTreeMap::new(),
@@ -65,7 +68,7 @@ impl Findings {
     /// Forgets what the next wave finds out anew about these nodes. What was read stays read.
     pub(super) fn forget(&mut self, estate: &Estate, places: &[usize]) {
         for place in places {
-            self.entries.remove(place);
+            self.entries.remove(*place);
             self.same.remove(place);
             self.held.remove(estate.graph.address(*place));
         }
@@ -74,8 +77,8 @@ impl Findings {
     /// The parts of the specification that this plan leaves open.
     pub(super) fn open<'a>(&self, estate: &'a Estate) -> Vec<&'a OpenContainer> {
         estate.open.now(|address| {
-            let entry = estate.place(address).and_then(|at| self.entries.get(&at));
-            entry.is_some_and(|entry| entry.is_pending()) || self.held.contains(address)
+            let entry = estate.place(address).and_then(|at| self.entries.get(at));
+            entry.is_some_and(Entry::is_pending) || self.held.contains(address)
         })
     }
 

@@ -159,11 +159,11 @@ impl Entries {
 /// Makes the entries of the plan, and counts their blast radius.
 fn entries(estate: &Estate, findings: &mut Findings) -> (Entries, usize) {
     let mut all = Entries::default();
-    if findings.entries.is_empty() && findings.gone.is_empty() {
-        return (all, 0);
+    match findings.entries.count() + findings.gone.len() {
+        0 => return (all, 0),
+        count => all.reserve(count),
     }
-    all.reserve(findings.entries.len() + findings.gone.len());
-    for (place, entry) in std::mem::take(&mut findings.entries) {
+    for (place, entry) in findings.entries.take() {
         all.push(
             Some(place),
             declared_change(estate, findings, place, *entry),

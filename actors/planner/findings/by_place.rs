@@ -1,0 +1,35 @@
+//! The entries of declared nodes, by place. A tree would cost a plan of many nodes a search and
+//! some thirty bytes for each.
+
+use crate::node::plan::Entry;
+
+/// At most one entry for each place. The table ends at the last place that ever had one.
+#[derive(Default)]
+pub(in crate::planner) struct ByPlace(Vec<Option<Box<Entry>>>);
+
+impl ByPlace {
+    pub(in crate::planner) fn get(&self, place: usize) -> Option<&Entry> {
+        self.0.get(place)?.as_deref()
+    }
+
+    pub(in crate::planner) fn insert(&mut self, place: usize, entry: Box<Entry>) {
+        if self.0.len() <= place {
+            self.0.resize_with(place + 1, || None);
+        }
+        self.0[place] = Some(entry);
+    }
+
+    pub(in crate::planner) fn remove(&mut self, place: usize) {
+        self.0.get_mut(place).map(Option::take);
+    }
+
+    pub(in crate::planner) fn count(&self) -> usize {
+        self.0.iter().flatten().count()
+    }
+
+    /// Takes all entries out, in the order of their places.
+    pub(in crate::planner) fn take(&mut self) -> impl Iterator<Item = (usize, Box<Entry>)> + use<> {
+        let all = std::mem::take(&mut self.0).into_iter().enumerate();
+        all.filter_map(|(place, entry)| Some((place, entry?)))
+    }
+}
