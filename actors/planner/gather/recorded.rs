@@ -75,13 +75,18 @@ impl<'a> RecordedEdges<'a> {
             Some(place) => !std::mem::replace(&mut declared[*place], true),
             None => undeclared.insert(*address),
         };
-        let mut open: Vec<Placed<'a>> = changed.filter(&mut is_new).collect();
-        let mut count = open.len();
-        open.retain(|(place, address)| self.records.of(*place, address).is_some());
-        while let Some(node) = open.pop() {
-            let before = open.len();
-            open.extend(self.dependents(node).filter(&mut is_new));
-            count += open.len() - before;
+        let (mut count, mut open) = (0, Vec::new());
+        for node @ (place, address) in changed {
+            if !is_new(&node) {
+                continue;
+            }
+            count += 1;
+            open.extend(self.records.of(place, address).map(|_| node));
+            while let Some(node) = open.pop() {
+                let before = open.len();
+                open.extend(self.dependents(node).filter(&mut is_new));
+                count += open.len() - before;
+            }
         }
         count
     }
