@@ -18,14 +18,26 @@ pub(crate) struct Known {
 
 impl Known {
     pub(crate) fn new(estate: &Arc<Estate>, records: Records) -> Self {
-        let mut known = Self {
+        // In a loop of their own, the searches wait for memory together and not one by one.
+        let places: Vec<_> = records.keys().map(|at| estate.place(at)).collect();
+        let mut declared = vec![None; estate.nodes.len()];
+        let (mut undeclared, mut with_secrets) = (Records::new(), BTreeSet::new());
+        for (place, (address, kept)) in places.into_iter().zip(records) {
+            let Some(place) = place else {
+                undeclared.insert(address, kept);
+                continue;
+            };
+            if !kept.extras.sensitive.is_empty() {
+                with_secrets.insert(place);
+            }
+            declared[place] = Some(kept);
+        }
+        Self {
             estate: Arc::clone(estate),
-            declared: Arc::new(vec![None; estate.nodes.len()]),
-            undeclared: Arc::default(),
-            with_secrets: Arc::default(),
-        };
-        records.into_values().for_each(|kept| known.put(kept));
-        known
+            declared: Arc::new(declared),
+            undeclared: Arc::new(undeclared),
+            with_secrets: Arc::new(with_secrets),
+        }
     }
 
     pub(crate) fn get(&self, address: &Address) -> Option<&Kept<Record>> {
