@@ -20,7 +20,7 @@ use std::ptr::{NonNull, null_mut};
 const WORD: usize = align_of::<usize>();
 
 /// The size of the largest block that a thread keeps, in words.
-const LARGEST: usize = 256;
+const LARGEST: usize = 512;
 
 /// The most words that a thread keeps in blocks of one size.
 const KEPT: usize = 2048;
