@@ -9,6 +9,7 @@ use super::queue::Queue;
 use super::swap::Swap;
 use super::{lock, unnamed};
 use crate::{Error, Lasting, Written};
+use rustix::process::{Resource, getrlimit};
 use std::fs::File;
 use std::io;
 use std::sync::Mutex;
@@ -22,7 +23,7 @@ const FIRST: usize = 128;
 /// How many writes wait for the disk by themselves before the next begins a batch.
 const ALONE: usize = 4;
 
-/// The most writes of a batch. Each keeps a file open, and a replacement two.
+/// The most writes of a batch, where the process may open enough files.
 const MOST: usize = 256;
 
 /// How long writes go on in batches after one that had more than [`ALONE`]. A gap between two
@@ -46,9 +47,10 @@ enum Staged<'a> {
 }
 
 /// The writes of a directory that have to outlive a power cut.
-#[derive(Default)]
 pub(super) struct Batches {
     pub(super) queue: Queue<Waiting>,
+    /// The most writes of a batch.
+    most: usize,
     /// The number of writes so far.
     count: AtomicUsize,
     /// The number of writes that are running outside a batch.
@@ -60,6 +62,24 @@ pub(super) struct Batches {
 }
 
 impl Batches {
+    pub(super) fn new() -> Self {
+        Self::within(getrlimit(Resource::Nofile).current)
+    }
+
+    /// Makes batches for a process that may open so many files. A write keeps up to two open, and
+    /// half of the limit is left for plugins and other threads.
+    pub(super) fn within(files: Option<u64>) -> Self {
+        let most = files.and_then(|files| usize::try_from(files / 4).ok());
+        Self {
+            queue: Queue::default(),
+            most: most.unwrap_or(MOST).clamp(1, MOST),
+            count: AtomicUsize::default(),
+            alone: AtomicUsize::default(),
+            paused_until: Mutex::default(),
+            busy_until: Mutex::default(),
+        }
+    }
+
     fn are_busy(&self) -> bool {
         lock(&self.busy_until).is_some_and(|until| Instant::now() < until)
     }
@@ -80,14 +100,17 @@ impl Root {
 
     /// How many writes fill a batch, while batches are made.
     pub(super) fn writes_at_once(&self) -> usize {
-        if self.batches.are_busy() { MOST } else { 0 }
+        match self.batches.are_busy() {
+            true => self.batches.most,
+            false => 0,
+        }
     }
 
     /// Writes what waits, until nothing does.
     pub(super) fn write_batches(&self) {
         loop {
             self.let_batch_grow();
-            let Some(batch) = self.batches.queue.next_batch(MOST) else {
+            let Some(batch) = self.batches.queue.next_batch(self.batches.most) else {
                 return;
             };
             if batch.len() > ALONE {
@@ -105,7 +128,7 @@ impl Root {
         let queue = &self.batches.queue;
         for _ in 0..PAUSES {
             let before = queue.len();
-            if before == 0 || before >= MOST / 2 {
+            if before == 0 || before >= self.batches.most / 2 {
                 return;
             }
             std::thread::sleep(PAUSE);

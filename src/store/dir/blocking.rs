@@ -71,7 +71,7 @@ impl Root {
             leftovers: Mutex::default(),
             folders_unsynced: AtomicBool::new(false),
             folders: Folders::default(),
-            batches: Batches::default(),
+            batches: Batches::new(),
             jobs: Queue::default(),
             is_local: OnceLock::new(),
             index: None,

@@ -128,6 +128,24 @@ proptest! {
     }
 }
 
+#[test]
+fn a_batch_leaves_half_of_the_open_files_to_others() {
+    // With a sync that fails, each batch tries exactly one.
+    for (files, batches) in [(Some(64), 19), (Some(1024), 2), (None, 2), (Some(0), 300)] {
+        let folder = tempfile::tempdir().unwrap();
+        let (mut root, seen) = watched(folder.path(), "sync all");
+        root.batches = batch::Batches::within(files);
+        for put in new_objects(300) {
+            let (caller, _) = tokio::sync::oneshot::channel();
+            root.batches.queue.push((put, caller), 1);
+        }
+        root.write_batches();
+        let seen = seen.lock().unwrap();
+        let syncs = seen.iter().filter(|step| **step == "sync all");
+        assert_eq!(syncs.count(), batches, "{files:?}");
+    }
+}
+
 #[tokio::test]
 async fn many_writes_at_once_share_their_syncs() {
     let folder = tempfile::tempdir().unwrap();
