@@ -62,6 +62,11 @@ pub(crate) struct Settle {
     pub(crate) reached: bool,
 }
 
+/// Takes the values that a node has settled on, when the node can tell what that means.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct Enter(pub(crate) usize, pub(crate) Settled);
+
 /// Takes the values that a saved plan has for its nodes.
 #[derive(Message)]
 #[rtype(result = "()")]
@@ -218,6 +223,14 @@ impl Handler<Settle> for Evaluator {
             self.desk()
                 .settle(settle.place, settle.settled, settle.reached),
         )
+    }
+}
+
+impl Handler<Enter> for Evaluator {
+    type Result = ();
+
+    fn handle(&mut self, Enter(place, settled): Enter, _: &mut Self::Context) {
+        self.desk().enter(place, settled);
     }
 }
 

@@ -2,12 +2,14 @@
 //! differs from its record, and works out what to tell the nodes below.
 
 use super::plan::{self, Aim, PlanWork, Planned, Ticket};
+use crate::estate::Estate;
 use crate::estate::transients::Reader;
 use crate::evaluator::desk::{Settled, Verdict};
-use crate::evaluator::{Judge, Settle};
+use crate::evaluator::{Enter, Judge, Settle};
 use crate::run::RunError;
 use crate::world::World;
 use pravo_plan::wave::Outcome;
+use pravo_state::Data;
 use std::sync::Arc;
 
 /// What a node is started for in a plan.
@@ -65,6 +67,15 @@ pub(crate) async fn run(world: &World, duty: Duty) -> Report {
         Err(error) => Finding::Failed(error),
     };
     let settled = finding.settled();
+    if let Some(outcome) = evident_outcome(&world.estate, place, &settled) {
+        // The mailbox keeps its order, so the evaluator has the values before any reader asks.
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "each node has waited for an answer before, so they can't pile up"
+        )]
+        world.evaluator.do_send(Enter(place, settled));
+        return Report { finding, outcome };
+    }
     match world
         .evaluate(Settle {
             place,
@@ -76,6 +87,30 @@ pub(crate) async fn run(world: &World, duty: Duty) -> Report {
         Ok(outcome) => Report { finding, outcome },
         Err(error) => Report::failed(error),
     }
+}
+
+/// The message for the nodes below, where no comparison with the record could change who is
+/// reached: there are none, or each reads an attribute that is known only after an apply.
+fn evident_outcome(estate: &Estate, place: usize, settled: &Settled) -> Option<Outcome> {
+    let readers = estate.graph.downstream(place);
+    if readers.is_empty() {
+        return Some(Outcome::Same);
+    }
+    let Settled::Planned { object, .. } = settled else {
+        return None;
+    };
+    let Data::Map(attributes) = &**object else {
+        return None;
+    };
+    let unknown = attributes
+        .iter()
+        .filter(|(_, value)| !value.is_wholly_known());
+    let unknown: Vec<String> = unknown.map(|(name, _)| name.to_owned()).collect();
+    let is_reached = |reader: &usize| estate.reads(*reader, place, &unknown);
+    readers
+        .iter()
+        .all(is_reached)
+        .then_some(Outcome::Changed(unknown))
 }
 
 /// Asks for the verdict, after opening the ephemeral resources and calling the functions that it

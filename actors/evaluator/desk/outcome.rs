@@ -3,17 +3,13 @@
 use super::{Desk, Settled};
 use pravo_plan::decide::differing;
 use pravo_plan::wave::Outcome;
-use pravo_state::{Attribute, AttributeKind, Data, Type};
+use pravo_state::{Attribute, AttributeKind, Type};
 
 impl Desk {
     /// Takes the values of a node, and answers what its readers may find changed. `reached` says
     /// that something has changed which the node reads itself.
     pub(crate) fn settle(&mut self, place: usize, settled: Settled, reached: bool) -> Outcome {
-        let outcome = match self.estate.graph.downstream(place) {
-            // Nobody gets the message.
-            [] => Outcome::Same,
-            _ => self.outcome(place, &settled, reached),
-        };
+        let outcome = self.outcome(place, &settled, reached);
         self.enter(place, settled);
         outcome
     }
@@ -24,35 +20,15 @@ impl Desk {
             Settled::Held => return Outcome::New,
             Settled::Same if !reached => return Outcome::Same,
             Settled::Same => Vec::new(),
-            Settled::Planned { object, .. } => {
-                if let Some(unknown) = self.unknown_for_all(place, object) {
-                    return Outcome::Changed(unknown);
-                }
-                match self.recorded(place) {
-                    Ok(Some(recorded)) => differing(&recorded, object),
-                    Ok(None) | Err(_) => return Outcome::New,
-                }
-            }
+            Settled::Planned { object, .. } => match self.recorded(place) {
+                Ok(Some(recorded)) => differing(&recorded, object),
+                Ok(None) | Err(_) => return Outcome::New,
+            },
         };
         if reached {
             changed.extend(self.rewritten(place));
         }
         Outcome::Changed(changed)
-    }
-
-    /// The attributes that are known only after an apply, if each reader reads one of them. The
-    /// record need not be decoded then, as no other difference could reach more nodes.
-    fn unknown_for_all(&self, place: usize, object: &Data) -> Option<Vec<String>> {
-        let Data::Map(attributes) = object else {
-            return None;
-        };
-        let unknown = attributes
-            .iter()
-            .filter(|(_, value)| !value.is_wholly_known());
-        let unknown: Vec<String> = unknown.map(|(name, _)| name.to_owned()).collect();
-        let is_reached = |reader: &usize| self.estate.reads(*reader, place, &unknown);
-        let readers = self.estate.graph.downstream(place);
-        readers.iter().all(is_reached).then_some(unknown)
     }
 
     /// The attributes whose expressions may have other values although the object keeps its own.
