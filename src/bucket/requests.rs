@@ -268,7 +268,7 @@ impl Requests {
                 Err(failure) => failure,
             };
             tracing::debug!(verb, key, attempt, text, "a request failed");
-            if attempt >= self.attempts_after(cause, renewals) {
+            if !self.tries_again(cause, attempt, renewals) {
                 self.has_given_up
                     .fetch_or(cause != Cause::Lasting, Ordering::Relaxed);
                 return Err(self.failed(verb, key, text));
@@ -285,14 +285,15 @@ impl Requests {
         }
     }
 
-    fn attempts_after(&self, cause: Cause, renewals: u32) -> u32 {
+    /// Whether a request that failed is sent once more, after so many attempts and renewals.
+    fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32) -> bool {
+        let can_pass = match cause {
+            Cause::Lasting => false,
+            Cause::Expired => renewals < RENEWALS,
+            Cause::Passing => true,
+        };
         let is_down = self.meter.clock().is_none() || self.has_given_up.load(Ordering::Relaxed);
-        match cause {
-            Cause::Lasting => 1,
-            Cause::Expired if renewals == RENEWALS => 1,
-            Cause::Passing | Cause::Expired if is_down => self.attempts.min(FEW_ATTEMPTS),
-            Cause::Passing | Cause::Expired => self.attempts,
-        }
+        can_pass && attempt < self.attempts && (!is_down || attempt < FEW_ATTEMPTS)
     }
 
     /// Waits twice as long after each attempt, with jitter so that commands fall out of step.
