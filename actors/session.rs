@@ -112,6 +112,13 @@ pub struct Adopted {
     pub txn: TransactionId,
 }
 
+impl Options {
+    /// Whether the plan also lists the nodes that it leaves alone.
+    pub(crate) fn lists_all(&self) -> bool {
+        (self.explain || self.full) && !self.destroy
+    }
+}
+
 impl Default for Options {
     fn default() -> Self {
         Self {

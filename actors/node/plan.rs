@@ -23,10 +23,10 @@ use pravo_plan::drift::{Found, ReadBack, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
-use pravo_plan::{Action, Frozen, Path, Reason};
+use pravo_plan::{Action, ChangeExtras, Frozen, Path, Reason};
 use pravo_spec::{Position, foreign_references};
 use pravo_state::{
-    Action as Done, Address, AttributePath, Data, Diagnostic, Event, Mode, Operation, Record,
+    Action as Done, Address, AttributePath, Data, Diagnostic, Event, Mode, Operation, Rare, Record,
     Severity, Touched,
 };
 use pravo_store::Kept;
@@ -448,13 +448,13 @@ fn unwritten(kept: &Kept<Record>, next: Record) -> Arc<Kept<Record>> {
 
 /// Causes, then what the read says, then consequences.
 fn reasons(
-    causes: &[Reason],
+    causes: Vec<Reason>,
     (read, provider): (Option<&ReadCause>, &ProviderNow),
     found: Option<Found>,
     recorded: bool,
 ) -> Vec<Reason> {
     let mut reasons = Vec::with_capacity(causes.len() + 1);
-    reasons.extend_from_slice(causes);
+    reasons.extend(causes);
     let drift = found.is_some_and(Found::is_drift);
     if drift {
         reasons.retain(|r| !matches!(r, Reason::DriftEarlier(_)));
@@ -498,7 +498,7 @@ async fn declared(
         causes.retain(|cause| !matches!(cause, Reason::DriftIn(_)));
         causes.extend(drift_in(kept));
     }
-    let mut reasons = reasons(&causes, about, found, record.is_some());
+    let mut reasons = reasons(causes, about, found, record.is_some());
     let is_news = refreshed.found.is_some_and(Found::is_news);
     let news = is_news.then(|| Arc::new(prior.data.clone()));
     if task.causes.is_empty() && !drift {
@@ -576,8 +576,11 @@ fn entry(
         before: before.clone(),
         after: Some(Arc::clone(&planned)),
         reasons,
-        requires_replace: proposal.requires_replace,
-        write_only_set,
+        extras: Rare::from(ChangeExtras {
+            requires_replace: proposal.requires_replace,
+            write_only_set,
+            ..ChangeExtras::default()
+        }),
         read: None,
         gone,
         drifted: marked || found.is_some_and(Found::is_drift),
@@ -623,7 +626,7 @@ async fn delete(
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
     let prior = known(world, work, asked, about, refreshed).await?;
-    let reasons = reasons(causes, about, refreshed.found, true);
+    let reasons = reasons(causes.to_vec(), about, refreshed.found, true);
     let gone = prior.data.is_null();
     let before = Arc::new(prior.data.clone());
     let proposal = if gone {
@@ -640,8 +643,7 @@ async fn delete(
         before: (!gone).then(|| Arc::clone(&before)),
         after: None,
         reasons,
-        requires_replace: Vec::new(),
-        write_only_set: Vec::new(),
+        extras: Rare::default(),
         read: None,
         gone,
         drifted: refreshed.found.is_some_and(Found::is_drift),

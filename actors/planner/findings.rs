@@ -11,7 +11,7 @@ use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Frozen, ReadKind, Reason};
 use pravo_spec::OpenContainer;
-use pravo_state::{Address, Data, Lock, Mode, Outputs, Time};
+use pravo_state::{Address, Data, Lock, Mode, Outputs, Rare, Time};
 use pravo_store::Kept;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -253,8 +253,7 @@ fn bare(action: Action, reasons: Vec<Reason>, frozen: Frozen) -> Entry {
         before: None,
         after: None,
         reasons,
-        requires_replace: Vec::new(),
-        write_only_set: Vec::new(),
+        extras: Rare::default(),
         read: None,
         gone: false,
         drifted: false,

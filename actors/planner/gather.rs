@@ -1,6 +1,7 @@
 //! Puts together what a plan wave found.
 
 mod announce;
+mod expected;
 mod needs;
 mod recorded;
 mod renamed;
@@ -50,25 +51,23 @@ pub(super) async fn gather(
     let mut outputs = outputs(world, findings, input.destroy).await?;
     outputs
         .retain(|name, change| change.action != OutputAction::Delete || !open::is_in(&open, name));
+    let expected = expected::begin(&world.estate, findings, input);
     let (mut entries, blast_radius) = entries(estate, findings);
     sensitive::mark(world, &mut entries.changes).await?;
     if !input.drift {
         refuse_reserved(world, findings, &entries.changes)?;
     }
     let renamed = renamed::note(estate, findings, &mut entries);
-    let (expects, reads, named) = expectations(estate, findings, &entries);
     let (changes, frozen) = entries.into_parts();
     let mut summary = summary::count(estate, findings, &changes, input);
     summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = world.errands.counts();
-    let lists_all = (input.explain || input.full) && !input.destroy;
-    let left_alone = match lists_all {
-        true => left_alone(estate, findings, &expects),
+    let expected = expected.await.expect("the work ends with its result");
+    let left_alone = match input.lists_all() {
+        true => left_alone(estate, findings, &expected.expects),
         false => Vec::new(),
     };
-    let listed = (0..named.len()).filter(|place| !input.destroy && (lists_all || named[*place]));
-    let order = listed.map(|at| estate.graph.address(at).clone()).collect();
     let locks = findings.locks.iter();
     let stopped = locks.filter_map(|lock| world.locker.trace(lock));
     let open: Vec<String> = open.into_iter().map(open::announce).collect();
@@ -81,14 +80,14 @@ pub(super) async fn gather(
         header: header(world, findings, input),
         providers: providers(world, findings, &changes),
         left_alone,
-        order,
+        order: expected.order,
         outputs,
         transients: world.used_transients(),
         summary,
         open,
         warnings,
-        expects,
-        reads,
+        expects: expected.expects,
+        reads: expected.reads,
         frozen,
         changes,
         needs: BTreeMap::new(),
@@ -159,7 +158,7 @@ impl Entries {
 /// Makes the entries of the plan, and counts their blast radius.
 fn entries(estate: &Estate, findings: &mut Findings) -> (Entries, usize) {
     let mut all = Entries::default();
-    match findings.entries.count() + findings.gone.len() {
+    match findings.entries.places().count() + findings.gone.len() {
         0 => return (all, 0),
         count => all.reserve(count),
     }
@@ -301,8 +300,8 @@ pub(super) fn declared_change(
         dependents,
         order: order(estate, (place, record), entry.action),
         extras: ChangeExtras {
-            requires_replace: entry.requires_replace,
-            write_only_set: entry.write_only_set,
+            requires_replace: entry.extras.requires_replace.clone(),
+            write_only_set: entry.extras.write_only_set.clone(),
             sensitive_before: sensitive::recorded(record),
             deposed: deposed(estate, record),
             imported: record.and_then(|r| r.extras.imported.clone()),
@@ -459,35 +458,4 @@ fn skipped_reasons(findings: &Findings, address: &Address, age: &pravo_plan::Age
         }
         (None, None) => vec![Reason::Skipped],
     }
-}
-
-type Revisions = BTreeMap<Address, Revision>;
-
-/// Lists the records that the plan changes, and those that the changes read, directly or not. The
-/// third part says for each place whether its node is in one of the lists.
-fn expectations(
-    estate: &Estate,
-    findings: &Findings,
-    entries: &Entries,
-) -> (Revisions, Revisions, Vec<bool>) {
-    let revision = |place: Option<usize>, address: &Address| {
-        let record = findings.records.of(place, address);
-        (
-            address.clone(),
-            record.map_or_else(Revision::none, |kept| kept.at()),
-        )
-    };
-    let expects = entries
-        .placed()
-        .map(|(place, c)| revision(place, &c.address));
-    let wanted = entries.placed().filter(|(_, change)| !change.removed);
-    let mut named = estate.graph.needed(wanted.filter_map(|(place, _)| place));
-    let changed = || entries.places.iter().flatten();
-    changed().for_each(|place| named[*place] = false);
-    let reads = (0..named.len()).filter(|place| named[*place]);
-    let reads = reads
-        .map(|place| revision(Some(place), estate.graph.address(place)))
-        .collect();
-    changed().for_each(|place| named[*place] = true);
-    (expects.collect(), reads, named)
 }

@@ -12,7 +12,7 @@ use actix::Addr;
 use pravo_plan::propose::empty_value;
 use pravo_plan::reach::{Look, read_cause};
 use pravo_plan::{Action, Reason, Refresh};
-use pravo_state::{Address, Diagnostic, Lock, Mode, Record, Time, TransactionId};
+use pravo_state::{Address, Diagnostic, Lock, Mode, Rare, Record, Time, TransactionId};
 use pravo_store::Kept;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -175,8 +175,7 @@ fn alone(action: Action, reasons: Vec<Reason>) -> Entry {
         before: None,
         after: None,
         reasons,
-        requires_replace: Vec::new(),
-        write_only_set: Vec::new(),
+        extras: Rare::default(),
         read: None,
         gone: false,
         drifted: false,

@@ -11,7 +11,7 @@ use crate::world::World;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, Frozen, ReadKind, Reason};
-use pravo_state::{Action as Done, Data, Diagnostic, Operation};
+use pravo_state::{Action as Done, Data, Diagnostic, Operation, Rare};
 use std::sync::Arc;
 
 pub(super) async fn look_up(
@@ -98,8 +98,7 @@ fn answered(
         before: recorded.map(Arc::new),
         after: Some(Arc::clone(&answer)),
         reasons,
-        requires_replace: Vec::new(),
-        write_only_set: Vec::new(),
+        extras: Rare::default(),
         read,
         gone: false,
         drifted: false,

@@ -9,8 +9,8 @@ use crate::world::World;
 use actix::Addr;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
-use pravo_plan::{Action, Age, Frozen, Path, ReadKind, Reason};
-use pravo_state::{Address, Data, Mode, Name, Record, Time, TransactionId};
+use pravo_plan::{Action, Age, ChangeExtras, Frozen, ReadKind, Reason};
+use pravo_state::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
 use pravo_store::Kept;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -152,8 +152,8 @@ pub(crate) struct Entry {
     pub(crate) before: Option<Arc<Data>>,
     pub(crate) after: Option<Arc<Data>>,
     pub(crate) reasons: Vec<Reason>,
-    pub(crate) requires_replace: Vec<Path>,
-    pub(crate) write_only_set: Vec<Path>,
+    /// The paths that force a replacement, and the write-only ones that are set.
+    pub(crate) extras: Rare<ChangeExtras>,
     pub(crate) read: Option<ReadKind>,
     pub(crate) gone: bool,
     pub(crate) drifted: bool,

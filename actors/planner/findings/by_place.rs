@@ -20,11 +20,14 @@ impl ByPlace {
     }
 
     pub(in crate::planner) fn remove(&mut self, place: usize) {
-        self.0.get_mut(place).map(Option::take);
+        if let Some(entry) = self.0.get_mut(place) {
+            *entry = None;
+        }
     }
 
-    pub(in crate::planner) fn count(&self) -> usize {
-        self.0.iter().flatten().count()
+    /// The places that have an entry, in order.
+    pub(in crate::planner) fn places(&self) -> impl Iterator<Item = usize> {
+        (0..self.0.len()).filter(|place| self.0[*place].is_some())
     }
 
     /// Takes all entries out, in the order of their places.

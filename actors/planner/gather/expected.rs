@@ -1,0 +1,56 @@
+//! The records that a plan rests on. They follow from the nodes that have an entry, so another
+//! thread lists them while the entries are made.
+
+use crate::estate::Estate;
+use crate::planner::findings::Findings;
+use crate::session::Options;
+use pravo_state::{Address, Revision};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tokio::task::{JoinHandle, spawn_blocking};
+
+pub(super) struct Expected {
+    /// The records that the plan changes.
+    pub(super) expects: BTreeMap<Address, Revision>,
+    /// The records that the changes read, directly or not.
+    pub(super) reads: BTreeMap<Address, Revision>,
+    /// The declared nodes that the plan lists, in the order of the specification.
+    pub(super) order: Vec<Address>,
+}
+
+/// Begins the lists. The findings must still have their entries.
+pub(super) fn begin(
+    estate: &Arc<Estate>,
+    findings: &Findings,
+    options: &Options,
+) -> JoinHandle<Expected> {
+    let (estate, records) = (Arc::clone(estate), findings.records.clone());
+    let staying: Vec<usize> = findings.entries.places().collect();
+    let gone: Vec<Address> = findings.gone.keys().cloned().collect();
+    let (destroy, lists_all) = (options.destroy, options.lists_all());
+    spawn_blocking(move || {
+        let graph = &estate.graph;
+        let revision = |(place, address): (Option<usize>, &Address)| {
+            let record = records.of(place, address);
+            let at = record.map_or_else(Revision::none, |kept| kept.at());
+            (address.clone(), at)
+        };
+        let declared = |place: usize| (Some(place), graph.address(place));
+        let gone = gone.iter().map(|address| (graph.place(address), address));
+        let changed = staying.iter().copied().map(declared).chain(gone);
+        let places = || changed.clone().filter_map(|(place, _)| place);
+        let mut named = graph.needed(staying.iter().copied());
+        places().for_each(|place| named[place] = false);
+        let read = (0..named.len()).filter(|place| named[*place]);
+        let reads = read.map(declared).map(revision).collect();
+        places().for_each(|place| named[place] = true);
+        let listed = (0..named.len()).filter(|place| !destroy && (lists_all || named[*place]));
+        let mut order = Vec::with_capacity(listed.clone().count());
+        order.extend(listed.map(|place| graph.address(place).clone()));
+        Expected {
+            expects: changed.map(revision).collect(),
+            reads,
+            order,
+        }
+    })
+}
