@@ -15,7 +15,7 @@ use pravo_state::{
     Transaction as Log, TransactionId, TransactionKind,
 };
 use pravo_store::recovery::{Recovery, Refused};
-use pravo_store::{Ending, Error, Kept, Locker, OpenTransaction, Purpose, Refusal, Version};
+use pravo_store::{Ending, Error, Kept, Locker, OpenTransaction, Purpose, Refusal, State, Version};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -302,31 +302,32 @@ async fn write_new(locker: &Locker, record: Record) -> Result<Kept<Record>, RunE
 }
 
 async fn write_back(locker: &Locker, read: Kept<Record>, next: Record) -> Result<Back, Error> {
-    let address = next.addr.clone();
-    let held = match locker.acquire(&address, &Purpose::default()).await {
+    let held = match locker.acquire(&next.addr, &Purpose::default()).await {
         Ok(held) => held,
         Err(Refusal::State(error)) => return Err(error),
         Err(Refusal::Held { .. } | Refusal::Left { .. }) => return Ok(Back::Held),
     };
-    let state = locker.state();
-    let found = state.record(&address).await?;
-    let same = found
-        .as_ref()
-        .is_some_and(|found| found.version == read.version);
-    let (back, ending) = if same {
-        let version = state.put_record(&next, Some(&read.version)).await?;
-        (
-            Back::Written(Box::new(Kept {
-                value: next,
-                version,
-            })),
-            Ending::Written,
-        )
-    } else {
-        (Back::Moved, Ending::Nothing)
+    let back = write_if_same(locker.state(), &read.version, next).await;
+    let ending = match back {
+        Ok(Back::Written(_)) => Ending::Written,
+        _ => Ending::Nothing,
     };
-    locker.release(held, ending).await?;
-    Ok(back)
+    // A lock that stayed after a failed write would refuse the apply of this very plan.
+    let released = locker.release(held, ending).await;
+    back.and_then(|back| released.map(|()| back))
+}
+
+/// Writes a record if the state still holds the version that was read.
+async fn write_if_same(state: &State, read: &Version, next: Record) -> Result<Back, Error> {
+    let found = state.record(&next.addr).await?;
+    if found.is_none_or(|found| found.version != *read) {
+        return Ok(Back::Moved);
+    }
+    let version = state.put_record(&next, Some(read)).await?;
+    Ok(Back::Written(Box::new(Kept {
+        value: next,
+        version,
+    })))
 }
 
 impl Handler<ClearLock> for Transaction {

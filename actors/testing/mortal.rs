@@ -9,6 +9,8 @@ pub(crate) struct Life {
     steps: AtomicU64,
     dies_at: Option<u64>,
     dead: AtomicBool,
+    /// Counts down the requests that concern no lock. The one that finds 1 fails.
+    until_failure: AtomicU64,
 }
 
 impl Life {
@@ -17,7 +19,25 @@ impl Life {
             steps: AtomicU64::new(0),
             dies_at,
             dead: AtomicBool::new(false),
+            until_failure: AtomicU64::new(0),
         }
+    }
+
+    /// Lets so many requests that concern no lock pass, and the next one fail.
+    pub(crate) fn fail_after(&self, requests: u64) {
+        self.until_failure.store(requests + 1, Ordering::SeqCst);
+    }
+
+    /// Whether no request is still to fail.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.until_failure.load(Ordering::SeqCst) == 0
+    }
+
+    /// Counts a request; whether it is the one to fail.
+    fn fails(&self, key: &str) -> bool {
+        let (count, order) = (&self.until_failure, Ordering::SeqCst);
+        !key.starts_with("locks/")
+            && count.fetch_update(order, order, |n| n.checked_sub(1)) == Ok(1)
     }
 
     /// Takes one step; whether the process still lives.
@@ -70,16 +90,18 @@ impl Mortal {
                 source: std::io::Error::other("the disk is full"),
             });
         }
-        self.breathe()
+        self.breathe(key)
     }
 
-    fn breathe(&self) -> Result<(), Error> {
-        if self.life.step() {
-            return Ok(());
-        }
+    fn breathe(&self, key: &str) -> Result<(), Error> {
+        let why = match self.life.step() {
+            false => "the process is dead",
+            true if self.life.fails(key) => "the state did not answer",
+            true => return Ok(()),
+        };
         Err(Error::Io {
             what: "go on".to_owned(),
-            source: std::io::Error::other("the process is dead"),
+            source: std::io::Error::other(why),
         })
     }
 }
@@ -91,14 +113,14 @@ impl Objects for Mortal {
 
     fn prepare(&self) -> Answer<'_, ()> {
         Box::pin(async move {
-            self.breathe()?;
+            self.breathe("")?;
             self.objects.prepare().await
         })
     }
 
     fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
         Box::pin(async move {
-            self.breathe()?;
+            self.breathe(key)?;
             self.objects.get(key).await
         })
     }
@@ -125,14 +147,14 @@ impl Objects for Mortal {
 
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
         Box::pin(async move {
-            self.breathe()?;
+            self.breathe(key)?;
             self.objects.delete(key, version).await
         })
     }
 
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
         Box::pin(async move {
-            self.breathe()?;
+            self.breathe(prefix)?;
             self.objects.list(prefix).await
         })
     }

@@ -21,8 +21,8 @@ use pravo_state::{
 };
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// How often a running command renews its locks.
@@ -187,6 +187,9 @@ pub struct Locker {
     pub(crate) processes: Arc<dyn Processes>,
     pub(crate) outside: Arc<dyn Outside>,
     holder: Arc<Holder>,
+    /// The nonces of own locks that may still be there, as the state failed when they were taken
+    /// or given back. Nothing works under them, so they are stale although this process lives.
+    given_up: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl Locker {
@@ -210,6 +213,7 @@ impl Locker {
             processes,
             outside,
             holder: Arc::new(holder),
+            given_up: Arc::default(),
         }
     }
 
@@ -225,7 +229,14 @@ impl Locker {
 
     /// Whether somebody holds the lock, judged by its fields and by the processes of this machine.
     pub fn standing(&self, lock: &Lock) -> Standing {
+        if lock.kind == LockKind::Lock && self.given_up().contains(&lock.nonce) {
+            return Standing::Stale;
+        }
         lock.standing(self.liveness(&lock.holder), self.outside.now())
+    }
+
+    fn given_up(&self) -> MutexGuard<'_, BTreeSet<String>> {
+        self.given_up.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Refuses work on the whole state while somebody holds a lock that hinders it.

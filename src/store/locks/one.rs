@@ -14,9 +14,22 @@ impl Locker {
     /// Who holds it, or a state that can't be written.
     pub async fn acquire(&self, addr: &Address, purpose: &Purpose) -> Result<HeldLock, Refusal> {
         let nonce = self.nonce();
+        let taken = self.take(addr, &nonce, purpose).await;
+        if let Err(Refusal::State(_)) = taken {
+            self.given_up().insert(nonce);
+        }
+        taken
+    }
+
+    async fn take(
+        &self,
+        addr: &Address,
+        nonce: &str,
+        purpose: &Purpose,
+    ) -> Result<HeldLock, Refusal> {
         let mut seen = None;
         for _ in 0..ROUNDS {
-            let lock = self.draft(addr, &nonce, purpose);
+            let lock = self.draft(addr, nonce, purpose);
             let key = lock_key(addr);
             let free = self.state.create(&key, lock.to_text(), Lasting::ForNow);
             if let Written::Done(version) = free.await? {
@@ -44,7 +57,7 @@ impl Locker {
             if !may_take? {
                 return Err(held(found.value));
             }
-            if let Some(held) = self.take_over(&found, &nonce, purpose).await? {
+            if let Some(held) = self.take_over(&found, nonce, purpose).await? {
                 return Ok(held);
             }
             seen = Some(found.value);
@@ -169,10 +182,19 @@ impl Locker {
     /// Gives a lock back. One that another command took over is left alone.
     ///
     /// # Errors
-    /// A state that can't be written: the lock becomes stale when this process has ended.
+    /// A state that can't be written. The lock is then stale for this command, and for others
+    /// when this process has ended.
     pub async fn release(&self, held: HeldLock, ending: Ending) -> Result<(), Error> {
+        let released = self.give_back(&held, ending).await;
+        if released.is_err() {
+            self.given_up().insert(held.lock.nonce);
+        }
+        released
+    }
+
+    async fn give_back(&self, held: &HeldLock, ending: Ending) -> Result<(), Error> {
         let key = lock_key(&held.lock.addr);
-        let restored = self.restored(&held, ending);
+        let restored = self.restored(held, ending);
         let mut version = held.version.clone();
         for _ in 0..2 {
             let done = match &restored {
