@@ -131,7 +131,7 @@ struct Proofs {
 /// The start of a file of the cache, which is enough to open the state. The outline follows.
 type Head = (Seen, Answers, Settings, Proofs);
 
-/// An outline that is unpacked when it is first needed, or by [`Remembered::load_ahead`].
+/// An outline that is unpacked when it is first needed, or by [`Remembered::unpack_ahead`].
 type Packed = LazyLock<Outline, Box<dyn FnOnce() -> Outline + Send>>;
 
 fn packed(bytes: Vec<u8>) -> Arc<Packed> {
@@ -237,8 +237,19 @@ impl Remembered {
         Ok(())
     }
 
-    /// Begins to unpack the outline on another thread, and to load the nodes that have no proof: a
-    /// plan is going to evaluate them, and can open the state meanwhile.
+    /// Begins to unpack a saved outline on another thread, so that a command can open the state
+    /// meanwhile.
+    pub fn unpack_ahead(&self) {
+        if let (Some(outline), None) = (self.outline.clone(), &self.specification) {
+            // Without a thread it is unpacked when it is needed.
+            let _ = std::thread::Builder::new().spawn(move || {
+                LazyLock::force(&outline);
+            });
+        }
+    }
+
+    /// Begins to load the nodes that have no proof on another thread: a plan is going to evaluate
+    /// them, and can look for its sources meanwhile.
     pub fn load_ahead(&mut self) {
         let (Some(outline), Some(files), None) = (&self.outline, &self.files, &self.specification)
         else {
