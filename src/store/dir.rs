@@ -25,13 +25,14 @@ mod unnamed;
 
 pub use index::IndexOptions;
 
+use crate::mutex::lock;
 use crate::objects::LOCKS_AT_ONCE;
 use crate::{Answer, Error, Indexed, Journal, Lasting, Object, Objects, Version, Written};
 use blocking::{Put, Reply, Root};
 use journal::DirJournal;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::oneshot;
 
 /// How many threads write locks.
@@ -219,8 +220,4 @@ impl Objects for DirObjects {
         let keys = keys.to_owned();
         Box::pin(self.run(move |root| root.get_many(&keys)))
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -18,6 +18,7 @@ mod edit;
 mod error;
 mod locks;
 mod memory;
+mod mutex;
 mod objects;
 pub mod plans;
 mod process;

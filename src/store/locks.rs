@@ -15,14 +15,14 @@ mod tests;
 pub use by_hand::{Released, Unlocked};
 pub use marks::Marks;
 
-use crate::{Error, Kept, Listing, Object, Processes, State, Version};
+use crate::{Error, Kept, Listing, Object, Processes, State, Version, mutex};
 use pravo_state::{
     Address, Holder, Liveness, Lock, LockKind, Outside, Standing, Status, TransactionId, hash, name,
 };
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// How often a running command renews its locks.
@@ -229,14 +229,10 @@ impl Locker {
 
     /// Whether somebody holds the lock, judged by its fields and by the processes of this machine.
     pub fn standing(&self, lock: &Lock) -> Standing {
-        if lock.kind == LockKind::Lock && self.given_up().contains(&lock.nonce) {
+        if lock.kind == LockKind::Lock && mutex::lock(&self.given_up).contains(&lock.nonce) {
             return Standing::Stale;
         }
         lock.standing(self.liveness(&lock.holder), self.outside.now())
-    }
-
-    fn given_up(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.given_up.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Refuses work on the whole state while somebody holds a lock that hinders it.

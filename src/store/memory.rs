@@ -1,8 +1,8 @@
 //! A place in memory, with faults on demand, for tests.
 
-use crate::{Answer, Error, Lasting, Object, Objects, Version, Written};
+use crate::{Answer, Error, Lasting, Object, Objects, Version, Written, mutex};
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 /// What goes wrong at an operation, counted from 0 over all operations of the place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,7 +86,7 @@ impl MemoryObjects {
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        mutex::lock(&self.inner)
     }
 
     fn fold(&self, key: &str) -> String {

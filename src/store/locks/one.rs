@@ -1,7 +1,7 @@
 //! One lock: taken, renewed, released.
 
 use super::{Ending, HeldLock, Inherit, LockLost, Locker, Marks, Purpose, Refusal, lock_key};
-use crate::{Error, Kept, Lasting, Version, Written};
+use crate::{Error, Kept, Lasting, Version, Written, mutex};
 use pravo_state::{Address, Lock, LockKind, Standing};
 
 /// How often a lock is looked at again when it changes under one's hands.
@@ -16,7 +16,7 @@ impl Locker {
         let nonce = self.nonce();
         let taken = self.take(addr, &nonce, purpose).await;
         if let Err(Refusal::State(_)) = taken {
-            self.given_up().insert(nonce);
+            mutex::lock(&self.given_up).insert(nonce);
         }
         taken
     }
@@ -187,7 +187,7 @@ impl Locker {
     pub async fn release(&self, held: HeldLock, ending: Ending) -> Result<(), Error> {
         let released = self.give_back(&held, ending).await;
         if released.is_err() {
-            self.given_up().insert(held.lock.nonce);
+            mutex::lock(&self.given_up).insert(held.lock.nonce);
         }
         released
     }
