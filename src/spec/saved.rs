@@ -256,11 +256,13 @@ impl Remembered {
             return;
         };
         let unproved: Vec<bool> = self.proofs.nodes.iter().map(Option::is_none).collect();
+        if !unproved.contains(&true) {
+            return;
+        }
         let (outline, files) = (Arc::clone(outline), files.clone());
         let options = self.options.clone();
         let load = move || {
-            let rest = outline.resumable.as_ref();
-            let saved = (&**outline, rest.filter(|_| unproved.contains(&true))?);
+            let saved = (&**outline, outline.resumable.as_ref()?);
             let omitted = outline.omit(&outline.with_outputs(&unproved));
             Specification::resume(saved, (&files, omitted), &options).ok()
         };
