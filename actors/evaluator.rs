@@ -7,24 +7,28 @@
 //! them for the nodes it is asked about. Whose turn it is, the messages of a wave decide.
 //!
 //! The evaluator runs on the thread of the other actors, because waking another thread takes
-//! longer than most answers. Only its passes over all nodes run on a second thread, so that they
-//! hold up nothing else.
+//! longer than most answers. Its passes over many nodes run on a second thread, so that they hold
+//! up nothing else.
 
 pub(crate) mod desk;
 pub(crate) mod errands;
+mod gathered;
 
 use crate::secrets::Secrets;
 use crate::supervision::{EndGuard, ROOM_FOR_NODES, Who};
 use actix::{
     Actor, ActorFutureExt, AtomicResponse, Context, Handler, Message, MessageResult, WrapFuture,
 };
-use desk::{Desk, Settled, Verdict, WalkInput};
+use desk::{Desired, Desk, Settled, Verdict, WalkInput};
+pub(crate) use gathered::Gathered;
 use pravo_plan::wave::{Outcome, Suspicion};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::{Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use tokio::sync::oneshot;
 
 /// Takes the records, with nothing settled.
 #[derive(Message)]
@@ -84,6 +88,21 @@ pub(crate) struct Keep {
 #[derive(Message)]
 #[rtype(result = "Result<Data, SpecErrors>")]
 pub(crate) struct Desire(pub(crate) Address);
+
+/// As [`Desire`] and [`Configure`] together, for the node at a place.
+#[derive(Message)]
+#[rtype(result = "Desired")]
+pub(crate) struct DesireWithInstance(pub(crate) usize);
+
+/// As [`DesireWithInstance`], for many nodes that wait for their turn in an apply.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct DesireAhead {
+    /// The place of each node, and where its answer goes.
+    pub(crate) nodes: Vec<(usize, oneshot::Sender<Desired>)>,
+    /// Set when no more nodes are started. The rest gets no answer then.
+    pub(crate) halted: Arc<AtomicBool>,
+}
 
 /// Evaluates what a node is to be replaced for with what is settled now.
 #[derive(Message)]
@@ -247,6 +266,31 @@ impl Handler<Desire> for Evaluator {
 
     fn handle(&mut self, desire: Desire, _: &mut Self::Context) -> Self::Result {
         self.desk().desire(&desire.0)
+    }
+}
+
+impl Handler<DesireWithInstance> for Evaluator {
+    type Result = MessageResult<DesireWithInstance>;
+
+    fn handle(&mut self, asked: DesireWithInstance, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.desk().desire_with_instance(asked.0))
+    }
+}
+
+impl Handler<DesireAhead> for Evaluator {
+    type Result = AtomicResponse<Self, ()>;
+
+    fn handle(&mut self, asked: DesireAhead, _: &mut Self::Context) -> Self::Result {
+        let DesireAhead { nodes, halted } = asked;
+        self.lend(move |desk| {
+            for (place, node) in nodes {
+                if halted.load(Ordering::Relaxed) {
+                    return;
+                }
+                // A node that is not started after all needs no answer.
+                let _ = node.send(desk.desire_with_instance(place));
+            }
+        })
     }
 }
 

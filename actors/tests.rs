@@ -16,6 +16,7 @@ mod renewed;
 mod replace;
 mod triggers;
 mod waves;
+mod wide;
 
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, of, text};

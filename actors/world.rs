@@ -4,7 +4,7 @@
 
 use crate::estate::Estate;
 use crate::evaluator::desk::ProviderNow;
-use crate::evaluator::{Evaluator, KnownSecrets};
+use crate::evaluator::{Evaluator, Gathered, KnownSecrets};
 use crate::halt::Halt;
 use crate::planner::Planner;
 use crate::plugin::Plugins;
@@ -29,6 +29,7 @@ use tokio::sync::Semaphore;
 pub(crate) struct World {
     pub(crate) estate: Arc<Estate>,
     pub(crate) evaluator: Addr<Evaluator>,
+    pub(crate) secrets: Gathered,
     pub(crate) planner: Addr<Planner>,
     /// The planner, for the ends of actors.
     pub(crate) ends: Arc<Recipient<Ended>>,
@@ -149,19 +150,25 @@ impl World {
         }
     }
 
+    /// Answers the secrets that the run knows. Asks the evaluator only to have them gathered.
+    async fn known_secrets(&self) -> Option<Arc<Secrets>> {
+        match self.secrets.get() {
+            None => self.evaluator.send(KnownSecrets).await.ok(),
+            gathered => gathered,
+        }
+    }
+
     /// The name of an object, where it may be shown.
     async fn shown(&self, id: Option<String>) -> Option<String> {
         let id = id?;
-        let secrets = self.evaluator.send(KnownSecrets).await.ok()?;
+        let secrets = self.known_secrets().await?;
         (!secrets.is_in(&id)).then_some(id)
     }
 
     /// Notes in a record where its object repeats a secret.
     pub(crate) async fn note_secrets(&self, record: &mut Record) {
-        let (Some(typed), Ok(known)) = (
-            self.estate.type_of(record),
-            self.evaluator.send(KnownSecrets).await,
-        ) else {
+        let (Some(typed), Some(known)) = (self.estate.type_of(record), self.known_secrets().await)
+        else {
             return;
         };
         if known.is_empty() && !typed.has_secrets {

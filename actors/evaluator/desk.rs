@@ -7,6 +7,7 @@ mod secrets;
 mod survey;
 mod transients;
 
+use super::Gathered;
 use crate::estate::transients::Reader;
 use crate::estate::{Estate, Instance};
 use crate::known::Known;
@@ -85,6 +86,13 @@ impl ProviderNow {
     pub(crate) fn is_settled(&self) -> bool {
         self.asleep || self.is_known()
     }
+}
+
+/// What an apply needs of the specification to make or change an object.
+pub(crate) struct Desired {
+    pub(crate) config: Result<Data, SpecErrors>,
+    /// The instance of the node, if its configuration is known and has no error.
+    pub(crate) instance: Option<ProviderNow>,
 }
 
 /// Work on one node.
@@ -185,14 +193,14 @@ pub(crate) struct Desk {
 
     providers: FxHashMap<String, ProviderNow>,
     /// The sensitive values that messages must not show; gathered when first needed.
-    secrets: Option<Arc<Secrets>>,
+    secrets: Gathered,
     /// Those of them that no record holds.
     hidden: Secrets,
     passing: Vec<Passing>,
 }
 
 impl Desk {
-    pub(crate) fn new(spec: Box<dyn Specified>, estate: Arc<Estate>) -> Self {
+    pub(crate) fn new(spec: Box<dyn Specified>, estate: Arc<Estate>, secrets: Gathered) -> Self {
         let mut ranks = vec![0; estate.sorted.len()];
         for (rank, place) in estate.sorted.iter().enumerate() {
             ranks[*place] = rank;
@@ -210,7 +218,7 @@ impl Desk {
             books: vec![Book::default(); ranks.len()],
             ranks,
             providers: FxHashMap::default(),
-            secrets: None,
+            secrets,
         }
     }
 
@@ -241,7 +249,7 @@ impl Desk {
 
     fn take_input(&mut self, input: WalkInput) {
         self.input = input;
-        self.secrets = None;
+        self.secrets.set(None);
         self.providers.clear();
         self.forget_transients();
     }
@@ -380,6 +388,17 @@ impl Desk {
     /// The configuration of a node.
     pub(crate) fn desire(&mut self, address: &Address) -> Result<Data, SpecErrors> {
         self.desire_at(self.place(address)?)
+    }
+
+    /// Evaluates the configuration of a node, and that of its instance.
+    pub(crate) fn desire_with_instance(&mut self, place: usize) -> Desired {
+        let estate = Arc::clone(&self.estate);
+        let config = self.desire_at(place);
+        let instance = self.provider(&estate.nodes[place].decl.offered.provider_key);
+        Desired {
+            config,
+            instance: instance.ok().filter(ProviderNow::is_known),
+        }
     }
 
     fn place(&self, address: &Address) -> Result<usize, SpecErrors> {

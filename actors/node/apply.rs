@@ -8,6 +8,7 @@ mod prepare;
 
 use super::plan::name_places;
 use crate::estate::Declared;
+use crate::evaluator::desk::Desired;
 use crate::halt::Halt;
 use crate::lock::{Confirm, Lock, NoteCreate};
 use crate::run::{Class, RunError};
@@ -19,7 +20,7 @@ use pravo_state::{Address, Diagnostic, Record, Revision, TransactionId};
 use pravo_store::Kept;
 use std::rc::Rc;
 use std::sync::Arc;
-use tokio::sync::SemaphorePermit;
+use tokio::sync::{SemaphorePermit, oneshot};
 
 /// What an apply knows of a node before it works on it.
 #[derive(Clone)]
@@ -33,6 +34,12 @@ pub(crate) struct Subject {
 impl Subject {
     pub(crate) fn is_replaced(&self) -> bool {
         self.change.action == Action::Replace
+    }
+
+    /// Whether an object is made or changed, for which the configuration is needed.
+    pub(crate) fn makes(&self) -> bool {
+        let action = self.change.action;
+        matches!(action, Action::Create | Action::Update | Action::Replace)
     }
 
     /// Whether the old object goes before the new one is made. Until then the node has no record.
@@ -61,6 +68,8 @@ pub(crate) enum Part {
 pub(crate) struct ApplyWork {
     pub(crate) subject: Subject,
     pub(crate) part: Part,
+    /// The answer of the evaluator, if the planner has asked it already.
+    pub(crate) desired: Option<oneshot::Receiver<Desired>>,
     /// Whether the plan comes from a file.
     pub(crate) is_saved: bool,
     /// The policies, if there are any.
@@ -220,7 +229,7 @@ impl Run<'_> {
         let change = Arc::clone(&self.work.subject.change);
         let estate = Arc::clone(&self.world.estate);
         let declared: Option<&Declared> = place.map(|place| &estate.nodes[place]);
-        let prepared = self.prepare(declared).await?;
+        let prepared = self.prepare(place).await?;
         if self.permit.is_none() || self.halt().is_set() {
             return Err(Stopped::NotStarted);
         }

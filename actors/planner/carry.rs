@@ -1,5 +1,6 @@
 //! The apply wave: takes the locks, checks that the plan still holds, lets the nodes carry it out.
 
+mod ahead;
 mod course;
 mod locks;
 mod outputs;
@@ -7,7 +8,7 @@ mod policies;
 
 use super::{ApplyPlan, Heard, Inbox};
 use crate::estate::judge::Judge;
-use crate::evaluator::desk::{Settled, WalkInput};
+use crate::evaluator::desk::{Desired, Settled, WalkInput};
 use crate::evaluator::{Load, Restore};
 use crate::known::Known;
 use crate::lock::Lock;
@@ -32,6 +33,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::oneshot;
 
 /// Carries out a plan.
 pub(super) async fn apply_plan(
@@ -144,10 +146,17 @@ struct Job {
     address: Address,
     /// Nothing once all of it has its turn.
     subject: Option<Subject>,
+    /// The answer of the evaluator, if it was asked before the node is started.
+    desired: Option<oneshot::Receiver<Desired>>,
     report: Option<Report>,
 }
 
 impl Job {
+    /// Whether the first part of a replacement found that nothing is left to do.
+    fn is_settled(&self) -> bool {
+        self.report.as_ref().is_some_and(|report| report.settled)
+    }
+
     /// Whether an object is still to be created for it.
     fn creates(&self) -> bool {
         let action = self.subject.as_ref().map(|subject| subject.change.action);
@@ -165,6 +174,7 @@ fn jobs(plan: &mut Plan) -> Vec<Job> {
             change: Arc::new(change),
             record: None,
         }),
+        desired: None,
         report: None,
     });
     jobs.collect()
@@ -302,9 +312,11 @@ impl Carry<'_> {
         let (calls, place) = (self.world.parallelism, self.world.state.objects());
         loop {
             let at_once = calls + place.writes_at_once().max(calls);
-            while course.at_work() < at_once
-                && let Some((step, what, blocked)) = course.next()
-            {
+            while course.at_work() < at_once {
+                self.evaluate_ahead(&mut course);
+                let Some((step, what, blocked)) = course.next() else {
+                    break;
+                };
                 if self.start(step, what, blocked).await {
                     course.begin(step);
                 } else {
@@ -342,8 +354,7 @@ impl Carry<'_> {
             Step::Make(at) => (at, Part::Make),
         };
         let job = &mut self.jobs[at];
-        let settled = job.report.as_ref().is_some_and(|report| report.settled);
-        if settled && part == Part::Make {
+        if job.is_settled() && part == Part::Make {
             return false;
         }
         if blocked || self.world.halt.is_set() {
@@ -365,6 +376,7 @@ impl Carry<'_> {
         let work = ApplyWork {
             subject,
             part,
+            desired: job.desired.take(),
             is_saved: self.is_saved,
             judge: self.judge.clone(),
             lock: self.locks[&job.address].clone(),

@@ -42,18 +42,19 @@ impl Run<'_> {
             Some(evaluated) => evaluated?,
             None => self.desired(node).await?,
         };
-        let (provider, plugin, checked) = match prepared.checked {
-            Some((provider, plugin, checked)) => (provider, plugin, Some(checked)),
-            None => {
-                let provider = self.instance(&node.decl.offered.provider_key).await?;
-                let plugin = self.plugin(&provider, &node.decl.offered.source).await?;
-                (provider, plugin, None)
-            }
+        let offered = &node.decl.offered;
+        let provider = match prepared.instance {
+            Some(instance) => instance,
+            None => self.instance(&offered.provider_key).await?,
         };
-        let named = self.world.estate.named(&node.decl.offered.source);
+        let (plugin, checked) = match prepared.checked {
+            Some((plugin, checked)) => (plugin, Some(checked)),
+            None => (self.plugin(&provider, &offered.source).await?, None),
+        };
+        let named = self.world.estate.named(&offered.source);
         let asked = Asked {
             plugin: plugin.as_ref(),
-            kind: &node.decl.offered.kind,
+            kind: &offered.kind,
             typed: &node.typed,
             named,
         };
@@ -165,7 +166,8 @@ impl Run<'_> {
         let version = self.version();
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        self.publish(&prior.data).await
+        self.publish(&prior.data);
+        Ok(())
     }
 
     async fn note(&mut self, touched: Touched) {
@@ -412,7 +414,8 @@ impl Run<'_> {
         self.report.added = create;
         self.report.forgotten = self.work.subject.change.order == Order::LeaveOld;
         self.report.changed = !create;
-        self.publish(&object.data).await
+        self.publish(&object.data);
+        Ok(())
     }
 
     /// Nobody knows what the call did. A record loses the time of its refresh, so that the next

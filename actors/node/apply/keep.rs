@@ -13,6 +13,7 @@ use crate::provider::Ready;
 use crate::run::{Class, RunError};
 use crate::transaction::{Append, Write};
 use pravo_plan::{ReadKind, Reason, Triggers};
+use pravo_spec::SpecErrors;
 use pravo_state::{
     Action as Done, Data, Diagnostic, Operation, Record, Revision, Severity, Touched, hash, json,
 };
@@ -45,7 +46,7 @@ impl Run<'_> {
         }
     }
 
-    pub(super) fn wrong(&self, errors: pravo_spec::SpecErrors) -> Stopped {
+    pub(super) fn wrong(&self, errors: SpecErrors) -> Stopped {
         Stopped::Failed(RunError::from(errors))
     }
 
@@ -77,9 +78,17 @@ impl Run<'_> {
             .evaluator
             .send(Desire(self.address.clone()))
             .await;
-        let config = asked
-            .map_err(|_| Stopped::Whole(RunError::failed("the evaluator ended")))?
-            .map_err(|errors| self.wrong(errors))?;
+        let config = asked.map_err(|_| Stopped::Whole(RunError::failed("the evaluator ended")))?;
+        self.hashed(node, config)
+    }
+
+    /// Adds the hash to an answer of the evaluator, when it is wholly known.
+    pub(super) fn hashed(
+        &self,
+        node: &Declared,
+        config: Result<Data, SpecErrors>,
+    ) -> Result<(Data, Option<String>), Stopped> {
+        let config = config.map_err(|errors| self.wrong(errors))?;
         if !config.is_wholly_known() {
             return Ok((config, None));
         }
@@ -89,7 +98,12 @@ impl Run<'_> {
 
     /// The configuration with known values, and its hash.
     pub(super) async fn desired(&self, node: &Declared) -> Result<(Data, String), Stopped> {
-        match self.configuration(node).await? {
+        self.known(self.configuration(node).await?)
+    }
+
+    /// Refuses a configuration that has no hash, as it is not wholly known.
+    pub(super) fn known(&self, config: (Data, Option<String>)) -> Result<(Data, String), Stopped> {
+        match config {
             (config, Some(hash)) => Ok((config, hash)),
             (_, None) => Err(self.fail(
                 "its configuration is still not known, although everything it reads is applied",
@@ -228,14 +242,17 @@ impl Run<'_> {
         }
     }
 
-    /// Lets everything downstream see the values.
-    pub(super) async fn publish(&self, object: &Data) -> Result<(), Stopped> {
-        let keep = Keep {
+    /// Lets everything downstream see the values. The mailbox keeps its order, so the evaluator has
+    /// them before any reader asks.
+    pub(super) fn publish(&self, object: &Data) {
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "each node has waited for an answer before, so they can't pile up"
+        )]
+        self.world.evaluator.do_send(Keep {
             address: self.address.clone(),
             object: Arc::new(object.clone()),
-        };
-        let sent = self.world.evaluator.send(keep).await;
-        sent.map_err(|_| Stopped::Whole(RunError::failed("the evaluator ended")))
+        });
     }
 
     async fn remove(&mut self, done: Done) -> Result<(), Stopped> {
@@ -290,7 +307,8 @@ impl Run<'_> {
             record.refreshed_at = Some(self.world.outside.now());
         }
         if old.is_some_and(|old| says_the_same(&record, old)) {
-            return self.publish(&object.data).await;
+            self.publish(&object.data);
+            return Ok(());
         }
         let change = &self.work.subject.change;
         let done = if change.reasons.contains(&Reason::DependenciesChanged) {
@@ -304,7 +322,8 @@ impl Run<'_> {
         let version = self.version();
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        self.publish(&object.data).await
+        self.publish(&object.data);
+        Ok(())
     }
 
     /// A data source: keeps the answer of the plan, or asks now.
@@ -332,7 +351,8 @@ impl Run<'_> {
         });
         if same && !matches!(*node.age, pravo_plan::Age::Every(..)) {
             self.report.touched = true;
-            return self.publish(&object.data).await;
+            self.publish(&object.data);
+            return Ok(());
         }
         if let (true, Some(old)) = (same, old) {
             record.revision = old.revision;
@@ -341,7 +361,8 @@ impl Run<'_> {
         let version = self.version();
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        self.publish(&object.data).await
+        self.publish(&object.data);
+        Ok(())
     }
 
     async fn look_up(

@@ -1,16 +1,16 @@
 //! Prepares a step that makes or changes an object, before it has a permit.
 
 use super::{Part, Run, Stopped};
-use crate::estate::Declared;
-use crate::evaluator::desk::ProviderNow;
+use crate::evaluator::DesireWithInstance;
+use crate::evaluator::desk::{Desired, ProviderNow};
 use crate::lock::WithdrawCreate;
 use crate::node::ahead::{self, Checked};
 use crate::plugin::Plugin;
-use pravo_plan::Action;
 use pravo_state::Data;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::oneshot;
 
 /// How long a create that is noted ahead may wait for its permit. After that the note is withdrawn,
 /// so that a kill does not leave it in doubt.
@@ -21,22 +21,24 @@ const SOON: Duration = Duration::from_millis(250);
 pub(super) struct Prepared {
     /// The configuration and its hash.
     pub(super) config: Option<Result<(Data, String), Stopped>>,
-    /// The instance and its plugin, which has checked the configuration.
-    pub(super) checked: Option<(ProviderNow, Arc<dyn Plugin>, Checked)>,
+    /// The provider instance, if its configuration is known.
+    pub(super) instance: Option<ProviderNow>,
+    /// The plugin of that instance, which has checked the configuration.
+    pub(super) checked: Option<(Arc<dyn Plugin>, Checked)>,
     /// The journal names the create.
     pub(super) is_noted: bool,
 }
 
 impl Run<'_> {
     /// Waits for a permit, and meanwhile does what needs none.
-    pub(super) async fn prepare(&mut self, node: Option<&Declared>) -> Result<Prepared, Stopped> {
-        let action = self.work.subject.change.action;
-        let makes = matches!(action, Action::Create | Action::Update | Action::Replace);
+    pub(super) async fn prepare(&mut self, place: Option<usize>) -> Result<Prepared, Stopped> {
+        let makes = self.work.part == Part::Make && self.work.subject.makes();
         let needs_no_call = self.world.estate.transients.list.is_empty();
         let mut prepared = Prepared::default();
-        if let Some(node) = node.filter(|_| makes && self.work.part == Part::Make && needs_no_call)
-        {
-            let (noted, evaluated) = tokio::join!(self.note_ahead(), self.evaluate_ahead(node));
+        if let Some(place) = place.filter(|_| makes && needs_no_call) {
+            let asked = self.work.desired.take();
+            let (noted, evaluated) =
+                tokio::join!(self.note_ahead(), self.evaluate_ahead(place, asked));
             prepared = Prepared {
                 is_noted: noted?,
                 ..evaluated
@@ -65,29 +67,33 @@ impl Run<'_> {
         self.note_create().await.map(|()| true)
     }
 
-    async fn evaluate_ahead(&self, node: &Declared) -> Prepared {
-        let config = self.desired(node).await;
-        let checked = match &config {
-            Ok((config, _)) => self.check_ahead(node, config).await,
-            Err(_) => None,
+    /// Gets the configuration from the evaluator, and has it checked.
+    async fn evaluate_ahead(
+        &self,
+        place: usize,
+        asked: Option<oneshot::Receiver<Desired>>,
+    ) -> Prepared {
+        let desired = match asked {
+            Some(answer) => answer.await.ok(),
+            None => self.world.evaluate(DesireWithInstance(place)).await.ok(),
         };
+        // Without an answer the node asks again in its turn, if that comes.
+        let Some(Desired { config, instance }) = desired else {
+            return Prepared::default();
+        };
+        let node = &self.world.estate.nodes[place];
+        let config = self.hashed(node, config).and_then(|c| self.known(c));
+        let mut checked = None;
+        if let (Ok((config, _)), Some(instance)) = (&config, &instance) {
+            let offered = &node.decl.offered;
+            let provider = self.world.provider(instance, &offered.source);
+            checked = ahead::check(self.world, &provider, (&offered.kind, config)).await;
+        }
         Prepared {
             config: Some(config),
+            instance,
             checked,
             is_noted: false,
         }
-    }
-
-    async fn check_ahead(
-        &self,
-        node: &Declared,
-        config: &Data,
-    ) -> Option<(ProviderNow, Arc<dyn Plugin>, Checked)> {
-        let offered = &node.decl.offered;
-        let instance = self.instance(&offered.provider_key).await.ok()?;
-        let provider = self.world.provider(&instance, &offered.source);
-        let (plugin, checked) =
-            ahead::check(self.world, &provider, (&offered.kind, config)).await?;
-        Some((instance, plugin, checked))
     }
 }

@@ -121,6 +121,24 @@ fn each_configuration_is_checked_once_before_it_is_planned() {
 }
 
 #[test]
+fn a_configuration_that_turns_out_wrong_while_it_waits_fails_alone() {
+    let reader = |n| match n {
+        70 => "r70: T & {note: t0.id & =~\"^never\"}\nlast: T & {note: r70.id}\n".to_owned(),
+        n => format!("r{n}: T & {{note: t0.id}}\n"),
+    };
+    let readers: String = (0..100).map(reader).collect();
+    for parallelism in [1, 10] {
+        let estate = fresh(&format!("{}\n{readers}", things(1, 1)));
+        let words = format!("apply -auto-approve -parallelism {parallelism}");
+        let told = estate.ends(6, &words);
+        has(&told, "r70.note: invalid value");
+        has(&told, "./main.cue:");
+        has(&told, "100 added, 0 changed, 0 destroyed; 1 failed, 1 not");
+        assert!(!asked_to_create(&estate).contains("r70"));
+    }
+}
+
+#[test]
 fn a_single_permit_means_one_call_at_a_time() {
     let estate = fresh(&things(20, 1));
     estate.ends(0, "apply -auto-approve -parallelism 1");
