@@ -54,8 +54,9 @@ impl Desk {
 
     /// Adds the secrets of an object that a node has from now on.
     pub(super) fn learn(&mut self, place: usize, object: &Data) {
-        let block = &self.estate.nodes[place].typed.schema.block;
-        if Secrets::are_in(block) {
+        let typed = &self.estate.nodes[place].typed;
+        if typed.has_secrets {
+            let block = &typed.schema.block;
             self.secrets.add(|secrets| secrets.take(block, object));
         }
     }
