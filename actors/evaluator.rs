@@ -89,12 +89,12 @@ pub(crate) struct Keep {
 #[rtype(result = "Result<Data, SpecErrors>")]
 pub(crate) struct Desire(pub(crate) Address);
 
-/// As [`Desire`] and [`Configure`] together, for the node at a place.
+/// Evaluates the configurations of the node at a place and of its provider instance.
 #[derive(Message)]
 #[rtype(result = "Desired")]
 pub(crate) struct DesireWithInstance(pub(crate) usize);
 
-/// As [`DesireWithInstance`], for many nodes that wait for their turn in an apply.
+/// Does [`DesireWithInstance`] on a second thread, for nodes that wait for their turn in an apply.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct DesireAhead {

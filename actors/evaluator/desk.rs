@@ -88,7 +88,7 @@ impl ProviderNow {
     }
 }
 
-/// What an apply needs of the specification to make or change an object.
+/// Holds the evaluated configurations of a node and of its provider instance, for an apply.
 pub(crate) struct Desired {
     pub(crate) config: Result<Data, SpecErrors>,
     /// The instance of the node, if its configuration is known and has no error.

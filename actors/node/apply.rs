@@ -7,7 +7,7 @@ mod keep;
 mod prepare;
 
 use super::plan::name_places;
-use crate::estate::Declared;
+use crate::estate::{Declared, Estate};
 use crate::evaluator::desk::Desired;
 use crate::halt::Halt;
 use crate::lock::{Confirm, Lock, NoteCreate};
@@ -36,10 +36,12 @@ impl Subject {
         self.change.action == Action::Replace
     }
 
-    /// Whether an object is made or changed, for which the configuration is needed.
-    pub(crate) fn makes(&self) -> bool {
+    /// Tells whether the configuration is evaluated before the node has a permit. Ephemeral
+    /// resources and functions rule that out, because calling them needs the permit.
+    pub(crate) fn is_evaluated_ahead(&self, estate: &Estate) -> bool {
         let action = self.change.action;
         matches!(action, Action::Create | Action::Update | Action::Replace)
+            && estate.transients.list.is_empty()
     }
 
     /// Whether the old object goes before the new one is made. Until then the node has no record.

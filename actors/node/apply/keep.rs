@@ -73,13 +73,8 @@ impl Run<'_> {
     ) -> Result<(Data, Option<String>), Stopped> {
         self.run_errands(self.world.estate.place(self.address).map(Reader::Node))
             .await?;
-        let asked = self
-            .world
-            .evaluator
-            .send(Desire(self.address.clone()))
-            .await;
-        let config = asked.map_err(|_| Stopped::Whole(RunError::failed("the evaluator ended")))?;
-        self.hashed(node, config)
+        let asked = self.world.evaluate(Desire(self.address.clone())).await;
+        self.hashed(node, asked.map_err(Stopped::Whole)?)
     }
 
     /// Adds the hash to an answer of the evaluator, when it is wholly known.
@@ -115,9 +110,9 @@ impl Run<'_> {
         let place = self.world.estate.place(self.address);
         self.run_errands(place.map(Reader::Node)).await?;
         let asked = EvaluateTriggers(node.decl.address.clone());
-        let asked = self.world.evaluator.send(asked).await;
+        let asked = self.world.evaluate(asked).await;
         asked
-            .map_err(|_| Stopped::Whole(RunError::failed("the evaluator ended")))?
+            .map_err(Stopped::Whole)?
             .map_err(|errors| self.wrong(errors))
     }
 
@@ -135,9 +130,9 @@ impl Run<'_> {
     /// The instance of the node, as it is configured now.
     pub(super) async fn instance(&self, key: &str) -> Result<ProviderNow, Stopped> {
         self.run_errands(Some(Reader::Instance(key))).await?;
-        let asked = self.world.evaluator.send(Configure(key.to_owned())).await;
+        let asked = self.world.evaluate(Configure(key.to_owned())).await;
         let provider = asked
-            .map_err(|_| Stopped::Whole(RunError::failed("the evaluator ended")))?
+            .map_err(Stopped::Whole)?
             .map_err(|errors| self.wrong(errors))?;
         if !provider.is_known() {
             return Err(self.fail(format!(

@@ -32,10 +32,9 @@ pub(super) struct Prepared {
 impl Run<'_> {
     /// Waits for a permit, and meanwhile does what needs none.
     pub(super) async fn prepare(&mut self, place: Option<usize>) -> Result<Prepared, Stopped> {
-        let makes = self.work.part == Part::Make && self.work.subject.makes();
-        let needs_no_call = self.world.estate.transients.list.is_empty();
+        let is_ahead = self.work.subject.is_evaluated_ahead(&self.world.estate);
         let mut prepared = Prepared::default();
-        if let Some(place) = place.filter(|_| makes && needs_no_call) {
+        if let Some(place) = place.filter(|_| is_ahead && self.work.part == Part::Make) {
             let asked = self.work.desired.take();
             let (noted, evaluated) =
                 tokio::join!(self.note_ahead(), self.evaluate_ahead(place, asked));

@@ -5,7 +5,6 @@
 use super::Carry;
 use super::course::Course;
 use crate::evaluator::DesireAhead;
-use crate::node::apply::Subject;
 use pravo_plan::order::Step;
 use tokio::sync::oneshot;
 
@@ -13,18 +12,18 @@ impl Carry<'_> {
     /// Asks the evaluator for the nodes that are next. Each job keeps the answer for its node.
     pub(super) fn evaluate_ahead(&mut self, course: &mut Course) {
         let world = self.world;
-        // Ephemeral resources and functions are only called in the turn of their reader.
-        let needs_calls = !world.estate.transients.list.is_empty();
         // With one permit the nodes keep their order, which two threads would mix up.
-        if needs_calls || world.parallelism == 1 || world.halt.is_set() {
+        if world.parallelism == 1 || world.halt.is_set() {
             return;
         }
         while let Some(steps) = course.coming() {
             let ask = |step| {
                 let Step::Make(at) = step else { return None };
                 let job = &mut self.jobs[at];
-                let makes = job.subject.as_ref().is_some_and(Subject::makes) && !job.is_settled();
-                let place = world.estate.place(&job.address).filter(|_| makes)?;
+                if job.is_settled() || !job.subject.as_ref()?.is_evaluated_ahead(&world.estate) {
+                    return None;
+                }
+                let place = world.estate.place(&job.address)?;
                 let (answer, desired) = oneshot::channel();
                 job.desired = Some(desired);
                 Some((place, answer))

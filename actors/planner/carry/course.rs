@@ -9,7 +9,7 @@ const FEW: usize = 32;
 /// The most steps of a group. The evaluator answers nobody else while it works on one.
 const GROUP: usize = 128;
 
-/// How many steps are enough to be known ahead: those that one batch of records lets start.
+/// The number of steps to evaluate ahead. That many start at once when a batch of records ends.
 const LEAD: usize = 256;
 
 /// The steps of an apply. Each message along an edge is counted here, so that a step has an actor
@@ -20,7 +20,7 @@ pub(super) struct Course {
     blocked: Vec<bool>,
     /// Steps that everything upstream has reached.
     ready: VecDeque<usize>,
-    /// How many of them, from the front, [`Course::coming`] has answered.
+    /// The number of ready steps, from the front, that [`Course::coming`] has answered.
     foreseen: usize,
     at_work: HashSet<usize>,
 }
