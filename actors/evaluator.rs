@@ -12,23 +12,19 @@
 
 pub(crate) mod desk;
 pub(crate) mod errands;
-mod gathered;
 
 use crate::secrets::Secrets;
 use crate::supervision::{EndGuard, ROOM_FOR_NODES, Who};
 use actix::{
     Actor, ActorFutureExt, AtomicResponse, Context, Handler, Message, MessageResult, WrapFuture,
 };
-use desk::{Desired, Desk, Settled, Verdict, WalkInput};
-pub(crate) use gathered::Gathered;
+use desk::{Desk, Settled, Verdict, WalkInput};
 use pravo_plan::wave::{Outcome, Suspicion};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::{Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::sync::oneshot;
 
 /// Takes the records, with nothing settled.
 #[derive(Message)]
@@ -40,11 +36,6 @@ pub(crate) struct Load(pub(crate) WalkInput);
 #[derive(Message)]
 #[rtype(result = "Vec<(usize, Suspicion)>")]
 pub(crate) struct Survey(pub(crate) WalkInput, pub(crate) Vec<usize>);
-
-/// Prepares for the values of many nodes.
-#[derive(Message)]
-#[rtype(result = "()")]
-pub(crate) struct PrepareFills;
 
 /// Answers for each of these nodes whether its record stands for it.
 #[derive(Message)]
@@ -88,21 +79,6 @@ pub(crate) struct Keep {
 #[derive(Message)]
 #[rtype(result = "Result<Data, SpecErrors>")]
 pub(crate) struct Desire(pub(crate) Address);
-
-/// Evaluates the configurations of the node at a place and of its provider instance.
-#[derive(Message)]
-#[rtype(result = "Desired")]
-pub(crate) struct DesireWithInstance(pub(crate) usize);
-
-/// Does [`DesireWithInstance`] on a second thread, for nodes that wait for their turn in an apply.
-#[derive(Message)]
-#[rtype(result = "()")]
-pub(crate) struct DesireAhead {
-    /// The place of each node, and where its answer goes.
-    pub(crate) nodes: Vec<(usize, oneshot::Sender<Desired>)>,
-    /// Set when no more nodes are started. The rest gets no answer then.
-    pub(crate) halted: Arc<AtomicBool>,
-}
 
 /// Evaluates what a node is to be replaced for with what is settled now.
 #[derive(Message)]
@@ -189,14 +165,6 @@ impl Handler<Survey> for Evaluator {
     }
 }
 
-impl Handler<PrepareFills> for Evaluator {
-    type Result = AtomicResponse<Self, ()>;
-
-    fn handle(&mut self, _: PrepareFills, _: &mut Self::Context) -> Self::Result {
-        self.lend(Desk::prepare_fills)
-    }
-}
-
 impl Handler<Check> for Evaluator {
     type Result = MessageResult<Check>;
 
@@ -266,31 +234,6 @@ impl Handler<Desire> for Evaluator {
 
     fn handle(&mut self, desire: Desire, _: &mut Self::Context) -> Self::Result {
         self.desk().desire(&desire.0)
-    }
-}
-
-impl Handler<DesireWithInstance> for Evaluator {
-    type Result = MessageResult<DesireWithInstance>;
-
-    fn handle(&mut self, asked: DesireWithInstance, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.desk().desire_with_instance(asked.0))
-    }
-}
-
-impl Handler<DesireAhead> for Evaluator {
-    type Result = AtomicResponse<Self, ()>;
-
-    fn handle(&mut self, asked: DesireAhead, _: &mut Self::Context) -> Self::Result {
-        let DesireAhead { nodes, halted } = asked;
-        self.lend(move |desk| {
-            for (place, node) in nodes {
-                if halted.load(Ordering::Relaxed) {
-                    return;
-                }
-                // A node that is not started after all needs no answer.
-                let _ = node.send(desk.desire_with_instance(place));
-            }
-        })
     }
 }
 

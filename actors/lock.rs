@@ -36,11 +36,6 @@ pub(crate) struct Confirm;
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct NoteCreate;
 
-/// Takes back [`NoteCreate`] for a create that has to wait, where the note is in a journal.
-#[derive(Message)]
-#[rtype(result = "Result<(), RunError>")]
-pub(crate) struct WithdrawCreate;
-
 /// The created object is recorded, so its lock need not say any more that it is being created.
 /// Locks that say so wait for the disk when they are renewed.
 #[derive(Message)]
@@ -190,20 +185,6 @@ impl Handler<NoteCreate> for Lock {
                 .locker
                 .mark_create(&mut held, shared.marks.as_deref());
             marked.await.map(|is_renewed| (held, is_renewed))
-        }))
-    }
-}
-
-impl Handler<WithdrawCreate> for Lock {
-    type Result = AtomicResponse<Self, Result<(), RunError>>;
-
-    fn handle(&mut self, _: WithdrawCreate, _: &mut Self::Context) -> Self::Result {
-        let (shared, held) = (Rc::clone(&self.shared), self.held.clone());
-        AtomicResponse::new(self.write(async move {
-            if let Some(marks) = &shared.marks {
-                marks.withdraw(&held).await?;
-            }
-            Ok((held, false))
         }))
     }
 }

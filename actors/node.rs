@@ -5,7 +5,6 @@
 //! sends what became of it to the planner, which holds the mailboxes of the nodes below. Its end
 //! without a report means that this node failed: what depends on it is blocked, the rest goes on.
 
-mod ahead;
 pub(crate) mod apply;
 pub(crate) mod ask;
 pub(crate) mod plan;

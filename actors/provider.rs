@@ -20,11 +20,6 @@ use tokio::sync::oneshot;
 #[rtype(result = "Result<Arc<dyn Plugin>, Problem>")]
 pub(crate) struct Ready;
 
-/// Gives the plugin if it runs already.
-#[derive(Message)]
-#[rtype(result = "Option<Arc<dyn Plugin>>")]
-pub(crate) struct Running;
-
 /// Asks the process to cut short what it is doing. Sent once, at an interrupt.
 #[derive(Message)]
 #[rtype(result = "()")]
@@ -230,14 +225,6 @@ impl Handler<Ready> for Provider {
                 ))
             })
         })
-    }
-}
-
-impl Handler<Running> for Provider {
-    type Result = Option<Arc<dyn Plugin>>;
-
-    fn handle(&mut self, _: Running, ctx: &mut Self::Context) -> Self::Result {
-        self.serve(ctx)?.ok()
     }
 }
 

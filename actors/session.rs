@@ -2,8 +2,8 @@
 
 use crate::estate::judge::Judge;
 use crate::estate::{Estate, Installed};
+use crate::evaluator::Evaluator;
 use crate::evaluator::desk::Desk;
-use crate::evaluator::{Evaluator, Gathered};
 use crate::halt::Halt;
 use crate::planner::{AdoptObject, ApplyPlan, Close, Equip, Interrupt, MakePlan, Planner, Sweep};
 use crate::plugin::{Masking, Plugins};
@@ -321,8 +321,7 @@ fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
     let planner = Planner::new().start();
     let ends = Arc::new(planner.clone().recipient());
     let guard = EndGuard::new(Who::Evaluator, Arc::clone(&ends));
-    let secrets = Gathered::default();
-    let desk = Desk::new(job.specification, Arc::clone(&estate), secrets.clone());
+    let desk = Desk::new(job.specification, Arc::clone(&estate));
     let evaluator = Evaluator::new(desk, guard).start();
     let (locker, outside) = (job.locker, job.outside);
     let plugins = Arc::new(Masking {
@@ -335,7 +334,6 @@ fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
     let equip = Equip(Box::new(move |planner| World {
         estate,
         evaluator,
-        secrets,
         planner,
         ends,
         state: locker.state().clone(),

@@ -4,7 +4,7 @@
 
 use crate::estate::Estate;
 use crate::evaluator::desk::ProviderNow;
-use crate::evaluator::{Evaluator, Gathered, KnownSecrets};
+use crate::evaluator::{Evaluator, KnownSecrets};
 use crate::halt::Halt;
 use crate::planner::Planner;
 use crate::plugin::Plugins;
@@ -29,7 +29,6 @@ use tokio::sync::Semaphore;
 pub(crate) struct World {
     pub(crate) estate: Arc<Estate>,
     pub(crate) evaluator: Addr<Evaluator>,
-    pub(crate) secrets: Gathered,
     pub(crate) planner: Addr<Planner>,
     /// The planner, for the ends of actors.
     pub(crate) ends: Arc<Recipient<Ended>>,
@@ -150,12 +149,9 @@ impl World {
         }
     }
 
-    /// Answers the secrets that the run knows. Asks the evaluator only to have them gathered.
+    /// Returns the secrets that the run knows, or `None` if the evaluator has ended.
     async fn known_secrets(&self) -> Option<Arc<Secrets>> {
-        match self.secrets.get() {
-            None => self.evaluator.send(KnownSecrets).await.ok(),
-            gathered => gathered,
-        }
+        self.evaluator.send(KnownSecrets).await.ok()
     }
 
     /// The name of an object, where it may be shown.

@@ -7,7 +7,6 @@ mod secrets;
 mod survey;
 mod transients;
 
-use super::Gathered;
 use crate::estate::transients::Reader;
 use crate::estate::{Estate, Instance};
 use crate::known::Known;
@@ -86,13 +85,6 @@ impl ProviderNow {
     pub(crate) fn is_settled(&self) -> bool {
         self.asleep || self.is_known()
     }
-}
-
-/// Holds the evaluated configurations of a node and of its provider instance, for an apply.
-pub(crate) struct Desired {
-    pub(crate) config: Result<Data, SpecErrors>,
-    /// The instance of the node, if its configuration is known and has no error.
-    pub(crate) instance: Option<ProviderNow>,
 }
 
 /// Work on one node.
@@ -193,14 +185,14 @@ pub(crate) struct Desk {
 
     providers: FxHashMap<String, ProviderNow>,
     /// The sensitive values that messages must not show; gathered when first needed.
-    secrets: Gathered,
+    secrets: Option<Arc<Secrets>>,
     /// Those of them that no record holds.
     hidden: Secrets,
     passing: Vec<Passing>,
 }
 
 impl Desk {
-    pub(crate) fn new(spec: Box<dyn Specified>, estate: Arc<Estate>, secrets: Gathered) -> Self {
+    pub(crate) fn new(spec: Box<dyn Specified>, estate: Arc<Estate>) -> Self {
         let mut ranks = vec![0; estate.sorted.len()];
         for (rank, place) in estate.sorted.iter().enumerate() {
             ranks[*place] = rank;
@@ -218,18 +210,13 @@ impl Desk {
             books: vec![Book::default(); ranks.len()],
             ranks,
             providers: FxHashMap::default(),
-            secrets,
+            secrets: None,
         }
     }
 
     /// Finds the file and line that set an attribute of a node.
     pub(crate) fn place_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
         self.spec.place_of(address, path)
-    }
-
-    /// Prepares the specification for the values of nodes.
-    pub(crate) fn prepare_fills(&mut self) {
-        self.spec.prepare_fills();
     }
 
     /// Takes the records, with nothing settled.
@@ -249,7 +236,7 @@ impl Desk {
 
     fn take_input(&mut self, input: WalkInput) {
         self.input = input;
-        self.secrets.set(None);
+        self.secrets = None;
         self.providers.clear();
         self.forget_transients();
     }
@@ -388,17 +375,6 @@ impl Desk {
     /// The configuration of a node.
     pub(crate) fn desire(&mut self, address: &Address) -> Result<Data, SpecErrors> {
         self.desire_at(self.place(address)?)
-    }
-
-    /// Evaluates the configuration of a node, and that of its instance.
-    pub(crate) fn desire_with_instance(&mut self, place: usize) -> Desired {
-        let estate = Arc::clone(&self.estate);
-        let config = self.desire_at(place);
-        let instance = self.provider(&estate.nodes[place].decl.offered.provider_key);
-        Desired {
-            config,
-            instance: instance.ok().filter(ProviderNow::is_known),
-        }
     }
 
     fn place(&self, address: &Address) -> Result<usize, SpecErrors> {

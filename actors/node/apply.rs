@@ -4,11 +4,9 @@
 mod change;
 mod clear;
 mod keep;
-mod prepare;
 
 use super::plan::name_places;
-use crate::estate::{Declared, Estate};
-use crate::evaluator::desk::Desired;
+use crate::estate::Declared;
 use crate::halt::Halt;
 use crate::lock::{Confirm, Lock, NoteCreate};
 use crate::run::{Class, RunError};
@@ -20,7 +18,7 @@ use pravo_state::{Address, Diagnostic, Record, Revision, TransactionId};
 use pravo_store::Kept;
 use std::rc::Rc;
 use std::sync::Arc;
-use tokio::sync::{SemaphorePermit, oneshot};
+use tokio::sync::SemaphorePermit;
 
 /// What an apply knows of a node before it works on it.
 #[derive(Clone)]
@@ -34,14 +32,6 @@ pub(crate) struct Subject {
 impl Subject {
     pub(crate) fn is_replaced(&self) -> bool {
         self.change.action == Action::Replace
-    }
-
-    /// Tells whether the configuration is evaluated before the node has a permit. Ephemeral
-    /// resources and functions rule that out, because calling them needs the permit.
-    pub(crate) fn is_evaluated_ahead(&self, estate: &Estate) -> bool {
-        let action = self.change.action;
-        matches!(action, Action::Create | Action::Update | Action::Replace)
-            && estate.transients.list.is_empty()
     }
 
     /// Whether the old object goes before the new one is made. Until then the node has no record.
@@ -70,8 +60,6 @@ pub(crate) enum Part {
 pub(crate) struct ApplyWork {
     pub(crate) subject: Subject,
     pub(crate) part: Part,
-    /// The answer of the evaluator, if the planner has asked it already.
-    pub(crate) desired: Option<oneshot::Receiver<Desired>>,
     /// Whether the plan comes from a file.
     pub(crate) is_saved: bool,
     /// The policies, if there are any.
@@ -231,7 +219,7 @@ impl Run<'_> {
         let change = Arc::clone(&self.work.subject.change);
         let estate = Arc::clone(&self.world.estate);
         let declared: Option<&Declared> = place.map(|place| &estate.nodes[place]);
-        let prepared = self.prepare(place).await?;
+        self.permit = self.world.permits.acquire().await.ok();
         if self.permit.is_none() || self.halt().is_set() {
             return Err(Stopped::NotStarted);
         }
@@ -257,7 +245,7 @@ impl Run<'_> {
                 self.delete(Some(node)).await
             }
             (Action::Create | Action::Update | Action::Replace, Some(node)) => {
-                self.change(node, prepared).await
+                self.change(node).await
             }
             (action, None) => Err(Stopped::Failed(RunError::failed(format!(
                 "{}: the plan has the action {}, but the node is not declared",

@@ -1,7 +1,6 @@
 //! The conversations with a provider about one object, call by call. Source: plugin protocol, as
 //! the reference client speaks it.
 
-use super::ahead::Checked;
 use crate::estate::Typed;
 use crate::plugin::{Plugin, Problem};
 use pravo_plan::decide::{decide, forcing_paths};
@@ -147,27 +146,12 @@ impl Asked<'_> {
         tainted: bool,
         wanted: Wanted<'_>,
     ) -> Result<Proposal, Problem> {
-        self.propose_checked(None, prior, tainted, wanted).await
-    }
-
-    /// As [`Asked::propose`], with the answer to the check if that was made ahead.
-    pub(crate) async fn propose_checked(
-        &self,
-        checked: Option<Checked>,
-        prior: &Object,
-        tainted: bool,
-        wanted: Wanted<'_>,
-    ) -> Result<Proposal, Problem> {
         let nothing = Object::default();
         let from = if tainted { &nothing } else { prior };
-        let check = || {
-            self.plugin
-                .validate(Mode::Managed, self.kind, wanted.config)
-        };
-        let mut warnings = match checked {
-            Some(checked) => checked?,
-            None => check().await?,
-        };
+        let checked = self
+            .plugin
+            .validate(Mode::Managed, self.kind, wanted.config);
+        let mut warnings = checked.await?;
         let answer = self.plan(from, wanted).await?;
         warnings.extend(answer.warnings.iter().cloned());
         let block = &self.typed.schema.block;

@@ -8,13 +8,12 @@ mod work;
 
 pub(crate) use work::{Aim, Entry, PlanWork, Planned, Report, Ticket};
 
-use super::ahead::{self, Checked};
 use super::ask::{Asked, Object, Proposal, Wanted, kept_identity};
 use super::stored;
 use crate::estate::Typed;
 use crate::evaluator::PlaceOf;
 use crate::evaluator::desk::{ProviderNow, Task};
-use crate::plugin::{Plugin, Problem};
+use crate::plugin::Problem;
 use crate::provider::Ready;
 use crate::run::{Class, RunError};
 use crate::transaction::{Back, WriteBack};
@@ -48,14 +47,8 @@ struct Refreshed {
 
 pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
     let (mut refreshed, mut work) = (Refreshed::default(), work);
-    let ahead = match work.to_check() {
-        Some(config) => ahead::check(world, &work.provider, (&work.kind, config)).await,
-        None => None,
-    };
     let mut result = match world.permits.acquire().await {
-        Ok(_permit) if !world.halt.is_set() => {
-            work_on(world, &mut work, ahead, &mut refreshed).await
-        }
+        Ok(_permit) if !world.halt.is_set() => work_on(world, &mut work, &mut refreshed).await,
         _ => Err(RunError::failed(format!(
             "{}: not planned; the run was stopped",
             work.address
@@ -82,14 +75,9 @@ pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
 async fn work_on(
     world: &World,
     work: &mut PlanWork,
-    ahead: Option<(Arc<dyn Plugin>, Checked)>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, RunError> {
-    let (ready, checked) = match ahead {
-        Some((plugin, checked)) => (Ok(Ok(plugin)), Some(checked)),
-        None => (work.provider.send(Ready).await, None),
-    };
-    let plugin = match ready {
+    let plugin = match work.provider.send(Ready).await {
         Ok(Ok(plugin)) => plugin,
         Ok(Err(problem)) => return without_plugin(work, problem, refreshed),
         Err(_) => {
@@ -116,7 +104,7 @@ async fn work_on(
             Box::pin(look_up::look_up(world, work, task, &asked, refreshed)).await
         }
         (Aim::Declared(task), Mode::Managed) => {
-            declared(world, work, (task, checked), &asked, refreshed).await
+            declared(world, work, task, &asked, refreshed).await
         }
         (Aim::Read(provider), _) => {
             let cause = Some(ReadCause::Older);
@@ -476,7 +464,7 @@ fn reasons(
 async fn declared(
     world: &World,
     work: &PlanWork,
-    (task, checked): (&Task, Option<Checked>),
+    task: &Task,
     asked: &Asked<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
@@ -517,9 +505,7 @@ async fn declared(
             ignored,
             anew: task.causes.iter().any(Reason::forces_replacement),
         };
-        asked
-            .propose_checked(checked, &prior, tainted, wanted)
-            .await?
+        asked.propose(&prior, tainted, wanted).await?
     };
     protect::refuse_replacement(world, work, &task.causes, &proposal).await?;
     tell_warnings(world, &work.address, proposal.warnings.clone());

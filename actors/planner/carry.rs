@@ -1,6 +1,5 @@
 //! The apply wave: takes the locks, checks that the plan still holds, lets the nodes carry it out.
 
-mod ahead;
 mod course;
 mod locks;
 mod outputs;
@@ -8,7 +7,7 @@ mod policies;
 
 use super::{ApplyPlan, Heard, Inbox};
 use crate::estate::judge::Judge;
-use crate::evaluator::desk::{Desired, Settled, WalkInput};
+use crate::evaluator::desk::{Settled, WalkInput};
 use crate::evaluator::{Load, Restore};
 use crate::known::Known;
 use crate::lock::Lock;
@@ -33,7 +32,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::oneshot;
 
 /// Carries out a plan.
 pub(super) async fn apply_plan(
@@ -146,8 +144,6 @@ struct Job {
     address: Address,
     /// Nothing once all of it has its turn.
     subject: Option<Subject>,
-    /// The answer of the evaluator, if it was asked before the node is started.
-    desired: Option<oneshot::Receiver<Desired>>,
     report: Option<Report>,
 }
 
@@ -174,7 +170,6 @@ fn jobs(plan: &mut Plan) -> Vec<Job> {
             change: Arc::new(change),
             record: None,
         }),
-        desired: None,
         report: None,
     });
     jobs.collect()
@@ -312,11 +307,9 @@ impl Carry<'_> {
         let (calls, place) = (self.world.parallelism, self.world.state.objects());
         loop {
             let at_once = calls + place.writes_at_once().max(calls);
-            while course.at_work() < at_once {
-                self.evaluate_ahead(&mut course);
-                let Some((step, what, blocked)) = course.next() else {
-                    break;
-                };
+            while course.at_work() < at_once
+                && let Some((step, what, blocked)) = course.next()
+            {
                 if self.start(step, what, blocked).await {
                     course.begin(step);
                 } else {
@@ -376,7 +369,6 @@ impl Carry<'_> {
         let work = ApplyWork {
             subject,
             part,
-            desired: job.desired.take(),
             is_saved: self.is_saved,
             judge: self.judge.clone(),
             lock: self.locks[&job.address].clone(),

@@ -3,7 +3,6 @@
 
 use super::SOURCE;
 use crate::Specified;
-use crossbeam_channel::Sender;
 use pravo_spec::saved::{Configured, Proof, Subject};
 use pravo_spec::{
     Age, AttributeReads, Lifecycle, NodeDecl, NodeExtras, Offered, OpenContainer, OutputDecl,
@@ -61,8 +60,6 @@ pub(crate) struct Sketch {
     pub(crate) endpoint: Vec<Piece>,
     /// Where the second instance of the provider points; there is none without it.
     pub(crate) west: Option<Vec<Piece>>,
-    /// A node whose evaluation with known values waits until two messages are received.
-    pub(crate) gate: Option<(Address, Sender<()>)>,
     filled: HashMap<Address, Data>,
     memory: Option<Arc<Mutex<Memory>>>,
 }
@@ -173,7 +170,6 @@ impl Sketch {
             refresh: Age::parse("1h").unwrap(),
             endpoint: text("here"),
             west: None,
-            gate: None,
             filled: HashMap::new(),
             memory: None,
         }
@@ -427,15 +423,7 @@ impl Specified for Sketch {
         if node.attributes.contains_key("wrong") {
             return Err(SpecErrors::one(format!("{of}.wrong: field not allowed")));
         }
-        let config = self.object(&schema.block, &node.attributes);
-        if let Some((node, gate)) = &self.gate
-            && node == of
-            && config.is_wholly_known()
-        {
-            // A test that has failed receives no more.
-            let _ = gate.send(()).and_then(|()| gate.send(()));
-        }
-        Ok(config)
+        Ok(self.object(&schema.block, &node.attributes))
     }
 
     fn triggers(&mut self, of: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {

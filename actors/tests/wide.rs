@@ -1,16 +1,10 @@
-//! Applies in which so many nodes wait for their turn that they are evaluated ahead.
+//! Applies in which many nodes are ready at the same time.
 
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
-use crate::testing::estate::{Sketch, Sketched, address, of, text};
-use crossbeam_channel::Receiver;
-use pravo_state::Event;
+use crate::testing::estate::{Sketch, Sketched, of, text};
 use proptest::prelude::*;
 use proptest::sample::Index;
-use std::time::{Duration, Instant};
-
-/// How long a test waits for something that takes milliseconds.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The node of the layer above that a node reads, the attribute that it sets, and whether a new
 /// object is made before the old one goes.
@@ -47,11 +41,10 @@ proptest! {
     })]
 
     #[test]
-    fn evaluating_ahead_changes_no_result_and_repeats_no_evaluation(
+    fn parallelism_changes_no_result_and_repeats_no_evaluation(
         layers in layers(), failures: [Index; 3],
     ) {
-        // With one permit each node is evaluated in its turn.
-        let [in_turn, ahead] = [1, 10].map(|parallelism| {
+        let [serial, parallel] = [1, 10].map(|parallelism| {
             let mut world = World::new();
             world.parallelism = parallelism;
             let mut outcomes = Vec::new();
@@ -69,52 +62,6 @@ proptest! {
             assert!(world.plan(&sketch(&layers, 2)).unwrap().is_empty());
             outcomes
         });
-        prop_assert_eq!(in_turn, ahead);
+        prop_assert_eq!(serial, parallel);
     }
-}
-
-/// The node `a` and its 90 readers `n10` to `n99`. The evaluation of one waits for the receiver.
-fn gated(node: &str) -> (Sketch, Receiver<()>) {
-    let reader = |n| Sketched::thing(format!("n{n}")).with("input", of("a", "id"));
-    let mut sketch = Sketch::new((10..100).map(reader).chain([Sketched::thing("a")]));
-    let (gate, passed) = crossbeam_channel::bounded(0);
-    sketch.gate = Some((address(node), gate));
-    (sketch.remembering(), passed)
-}
-
-#[test]
-fn nodes_are_created_and_recorded_while_a_later_one_is_evaluated() {
-    let (world, (sketch, passed)) = (World::new(), gated("n99"));
-    std::thread::scope(|scope| {
-        let (passed, started) = (passed, Instant::now());
-        let apply = scope.spawn(|| world.apply(&sketch).unwrap());
-        passed.recv_timeout(PATIENCE).unwrap();
-        while world.records().len() < 90 && started.elapsed() < PATIENCE {
-            std::thread::yield_now();
-        }
-        assert_eq!(world.records().len(), 90);
-        passed.recv().unwrap();
-        assert_eq!(apply.join().unwrap().added, 91);
-    });
-}
-
-#[test]
-fn an_interrupt_is_heard_during_an_evaluation_and_ends_those_that_follow() {
-    let (world, (sketch, passed)) = (World::new(), gated("n10"));
-    let running = world.start(&sketch, None).unwrap();
-    let plan = running.session.plan().unwrap();
-    sketch.asked();
-    let applied = std::thread::scope(|scope| {
-        let passed = passed;
-        let apply = scope.spawn(|| running.session.apply(plan).unwrap());
-        passed.recv_timeout(PATIENCE).unwrap();
-        running.session.interrupt();
-        let next = || running.events.recv_timeout(PATIENCE).unwrap();
-        while !matches!(next(), Event::StopRequested { .. }) {}
-        passed.recv().unwrap();
-        apply.join().unwrap()
-    });
-    let counts = (applied.added, applied.failed, applied.not_started);
-    assert_eq!((counts, sketch.asked()), ((1, 0, 90), 2));
-    assert!(world.locks().is_empty());
 }

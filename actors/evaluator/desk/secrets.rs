@@ -11,8 +11,8 @@ impl Desk {
     /// configurations of providers. Gathered when a provider first says something, and kept up to
     /// date from then on.
     pub(crate) fn secrets(&mut self) -> Arc<Secrets> {
-        if let Some(secrets) = self.secrets.get() {
-            return secrets;
+        if let Some(secrets) = &self.secrets {
+            return Arc::clone(secrets);
         }
         let mut secrets = self.hidden.clone();
         for place in self.estate.with_secrets.iter().copied() {
@@ -31,7 +31,7 @@ impl Desk {
             }
         }
         let secrets = Arc::new(secrets);
-        self.secrets.set(Some(Arc::clone(&secrets)));
+        self.secrets = Some(Arc::clone(&secrets));
         secrets
     }
 
@@ -55,9 +55,10 @@ impl Desk {
     /// Adds the secrets of an object that a node has from now on.
     pub(super) fn learn(&mut self, place: usize, object: &Data) {
         let typed = &self.estate.nodes[place].typed;
-        if typed.has_secrets {
-            let block = &typed.schema.block;
-            self.secrets.add(|secrets| secrets.take(block, object));
+        if let Some(secrets) = &mut self.secrets
+            && typed.has_secrets
+        {
+            Arc::make_mut(secrets).take(&typed.schema.block, object);
         }
     }
 }

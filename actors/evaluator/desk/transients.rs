@@ -86,7 +86,7 @@ impl Desk {
                 }
             }
             texts(&made, &mut |text| self.hidden.all(text));
-            self.secrets.set(None);
+            self.secrets = None;
         }
         self.pass(place, Passing::Given, value)
     }
@@ -129,7 +129,9 @@ impl Desk {
     /// Keeps a value out of all texts from now on.
     pub(super) fn hide(&mut self, value: &Data) {
         self.hidden.all(value);
-        self.secrets.add(|secrets| secrets.all(value));
+        if let Some(secrets) = &mut self.secrets {
+            Arc::make_mut(secrets).all(value);
+        }
     }
 
     /// An answer of the specification whose errors quote no secret that the run knows.

@@ -1,6 +1,5 @@
 //! Steps that change objects: create, update, replace, delete.
 
-use super::prepare::Prepared;
 use super::{Run, Stopped};
 use crate::estate::Declared;
 use crate::evaluator::desk::ProviderNow;
@@ -33,24 +32,11 @@ pub(super) struct Made {
 
 impl Run<'_> {
     /// Makes an object or changes it, also in place of one that is destroyed.
-    pub(super) async fn change(
-        &mut self,
-        node: &Declared,
-        prepared: Prepared,
-    ) -> Result<(), Stopped> {
-        let (config, hash) = match prepared.config {
-            Some(evaluated) => evaluated?,
-            None => self.desired(node).await?,
-        };
+    pub(super) async fn change(&mut self, node: &Declared) -> Result<(), Stopped> {
+        let (config, hash) = self.desired(node).await?;
         let offered = &node.decl.offered;
-        let provider = match prepared.instance {
-            Some(instance) => instance,
-            None => self.instance(&offered.provider_key).await?,
-        };
-        let (plugin, checked) = match prepared.checked {
-            Some((plugin, checked)) => (plugin, Some(checked)),
-            None => (self.plugin(&provider, &offered.source).await?, None),
-        };
+        let provider = self.instance(&offered.provider_key).await?;
+        let plugin = self.plugin(&provider, &offered.source).await?;
         let named = self.world.estate.named(&offered.source);
         let asked = Asked {
             plugin: plugin.as_ref(),
@@ -70,13 +56,13 @@ impl Run<'_> {
             false => (self.work.subject.change.action, self.prior()),
         };
         let tainted = self.work.subject.frozen.tainted && !replaces;
-        let proposed = asked.propose_checked(checked, &prior, tainted, node.wants(&config, false));
+        let proposed = asked.propose(&prior, tainted, node.wants(&config, false));
         // A journal is written while the provider plans, so that no permit waits for the disk.
         let noted = async {
-            match self.work.has_journal && !prepared.is_noted {
-                true => self.note_create().await,
-                false => Ok(()),
+            if self.work.has_journal {
+                self.note_create().await?;
             }
+            Ok(())
         };
         let (noted, proposed) = tokio::join!(noted, proposed);
         noted?;
@@ -166,8 +152,7 @@ impl Run<'_> {
         let version = self.version();
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        self.publish(&prior.data);
-        Ok(())
+        self.publish(&prior.data).await
     }
 
     async fn note(&mut self, touched: Touched) {
@@ -414,8 +399,7 @@ impl Run<'_> {
         self.report.added = create;
         self.report.forgotten = self.work.subject.change.order == Order::LeaveOld;
         self.report.changed = !create;
-        self.publish(&object.data);
-        Ok(())
+        self.publish(&object.data).await
     }
 
     /// Nobody knows what the call did. A record loses the time of its refresh, so that the next

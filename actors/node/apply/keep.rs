@@ -74,15 +74,7 @@ impl Run<'_> {
         self.run_errands(self.world.estate.place(self.address).map(Reader::Node))
             .await?;
         let asked = self.world.evaluate(Desire(self.address.clone())).await;
-        self.hashed(node, asked.map_err(Stopped::Whole)?)
-    }
-
-    /// Adds the hash to an answer of the evaluator, when it is wholly known.
-    pub(super) fn hashed(
-        &self,
-        node: &Declared,
-        config: Result<Data, SpecErrors>,
-    ) -> Result<(Data, Option<String>), Stopped> {
+        let config = asked.map_err(Stopped::Whole)?;
         let config = config.map_err(|errors| self.wrong(errors))?;
         if !config.is_wholly_known() {
             return Ok((config, None));
@@ -93,12 +85,7 @@ impl Run<'_> {
 
     /// The configuration with known values, and its hash.
     pub(super) async fn desired(&self, node: &Declared) -> Result<(Data, String), Stopped> {
-        self.known(self.configuration(node).await?)
-    }
-
-    /// Refuses a configuration that has no hash, as it is not wholly known.
-    pub(super) fn known(&self, config: (Data, Option<String>)) -> Result<(Data, String), Stopped> {
-        match config {
+        match self.configuration(node).await? {
             (config, Some(hash)) => Ok((config, hash)),
             (_, None) => Err(self.fail(
                 "its configuration is still not known, although everything it reads is applied",
@@ -237,17 +224,13 @@ impl Run<'_> {
         }
     }
 
-    /// Lets everything downstream see the values. The mailbox keeps its order, so the evaluator has
-    /// them before any reader asks.
-    pub(super) fn publish(&self, object: &Data) {
-        #[expect(
-            clippy::disallowed_methods,
-            reason = "each node has waited for an answer before, so they can't pile up"
-        )]
-        self.world.evaluator.do_send(Keep {
+    /// Gives the evaluator the values, so that dependents can read them.
+    pub(super) async fn publish(&self, object: &Data) -> Result<(), Stopped> {
+        let keep = Keep {
             address: self.address.clone(),
             object: Arc::new(object.clone()),
-        });
+        };
+        self.world.evaluate(keep).await.map_err(Stopped::Whole)
     }
 
     async fn remove(&mut self, done: Done) -> Result<(), Stopped> {
@@ -302,8 +285,7 @@ impl Run<'_> {
             record.refreshed_at = Some(self.world.outside.now());
         }
         if old.is_some_and(|old| says_the_same(&record, old)) {
-            self.publish(&object.data);
-            return Ok(());
+            return self.publish(&object.data).await;
         }
         let change = &self.work.subject.change;
         let done = if change.reasons.contains(&Reason::DependenciesChanged) {
@@ -317,8 +299,7 @@ impl Run<'_> {
         let version = self.version();
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        self.publish(&object.data);
-        Ok(())
+        self.publish(&object.data).await
     }
 
     /// A data source: keeps the answer of the plan, or asks now.
@@ -346,8 +327,7 @@ impl Run<'_> {
         });
         if same && !matches!(*node.age, pravo_plan::Age::Every(..)) {
             self.report.touched = true;
-            self.publish(&object.data);
-            return Ok(());
+            return self.publish(&object.data).await;
         }
         if let (true, Some(old)) = (same, old) {
             record.revision = old.revision;
@@ -356,8 +336,7 @@ impl Run<'_> {
         let version = self.version();
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
-        self.publish(&object.data);
-        Ok(())
+        self.publish(&object.data).await
     }
 
     async fn look_up(

@@ -35,18 +35,6 @@ pub(crate) struct PlanWork {
     pub(crate) now: Time,
 }
 
-impl PlanWork {
-    /// The configuration that the provider is going to check, if that is certain before the record
-    /// is read.
-    pub(super) fn to_check(&self) -> Option<&Data> {
-        let Aim::Declared(task) = &self.aim else {
-            return None;
-        };
-        let is_planned = !task.causes.iter().all(Reason::is_about_record);
-        (self.mode == Mode::Managed && task.import.is_none() && is_planned).then_some(&task.config)
-    }
-}
-
 /// What the planner knows of a declared node when it starts its actor.
 pub(crate) struct Ticket {
     pub(crate) place: usize,

@@ -1,7 +1,6 @@
 //! Takes all locks of an apply, and gives them back.
 
 use super::{Carry, ended};
-use crate::evaluator::PrepareFills;
 use crate::lock::{HandOver, Lock};
 use crate::run::RunError;
 use pravo_state::Event;
@@ -22,10 +21,6 @@ impl Carry<'_> {
         let creates = creates.map(|job| job.address.clone()).collect();
         let marks = world.locker.open_marks(&self.txn, creates).await?;
         self.marks = marks.map(Arc::new);
-        // Many locks take a while, in which the evaluator has nothing else to do.
-        if self.marks.is_some() && world.evaluator.try_send(PrepareFills).is_err() {
-            tracing::debug!("the evaluator took no message");
-        }
         let purpose = Purpose {
             txn: Some(self.txn.clone()),
             inherit: Inherit::Only(self.plan.stopped.clone()),

@@ -11,8 +11,8 @@ use pravo_state::Address;
 use rustc_hash::FxHashMap;
 use std::rc::Rc;
 
-/// The number of nodes that wait for a permit.
-const AHEAD: usize = 48;
+/// The number of nodes that may run without a permit.
+const MAX_WITHOUT_PERMIT: usize = 48;
 
 /// What an actor was started for; a declared node is meant by its place.
 #[derive(Clone, Copy, Debug)]
@@ -50,10 +50,10 @@ impl<'a> Crew<'a> {
         self.next - self.first
     }
 
-    /// Whether another actor would have something to do. There are more than may call providers,
-    /// so that the next ones are evaluated and checked meanwhile.
+    /// Returns true if another node may start. More nodes run than may call providers, because a
+    /// node needs no permit while it is compared with its record.
     pub(super) fn has_room(&self) -> bool {
-        self.at_work.len() < self.world.parallelism.saturating_add(AHEAD)
+        self.at_work.len() < self.world.parallelism.saturating_add(MAX_WITHOUT_PERMIT)
     }
 
     pub(super) fn is_idle(&self) -> bool {

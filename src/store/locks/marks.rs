@@ -18,8 +18,7 @@ const CREATING: &str = "creating";
 /// The field that says that this holds only if the journal of the transaction names the node.
 const JOURNALED: &str = "journaled";
 
-/// The start of a line of a journal that takes back an earlier one. An earlier release can't read
-/// it, and then takes every create for begun.
+/// The prefix of a journal line that takes back an earlier line. Only older versions write it.
 const WITHDRAWN: &str = "not ";
 
 /// The number of creates from which an apply uses a journal.
@@ -57,18 +56,6 @@ impl Marks {
     pub(super) fn announce(lock: &mut Lock) {
         let fields = [CREATING, JOURNALED].map(|name| (name.to_owned(), true.into()));
         Arc::make_mut(&mut lock.rest).extend(fields);
-    }
-
-    /// Notes that a create which the journal names has not begun after all.
-    ///
-    /// # Errors
-    /// Fails if the state does not confirm the write.
-    pub async fn withdraw(&self, held: &HeldLock) -> Result<(), LockLost> {
-        let addr = &held.lock.addr;
-        let own = (lock_key(addr), held.version.clone());
-        // A lock that is lost is found when the create is noted again.
-        let added = self.journal.append(format!("{WITHDRAWN}{addr}"), own).await;
-        added.map(drop).map_err(LockLost::Unconfirmed)
     }
 
     /// Removes the journal, once no lock of its apply is left.

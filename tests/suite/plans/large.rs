@@ -87,12 +87,6 @@ fn creates_that_wait_behind_slow_ones_are_not_in_doubt() {
         names.cloned().collect::<BTreeSet<_>>()
     };
     wait_until(|| unrecorded(&estate).len() == 10);
-    for journal in journals(&estate) {
-        wait_until(|| {
-            let text = fs::read_to_string(&journal).unwrap();
-            text.lines().count() == 260 + 2 * text.matches("not ").count()
-        });
-    }
     kill(apply);
     estate.rules = json!([]);
     assert_eq!(in_doubt(&estate), unrecorded(&estate));
@@ -224,8 +218,12 @@ fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
         let (mut made, doubted) = (asked_to_create(&estate), in_doubt(&estate));
         made.retain(|name| estate.record(name).is_none());
         assert!(made.is_subset(&doubted), "{made:?} {doubted:?}");
-        // Ten nodes have a permit, and the writes of one batch are under way beside them.
-        assert!(doubted.len() <= 10 + 256, "{made:?} {doubted:?}");
+        // A create is in doubt from the moment it has a permit until its record is written.
+        let asked = asked_to_create(&estate);
+        assert!(
+            doubted.difference(&asked).count() <= 10,
+            "{made:?} {doubted:?}"
+        );
         estate.apply();
         estate.ends(0, "plan -detailed-exitcode");
     }

@@ -133,10 +133,13 @@ async fn the_last_line_about_a_create_says_whether_it_began() {
     for lock in &mut held[..4] {
         one.mark_create(lock, Some(&marks)).await.unwrap();
     }
+    let journal = folder.path().join("txn/T1.creates");
+    let mut text = std::fs::read_to_string(&journal).unwrap();
     for lock in &held[..3] {
-        marks.withdraw(lock).await.unwrap();
+        text += &format!("not {}\n", lock.lock.addr);
     }
-    one.mark_create(&mut held[1], Some(&marks)).await.unwrap();
+    text += &format!("{}\n", held[1].lock.addr);
+    std::fs::write(journal, text).unwrap();
     let begun = [1, 3].map(|at| held[at].lock.addr.clone());
     assert_eq!(scene.state.begun_creates(&txn).await, Some(begun.into()));
 }
