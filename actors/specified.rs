@@ -99,9 +99,6 @@ pub trait Specified: Send + 'static {
     /// Constraints of the specification that the values do not meet.
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors>;
 
-    /// Does now what would hold up the first [`Specified::fill`].
-    fn prepare_fills(&mut self) {}
-
     /// Tells the schema of a node, so that what is sensitive is known.
     fn know(&mut self, _address: &Address, _schema: &Schema) {}
 
@@ -221,55 +218,43 @@ impl Specified for Remembered {
         Self::attribute_reads(self).clone()
     }
 
-    fn expect(&mut self, addresses: Vec<Address>) {
-        Self::expect(self, addresses);
-    }
-
     fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
-        self.about(address)?.desired(address, schema)
+        self.specification()?.desired(address, schema)
     }
 
     fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
-        self.about(address)?.triggers(address)
+        self.specification()?.triggers(address)
     }
 
     fn import(&mut self, address: &Address) -> Result<Data, SpecErrors> {
-        self.about(address)?.import(address)
+        self.specification()?.import(address)
     }
 
     fn provider_config(&mut self, key: &str, schema: &Schema) -> Result<Data, SpecErrors> {
-        self.expected()?.provider_config(key, schema)
+        self.specification()?.provider_config(key, schema)
     }
 
     fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
-        let address = Address::parse(name).map_err(SpecErrors::one)?;
-        self.about(&address)?.output(name)
+        self.specification()?.output(name)
     }
 
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors> {
-        self.about(address)?.fill(address, schema, data)
-    }
-
-    fn prepare_fills(&mut self) {
-        Self::prepare_fills(self);
+        self.specification()?.fill(address, schema, data)
     }
 
     fn know(&mut self, address: &Address, schema: &Schema) {
         // One that cannot be evaluated says so when it is asked.
-        if let Ok(specification) = self.expected() {
+        if let Ok(specification) = self.specification() {
             specification.know(address, schema);
         }
     }
 
     fn secrets(&mut self, address: &Address) -> Result<Vec<AttributePath>, SpecErrors> {
-        Ok(self.about(address)?.secrets(address))
+        Ok(self.specification()?.secrets(address))
     }
 
     fn check_labels(&mut self, nodes: &[Address]) -> Result<(), SpecErrors> {
-        for address in nodes {
-            self.about(address)?;
-        }
-        self.expected()?.check_labels(nodes)
+        self.specification()?.check_labels(nodes)
     }
 
     fn transients(&self) -> (Vec<TransientDecl>, Needs) {
@@ -283,12 +268,12 @@ impl Specified for Remembered {
     fn provider_secrets(&mut self, key: &str) -> Result<Vec<AttributePath>, SpecErrors> {
         match self.transients().is_empty() {
             true => Ok(Vec::new()),
-            false => Ok(self.expected()?.provider_secrets(key)),
+            false => Ok(self.specification()?.provider_secrets(key)),
         }
     }
 
     fn place_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
-        self.about(address).ok()?.place_of(address, path)
+        self.specification().ok()?.place_of(address, path)
     }
 
     fn proof(&self, subject: Subject<'_>) -> Option<Proof> {

@@ -51,7 +51,7 @@ pub(super) async fn gather(
     let mut outputs = outputs(world, findings, input.destroy).await?;
     outputs
         .retain(|name, change| change.action != OutputAction::Delete || !open::is_in(&open, name));
-    let expected = expected::begin(&world.estate, findings, input);
+    let expected = expected::list(estate, findings, input);
     let (mut entries, blast_radius) = entries(estate, findings);
     sensitive::mark(world, &mut entries.changes).await?;
     if !input.drift {
@@ -63,7 +63,6 @@ pub(super) async fn gather(
     summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = world.errands.counts();
-    let expected = expected.await.expect("the work ends with its result");
     let left_alone = match input.lists_all() {
         true => left_alone(estate, findings, &expected.expects),
         false => Vec::new(),

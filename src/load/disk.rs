@@ -114,11 +114,6 @@ impl Disk {
         name.ends_with(".cue").then(|| folder.get(name))
     }
 
-    /// Whether it remembers what is asked.
-    pub fn is_watching(&self) -> bool {
-        self.watch.is_some()
-    }
-
     /// Everything that was asked, with the digests of the answers; nothing if the disk does not
     /// watch or changed in the meantime.
     pub fn seen(&self) -> Option<Seen> {

@@ -1,6 +1,5 @@
 //! One file of the language: its text, its tree, and what its head says.
 
-use crate::instance::excerpt;
 use crate::problem::{Problem, Problems};
 use crate::text;
 use pravo_cue::eval::Evaluator;
@@ -8,7 +7,6 @@ use pravo_cue::syntax::attribute::arguments;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_cue::syntax::tree::{Decl, SpecId, Tree};
-use std::ops::Range;
 use std::sync::Arc;
 
 /// A file that was read and parsed.
@@ -41,24 +39,20 @@ pub(crate) fn source(ev: &mut Evaluator, path: &str, text: String) -> Result<Fil
 }
 
 /// Reads a file. A strict reading refuses what is no text, and errors name what people did not mean
-/// to write. It may also leave bytes out.
+/// to write.
 pub(crate) fn read(
     ev: &mut Evaluator,
     path: &str,
     bytes: Vec<u8>,
     options: &Options,
-    (strict, omitted): (bool, &[Range<u32>]),
+    strict: bool,
 ) -> Result<Source, Problems> {
     let text = text::read(ev, path, bytes, strict)?;
     if !strict {
         return parse(ev, path, text, options);
     }
     let text = text::line_feeds(ev, path, text)?;
-    let mut source = parse(ev, path, excerpt::blank(text, omitted), options)?;
-    if !omitted.is_empty() {
-        // The fields that are left out may use them.
-        source.unused.clear();
-    }
+    let mut source = parse(ev, path, text, options)?;
     text::explain(&ev.sources, &mut source.errors);
     Ok(source)
 }

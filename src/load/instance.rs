@@ -1,7 +1,6 @@
 //! Instances: what an argument stands for, with everything it imports.
 
 pub(crate) mod embed;
-pub(crate) mod excerpt;
 mod shadow;
 
 pub use shadow::Shadow;
@@ -17,7 +16,7 @@ use crate::module::{self, Module};
 use crate::path;
 use crate::problem::{Problem, Problems, fail};
 use crate::tag::{Tags, Taken};
-use crate::{Generated, Omitted, Request, import};
+use crate::{Generated, Request, import};
 use pravo_cue::eval::Evaluator;
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
@@ -68,7 +67,6 @@ pub struct Set {
     pub(crate) modules: Option<String>,
     pub(crate) no_registry: bool,
     pub(crate) strict: bool,
-    omitted: Omitted,
     read: Vec<String>,
     /// Files of the language that were named one by one: absolute names.
     pub(crate) named: Vec<String>,
@@ -96,7 +94,6 @@ impl Set {
             modules: (request.modules.as_ref()).map(|m| path::clean(&m.to_string_lossy())),
             no_registry: request.no_registry,
             strict: request.strict,
-            omitted: request.omitted.clone(),
             read: Vec::new(),
             named: Vec::new(),
             stdin: request.stdin.clone(),
@@ -189,8 +186,7 @@ impl Set {
             Some(m) if path::below(&m.root, name).is_some() => m.options(),
             _ => module::newest(),
         };
-        let how = (self.strict, self.omitted.of(name));
-        let mut source = file::read(ev, name, bytes, &options, how)?;
+        let mut source = file::read(ev, name, bytes, &options, self.strict)?;
         if self.module.is_some() {
             // Inside a module the heads of files are read first.
             for e in &mut source.errors {

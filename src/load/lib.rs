@@ -31,7 +31,6 @@ pub use data::{DataFile, Encoding};
 pub use disk::{Answer, Disk, Names, Question, Seen, Snapshot};
 pub use heads::{Head, heads, heads_beside, imports, misnamed, module_root};
 pub use import::members::{Definition, Member, MemberOf};
-pub use instance::excerpt::{Contents, Omitted};
 pub use instance::{Instance, Set, Shadow};
 pub use module::Module;
 pub use rewrite::{Sources, sources};
@@ -68,8 +67,6 @@ pub struct Request {
     /// Whether modules that do not lie there are not to be fetched either: that there is no
     /// registry. Nothing is ever fetched; errors say why.
     pub no_registry: bool,
-    /// The bytes to leave out. The files must be those from which the [`Contents`] were made.
-    pub omitted: Omitted,
 }
 
 /// Reads everything that the arguments name, with imports.

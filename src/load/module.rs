@@ -121,7 +121,7 @@ fn read(ev: &mut Evaluator, disk: &Disk, root: &str, strict: bool) -> Result<Mod
     let Ok(bytes) = disk.bytes(&name) else {
         return Ok(module);
     };
-    let source = file::read(ev, &name, bytes, &newest(), (strict, &[]))?;
+    let source = file::read(ev, &name, bytes, &newest(), strict)?;
     let mut problems = source.errors;
     if problems.is_empty() {
         problems = form::check(&source.tree, &ev.names, Form::Data);
@@ -183,7 +183,7 @@ fn read_local(
     let Ok(bytes) = disk.bytes(&name) else {
         return Ok(());
     };
-    let source = file::read(ev, &name, bytes, &newest(), (strict, &[]))?;
+    let source = file::read(ev, &name, bytes, &newest(), strict)?;
     if !source.errors.is_empty() {
         return Err(source.errors);
     }

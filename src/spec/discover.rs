@@ -8,12 +8,11 @@ use crate::{Position, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::{Address, Diagnostic};
-use serde::{Deserialize, Serialize};
 
 pub(crate) use gaps::Gap;
 
 /// What a struct with `$kind` is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Resource,
     Data,

@@ -16,7 +16,7 @@ use pravo_cue::syntax::format::{Node, Style, format};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::Sources;
-use pravo_load::{Contents, Disk, Generated, Head, MemberOf, Omitted, Request, Set, Shadow};
+use pravo_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -51,14 +51,12 @@ impl Specification {
     ) -> Result<Self, SpecErrors> {
         let mut ev = Evaluator::new(Arc::new(StandardLibrary));
         let (heads, loaded) = pravo_load::heads_beside(disk, &options.root, || {
-            package(&mut ev, disk, options, (member_of, Omitted::default()))
+            package(&mut ev, disk, options, member_of)
         });
         one_package(&heads)?;
         let (package, set) = loaded?;
-        let mut view = view(ev, package, options);
-        if disk.is_watching() {
-            view.contents = Contents::of(&set, &mut view.ev);
-        }
+        let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+        view.unfinished = options.unfinished;
         shadowed(&view.ev, &set, view.directory()).into_result()?;
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);
         tags::wrong(&mut view, set.taken()).into_result()?;
@@ -66,40 +64,11 @@ impl Specification {
     }
 }
 
-/// Loads the package in the root, or an excerpt of it, without any check or evaluation.
-pub(crate) fn unevaluated(
-    disk: &Disk,
-    options: &LoadOptions,
-    omitted: Omitted,
-) -> Result<View, SpecErrors> {
-    let mut ev = Evaluator::new(Arc::new(StandardLibrary));
-    let (package, _) = package(&mut ev, disk, options, (Some(member_of), omitted))?;
-    Ok(view(ev, package, options))
-}
-
-/// Puts the whole package in the place of an excerpt. Nothing of it is evaluated.
-pub(crate) fn complete(
-    view: &mut View,
-    disk: &Disk,
-    options: &LoadOptions,
-) -> Result<(), SpecErrors> {
-    let whole = (Some(member_of as MemberOf), Omitted::default());
-    let (package, _) = package(&mut view.ev, disk, options, whole)?;
-    view.take_package(package);
-    Ok(())
-}
-
-fn view(ev: Evaluator, package: PackageId, options: &LoadOptions) -> View {
-    let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
-    view.unfinished = options.unfinished;
-    view
-}
-
 fn package(
     ev: &mut Evaluator,
     disk: &Disk,
     options: &LoadOptions,
-    (member_of, omitted): (Option<MemberOf>, Omitted),
+    member_of: Option<MemberOf>,
 ) -> Result<(PackageId, Set), SpecErrors> {
     let directory = options.root.to_string_lossy();
     let request = Request {
@@ -108,7 +77,6 @@ fn package(
         variables: options.variables.clone(),
         modules: options.modules.clone(),
         strict: true,
-        omitted,
         ..Request::default()
     };
     let generated = Generated {

@@ -28,8 +28,6 @@ pub(crate) struct Refill {
     fills: BTreeMap<Path, XId>,
     pending: Vec<Path>,
     readers: Option<Readers>,
-    /// While only a part of the package is evaluated: the fills that stood before any of it was.
-    partly: Option<Vec<UnitFill>>,
 }
 
 impl Refill {
@@ -72,47 +70,6 @@ impl Refill {
         self.readers = None;
         let fills: Vec<UnitFill> = self.below(&[]);
         view.ev.restart(&mut self.units, view.package, &fills);
-    }
-
-    /// Evaluates the units at some paths and all that they read, in a package of which nothing is
-    /// evaluated yet. Ask for nothing else before [`Refill::cover_all`]. Answers the units.
-    pub(crate) fn cover(
-        &mut self,
-        view: &mut View,
-        graph: &Graph<Label>,
-        paths: Vec<Path>,
-    ) -> Vec<Path> {
-        self.partly = Some(self.below(&[]));
-        let readers = self.readers.insert(Readers::around(view, graph, paths));
-        readers.units()
-    }
-
-    /// Whether any path may be asked for.
-    pub(crate) fn covers_all(&self) -> bool {
-        self.partly.is_none()
-    }
-
-    /// Whether the value at a path may be asked for.
-    pub(crate) fn covers(&self, graph: &Graph<Label>, path: &[Label]) -> bool {
-        let mut readers = self.readers.iter();
-        self.covers_all() || readers.any(|readers| readers.has_unit_of(graph, path))
-    }
-
-    /// Evaluates the whole package as a load does: the values of nodes are taken out, and stand
-    /// there again with the next [`Refill::apply`]. Answers the units.
-    pub(crate) fn cover_all(&mut self, view: &mut View, graph: &Graph<Label>) -> Vec<Path> {
-        let first = self.partly.take().unwrap_or_default();
-        view.ev.restart(&mut self.units, view.package, &first);
-        let root = view.root();
-        view.ev.finalize(root);
-        let is_later = |path: &&Path| !first.iter().any(|fill| fill.below == **path);
-        self.pending = self.fills.keys().filter(is_later).cloned().collect();
-        self.readers.insert(Readers::new(view, graph)).units()
-    }
-
-    /// Finds out who reads what, which the first fill would else do.
-    pub(crate) fn index(&mut self, view: &mut View, graph: &Graph<Label>) {
-        self.readers = Some(self.take_readers(view, graph));
     }
 
     /// Takes the index of the readers out, and makes it if there is none.

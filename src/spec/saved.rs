@@ -11,7 +11,7 @@ mod cache;
 pub use cache::Cache;
 
 use crate::fingerprint::Fingerprint;
-use crate::specification::{Answers, LoadOptions, Recorded, Resumable, Specification, secrets};
+use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
 use crate::{
     AttributeReads, Counts, Needs, NodeDecl, Offered, OpenContainer, OutputDecl, ProviderDecl,
     Settings, SpecErrors, Transient, TransientDecl,
@@ -19,12 +19,11 @@ use crate::{
 use pravo_load::{Disk, Seen, Snapshot};
 use pravo_state::Address;
 use pravo_state::policy::Rules;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock};
-use std::thread::JoinHandle;
+use std::sync::Arc;
 
 /// A digest, made of an evaluation's inputs and its outcome: the same inputs have the same outcome.
 pub type Proof = [u8; 32];
@@ -67,33 +66,6 @@ pub(crate) struct Outline {
     pub(crate) counts: Counts,
     pub(crate) rules: Rules,
     pub(crate) fingerprint: Fingerprint,
-    /// The data for evaluating only a part; `None` if a load has to evaluate everything.
-    pub(crate) resumable: Option<Resumable>,
-}
-
-impl Outline {
-    /// The addresses of some nodes, by place, and of the outputs that a plan of them evaluates.
-    fn with_outputs(&self, nodes: &[bool]) -> Vec<Address> {
-        let chosen = self
-            .nodes
-            .iter()
-            .zip(nodes)
-            .filter(|(_, is_chosen)| **is_chosen);
-        let mut addresses: FxHashSet<&Address> = chosen.map(|(node, _)| &node.address).collect();
-        for (place, output) in self.outputs.iter().enumerate() {
-            let reads = &output.dependencies;
-            let is_volatile = self
-                .needs
-                .outputs
-                .get(place)
-                .is_some_and(|needs| !needs.is_empty());
-            if is_volatile || reads.is_empty() || reads.iter().any(|node| addresses.contains(node))
-            {
-                addresses.insert(&output.address);
-            }
-        }
-        addresses.into_iter().cloned().collect()
-    }
 }
 
 /// Writes each distinct type once, then each node with the place of its type.
@@ -128,19 +100,12 @@ struct Proofs {
     providers: BTreeMap<String, Configured>,
 }
 
-/// The start of a file of the cache, which is enough to open the state. The outline follows.
-type Head = (Seen, Answers, Settings, Proofs);
-
-/// An outline that is unpacked when it is first needed, or by [`Remembered::unpack_ahead`].
-type Packed = LazyLock<Outline, Box<dyn FnOnce() -> Outline + Send>>;
-
-fn packed(bytes: Vec<u8>) -> Arc<Packed> {
-    let unpack = move || postcard::from_bytes(&bytes).expect("this build wrote these bytes");
-    Arc::new(LazyLock::new(Box::new(unpack)))
-}
+/// The content of a cache file.
+type Saved = (Seen, Proofs, Outline);
 
 fn changed_in_use() -> SpecErrors {
-    let detail = "the files changed while they were in use; run the command again";
+    let detail =
+        "an environment variable or remote output changed during the run; run the command again";
     SpecErrors::with_detail("loading .:", detail)
 }
 
@@ -151,14 +116,8 @@ pub struct Remembered {
     seen: Option<Seen>,
     /// The files that a saved outline is of, as they were when it was read.
     files: Option<Snapshot>,
-    outline: Option<Arc<Packed>>,
-    /// The settings of the saved outline.
-    settings: Option<Settings>,
+    outline: Option<Outline>,
     specification: Option<Specification>,
-    /// The nodes and outputs whose values are going to be asked for, if somebody said so.
-    expected: Option<Vec<Address>>,
-    /// The thread of [`Remembered::load_ahead`].
-    ahead: Option<JoinHandle<Option<Specification>>>,
     proofs: Proofs,
     /// Something was proved that is not saved.
     news: bool,
@@ -175,16 +134,15 @@ impl Remembered {
     pub fn load(options: LoadOptions, cache: Option<Cache>) -> Result<Self, SpecErrors> {
         let saved = cache
             .as_ref()
-            .and_then(|cache| cache.read::<Head>(&options));
+            .and_then(|cache| cache.read::<Saved>(&options));
         let mut this = Self::empty(options, cache);
-        if let Some(((seen, answers, settings, proofs), outline)) = saved
+        if let Some((seen, proofs, outline)) = saved
             && let Some(files) = Snapshot::take(&seen)
-            && this.options.environment.gives(&answers)
+            && this.options.environment.gives(&outline.answers)
         {
             this.seen = Some(seen);
             this.files = Some(files);
-            this.outline = Some(packed(outline));
-            this.settings = Some(settings);
+            this.outline = Some(outline);
             this.proofs = proofs;
         } else {
             this.evaluate()?;
@@ -208,90 +166,29 @@ impl Remembered {
             seen: None,
             files: None,
             outline: None,
-            settings: None,
             specification: None,
-            expected: None,
-            ahead: None,
             proofs: Proofs::default(),
             news: false,
             has_secrets: false,
         }
     }
 
+    /// Evaluates the whole specification. With a saved outline the files are taken as they were
+    /// when the outline was checked, so an edit during the run has no effect.
     fn evaluate(&mut self) -> Result<(), SpecErrors> {
-        let disk = match self.cache {
-            Some(_) => Disk::watching(),
-            None => Disk::default(),
+        let disk = match (&self.files, &self.cache) {
+            (Some(files), _) => Disk::of(files),
+            (None, Some(_)) => Disk::watching(),
+            (None, None) => Disk::default(),
         };
         let mut specification = Specification::load_from(&disk, &self.options)?;
-        if let Some(outline) = &self.outline
-            && outline.fingerprint != specification.fingerprint
-        {
-            return Err(changed_in_use());
+        match &self.outline {
+            Some(outline) if outline.answers != *specification.answers() => {
+                return Err(changed_in_use());
+            }
+            Some(_) => {}
+            None => self.seen = disk.seen(),
         }
-        if self.has_secrets {
-            specification.open_secrets()?;
-        }
-        self.seen = disk.seen();
-        self.specification = Some(specification);
-        Ok(())
-    }
-
-    /// Begins to unpack a saved outline on another thread, so that a command can open the state
-    /// meanwhile.
-    pub fn unpack_ahead(&self) {
-        if let (Some(outline), None) = (self.outline.clone(), &self.specification) {
-            // Without a thread it is unpacked when it is needed.
-            let _ = std::thread::Builder::new().spawn(move || {
-                LazyLock::force(&outline);
-            });
-        }
-    }
-
-    /// Begins to load the nodes that have no proof on another thread: a plan is going to evaluate
-    /// them, and can look for its sources meanwhile.
-    pub fn load_ahead(&mut self) {
-        let (Some(outline), Some(files), None) = (&self.outline, &self.files, &self.specification)
-        else {
-            return;
-        };
-        let unproved: Vec<bool> = self.proofs.nodes.iter().map(Option::is_none).collect();
-        if !unproved.contains(&true) {
-            return;
-        }
-        let (outline, files) = (Arc::clone(outline), files.clone());
-        let options = self.options.clone();
-        let load = move || {
-            let saved = (&**outline, outline.resumable.as_ref()?);
-            let omitted = outline.omit(&outline.with_outputs(&unproved));
-            Specification::resume(saved, (&files, omitted), &options).ok()
-        };
-        // Without a thread they are loaded when they are needed.
-        self.ahead = std::thread::Builder::new().spawn(load).ok();
-    }
-
-    /// Loads and evaluates what is expected. Does nothing where the saved outline does not allow
-    /// that.
-    fn resume(&mut self) -> Result<(), SpecErrors> {
-        let (Some(expected), Some(outline), Some(files)) =
-            (self.expected.take(), &self.outline, &self.files)
-        else {
-            return Ok(());
-        };
-        let Some(rest) = &outline.resumable else {
-            return Ok(());
-        };
-        let omitted = outline.omit(&expected);
-        let ahead = self.ahead.take().and_then(|thread| {
-            let loaded = thread.join();
-            loaded.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-        });
-        let mut specification = match ahead {
-            Some(loaded) if loaded.has_all_but(&omitted) => loaded,
-            _ => Specification::resume((outline, rest), (files, omitted), &self.options)?,
-        };
-        self.files = None;
-        specification.cover(&expected)?;
         if self.has_secrets {
             specification.open_secrets()?;
         }
@@ -299,59 +196,21 @@ impl Remembered {
         Ok(())
     }
 
-    /// Says which nodes and outputs are going to be asked for. If the outline is a saved one, only
-    /// these and what they read are evaluated, until another one is asked for.
-    pub fn expect(&mut self, addresses: Vec<Address>) {
-        if self.specification.is_none() {
-            self.expected = Some(addresses);
-        }
-    }
-
-    /// Does now what would hold up the first fill, if the specification is evaluated already.
-    pub fn prepare_fills(&mut self) {
-        if let Some(specification) = &mut self.specification {
-            specification.prepare_fills();
-        }
-    }
-
-    /// The specification, for questions about providers, transients and the expected nodes.
+    /// Returns the specification, and evaluates it if that has not happened yet.
     ///
     /// # Errors
-    /// As for [`Specification::load`], and files that changed since this was loaded.
-    pub fn expected(&mut self) -> Result<&mut Specification, SpecErrors> {
-        self.resume()?;
+    /// As for [`Specification::load`], and variables or remote outputs that changed since the saved
+    /// outline was checked.
+    pub fn specification(&mut self) -> Result<&mut Specification, SpecErrors> {
         if self.specification.is_none() {
             self.evaluate()?;
         }
         Ok(self.specification.as_mut().expect("it was just evaluated"))
     }
 
-    /// The specification, for questions about the node or output at an address.
-    ///
-    /// # Errors
-    /// As for [`Remembered::expected`].
-    pub fn about(&mut self, address: &Address) -> Result<&mut Specification, SpecErrors> {
-        let specification = self.expected()?;
-        specification.cover_also(Some(address))?;
-        Ok(specification)
-    }
-
-    /// The specification, for any question.
-    ///
-    /// # Errors
-    /// As for [`Remembered::expected`].
-    pub fn specification(&mut self) -> Result<&mut Specification, SpecErrors> {
-        let specification = self.expected()?;
-        specification.cover_also(None)?;
-        Ok(specification)
-    }
-
     /// As [`Specification::settings`].
     pub fn settings(&self) -> &Settings {
-        match (&self.specification, &self.settings) {
-            (None, Some(settings)) => settings,
-            _ => self.either(|o| &o.settings, Specification::settings),
-        }
+        self.either(|o| &o.settings, Specification::settings)
     }
 
     /// As [`Specification::providers`].
@@ -541,7 +400,7 @@ impl Remembered {
             return Ok(());
         };
         let outline = match (&self.outline, &self.specification) {
-            (Some(outline), _) => Cow::Borrowed(&***outline),
+            (Some(outline), _) => Cow::Borrowed(outline),
             (None, Some(specification)) => Cow::Owned(specification.outline()),
             (None, None) => return Ok(()),
         };
@@ -550,8 +409,7 @@ impl Remembered {
             // Keys are never saved, so each command has to evaluate them.
             return Ok(());
         }
-        let head = (seen, &outline.answers, &outline.settings, &self.proofs);
-        cache.write(&self.options, &(head, &outline))?;
+        cache.write(&self.options, &(seen, &self.proofs, &outline))?;
         self.news = false;
         Ok(())
     }

@@ -11,7 +11,6 @@ mod mask;
 mod place;
 mod policy;
 mod query;
-mod resume;
 mod secret;
 mod secrets;
 mod settings;
@@ -25,13 +24,12 @@ pub use environment::Environment;
 pub use foreign::foreign_references;
 pub use policy::{Judgement, judge, load_rules};
 pub use query::{Given, export};
-pub(crate) use resume::Resumable;
 pub use show::Showing;
 pub(crate) use transient::secrets;
 pub use transient::{arguments, function_schema};
 
 use crate::body::Body;
-use crate::discover::{Gap, Kind};
+use crate::discover::Gap;
 use crate::fingerprint::Fingerprint;
 use crate::graph::Graph;
 use crate::refill::Refill;
@@ -73,8 +71,6 @@ pub type Recorded<'a> = dyn FnMut(&Address) -> Option<(Schema, Data)> + 'a;
 /// The specification of one root. It owns the evaluator and can move to another thread.
 pub struct Specification {
     pub(crate) view: View,
-    /// The files to load the rest from, while only a part of their text is loaded.
-    excerpt: Option<resume::Excerpt>,
     graph: Graph<Label>,
     refill: Refill,
     settings: Settings,
@@ -90,8 +86,6 @@ pub struct Specification {
     environment: Environment,
     /// What the environment answered.
     answers: Answers,
-    /// The variables and remote outputs.
-    outside: Vec<(Address, Kind)>,
     numbers: FxHashMap<Address, usize>,
     links: Vec<Links>,
     /// Where it is not decided which nodes there are, or only recorded values decide it.
@@ -204,7 +198,6 @@ impl Specification {
             counts: self.counts,
             rules: self.rules.clone(),
             fingerprint: self.fingerprint.clone(),
-            resumable: Resumable::of(self),
         }
     }
 

@@ -22,7 +22,7 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::{Item, VId};
 use pravo_cue::print::{ReportStyle, position_text};
 use pravo_cue::syntax::source::{FileId, Pos};
-use pravo_state::address::{is_identifier, push_step};
+use pravo_state::address::push_step;
 use pravo_state::{Address, Name, Step};
 use rustc_hash::FxHashMap;
 use std::cell::{RefCell, RefMut};
@@ -58,8 +58,6 @@ pub(crate) struct View {
     files: RefCell<FxHashMap<FileId, Option<File>>>,
     /// Whether resources may lack required fields.
     pub(crate) unfinished: bool,
-    /// The fields at the top of the package, where later loads may leave some out.
-    pub(crate) contents: Option<pravo_load::Contents>,
 }
 
 /// A file as messages name it.
@@ -101,14 +99,7 @@ impl View {
             directory,
             files: RefCell::default(),
             unfinished: false,
-            contents: None,
         }
-    }
-
-    /// Goes on with another load of the same package.
-    pub(crate) fn take_package(&mut self, package: PackageId) {
-        self.package = package;
-        self.guards = Guards::new(&self.ev.program);
     }
 
     /// The vertex of the whole package.
@@ -603,18 +594,6 @@ impl View {
         };
         let steps: Option<Vec<Step>> = path.iter().map(step).collect();
         steps.map(|steps| Address::from_steps(&steps))
-    }
-
-    /// The path that an address stands for.
-    pub(crate) fn path_of(&mut self, address: &Address) -> Path {
-        if is_identifier(address.as_str()) {
-            return vec![self.ev.string_label(address.as_str())];
-        }
-        let label = |step: Step| match step {
-            Step::Field(name) => self.ev.string_label(&name),
-            Step::Index(index) => Label::index_of(index),
-        };
-        address.steps().into_iter().map(label).collect()
     }
 
     /// The text of a label, without quotes.

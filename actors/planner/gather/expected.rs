@@ -1,13 +1,10 @@
-//! The records that a plan rests on. They follow from the nodes that have an entry, so another
-//! thread lists them while the entries are made.
+//! The records that a plan rests on. They follow from the nodes that have an entry.
 
 use crate::estate::Estate;
 use crate::planner::findings::Findings;
 use crate::session::Options;
 use pravo_state::{Address, Revision};
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use tokio::task::{JoinHandle, spawn_blocking};
 
 pub(super) struct Expected {
     /// The records that the plan changes.
@@ -18,39 +15,30 @@ pub(super) struct Expected {
     pub(super) order: Vec<Address>,
 }
 
-/// Begins the lists. The findings must still have their entries.
-pub(super) fn begin(
-    estate: &Arc<Estate>,
-    findings: &Findings,
-    options: &Options,
-) -> JoinHandle<Expected> {
-    let (estate, records) = (Arc::clone(estate), findings.records.clone());
+/// Makes the lists. The findings must still have their entries.
+pub(super) fn list(estate: &Estate, findings: &Findings, options: &Options) -> Expected {
+    let graph = &estate.graph;
     let staying: Vec<usize> = findings.entries.places().collect();
-    let gone: Vec<Address> = findings.gone.keys().cloned().collect();
-    let (destroy, lists_all) = (options.destroy, options.lists_all());
-    spawn_blocking(move || {
-        let graph = &estate.graph;
-        let revision = |(place, address): (Option<usize>, &Address)| {
-            let record = records.of(place, address);
-            let at = record.map_or_else(Revision::none, |kept| kept.at());
-            (address.clone(), at)
-        };
-        let declared = |place: usize| (Some(place), graph.address(place));
-        let gone = gone.iter().map(|address| (graph.place(address), address));
-        let changed = staying.iter().copied().map(declared).chain(gone);
-        let places = || changed.clone().filter_map(|(place, _)| place);
-        let mut named = graph.needed(staying.iter().copied());
-        places().for_each(|place| named[place] = false);
-        let read = (0..named.len()).filter(|place| named[*place]);
-        let reads = read.map(declared).map(revision).collect();
-        places().for_each(|place| named[place] = true);
-        let listed = (0..named.len()).filter(|place| !destroy && (lists_all || named[*place]));
-        let mut order = Vec::with_capacity(listed.clone().count());
-        order.extend(listed.map(|place| graph.address(place).clone()));
-        Expected {
-            expects: changed.map(revision).collect(),
-            reads,
-            order,
-        }
-    })
+    let revision = |(place, address): (Option<usize>, &Address)| {
+        let record = findings.records.of(place, address);
+        let at = record.map_or_else(Revision::none, |kept| kept.at());
+        (address.clone(), at)
+    };
+    let declared = |place: usize| (Some(place), graph.address(place));
+    let gone = findings.gone.keys();
+    let gone = gone.map(|address| (graph.place(address), address));
+    let changed = staying.iter().copied().map(declared).chain(gone);
+    let places = || changed.clone().filter_map(|(place, _)| place);
+    let mut named = graph.needed(staying.iter().copied());
+    places().for_each(|place| named[place] = false);
+    let read = (0..named.len()).filter(|place| named[*place]);
+    let reads = read.map(declared).map(revision).collect();
+    places().for_each(|place| named[place] = true);
+    let is_listed = |place: &usize| !options.destroy && (options.lists_all() || named[*place]);
+    let listed = (0..named.len()).filter(is_listed);
+    Expected {
+        expects: changed.map(revision).collect(),
+        reads,
+        order: listed.map(|place| graph.address(place).clone()).collect(),
+    }
 }

@@ -78,7 +78,6 @@ impl Run {
         options: Options,
         footing: Footing<'_>,
     ) -> Result<Self, Failure> {
-        specification.unpack_ahead();
         let outside = context.outside();
         let started = std::time::Instant::now();
         let (found, seal) = context.open_with_seal(&specification.settings().state)?;
@@ -87,10 +86,6 @@ impl Run {
             took: started.elapsed(),
             records,
         };
-        // Reading the records keeps all cores busy, while the steps after it use one.
-        if !matches!(footing, Footing::Unfinished) {
-            specification.load_ahead();
-        }
         if loaded.records.is_empty() {
             context.warn_of_state_left_behind(&specification.settings().state);
         }

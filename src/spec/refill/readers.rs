@@ -1,6 +1,5 @@
 //! Which units read what: the index from a path to the units that refer to it.
 
-mod around;
 mod idle;
 
 use super::{ArcType, Graph, Label, Path, View};
@@ -64,8 +63,8 @@ impl Readers {
         readers
     }
 
-    /// Takes a unit into the index. Answers what it refers to.
-    fn add(&mut self, view: &mut View, graph: &Graph<Label>, path: Path) -> Vec<Path> {
+    /// Takes a unit into the index.
+    fn add(&mut self, view: &mut View, graph: &Graph<Label>, path: Path) {
         let references = match graph.is_container(&path) {
             true => view.own_references(&path),
             false => view.all_references(&path),
@@ -77,12 +76,6 @@ impl Readers {
         let own = self.place(&path);
         self.places[own].unit = Some(self.units.len());
         self.units.push(Unit { path });
-        references
-    }
-
-    /// The paths of all units in the index.
-    pub(super) fn units(&self) -> Vec<Path> {
-        self.units.iter().map(|unit| unit.path.clone()).collect()
     }
 
     fn place(&mut self, path: &[Label]) -> usize {

@@ -48,19 +48,15 @@ impl Cache {
         self.folder.join(name)
     }
 
-    /// The start of what is saved for a root, and the bytes behind it; nothing if there is none, or
-    /// it is damaged.
-    pub(super) fn read<T: DeserializeOwned>(&self, options: &LoadOptions) -> Option<(T, Vec<u8>)> {
-        let mut bytes = fs::read(self.file(options)).ok()?;
+    /// Reads what is saved for a root. Returns `None` if the file is missing or damaged.
+    pub(super) fn read<T: DeserializeOwned>(&self, options: &LoadOptions) -> Option<T> {
+        let bytes = fs::read(self.file(options)).ok()?;
         let rest = bytes.strip_prefix(MAGIC)?;
         let (digest, payload) = rest.split_at_checked(32)?;
         if Sha256::digest(payload).as_slice() != digest {
             return None;
         }
-        let (head, rest) = postcard::take_from_bytes(payload).ok()?;
-        let taken = bytes.len() - rest.len();
-        bytes.drain(..taken);
-        Some((head, bytes))
+        postcard::from_bytes(payload).ok()
     }
 
     /// Saves, whole or not at all.

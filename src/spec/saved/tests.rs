@@ -2,7 +2,6 @@
 
 use super::{Cache, Remembered, Subject};
 use crate::specification::{Environment, LoadOptions};
-use pravo_state::{Address, Data};
 use std::fs;
 use std::path::Path;
 
@@ -150,36 +149,15 @@ fn a_damaged_file_is_no_file() {
 }
 
 #[test]
-fn files_that_change_while_they_are_in_use_are_not_mixed() {
+fn an_edit_during_the_run_does_not_reach_a_late_evaluation() {
     let root = Root::new();
     root.visit(&[]);
     let mut loaded = root.load(&[]);
+    let fingerprint = loaded.fingerprint().to_owned();
     root.write("root/a.cue", "package root\n\n$settings: refresh: \"3h\"\n");
-    assert_eq!(loaded.settings().refresh.as_str(), "1h");
-    let error = loaded.specification().err().unwrap().to_string();
-    assert!(error.contains("run the command again"), "{error}");
-}
-
-#[test]
-fn the_rest_of_an_excerpt_is_loaded_as_it_was_at_the_start() {
-    let root = Root::new();
-    let text = |value: &str| {
-        let outputs = ["a", "b"].map(|name| format!("{name}: pravo.#Output & {{value: {value}}}"));
-        format!(
-            "package root\nimport \"pravo.dev/pravo\"\n{}\n",
-            outputs.join("\n")
-        )
-    };
-    root.write("root/a.cue", &text("true"));
-    root.visit(&[]);
-    let mut loaded = root.load(&[]);
-    loaded.expect(vec![Address::parse("a").unwrap()]);
-    assert!(!loaded.expected().unwrap().has_all_but(&Default::default()));
-    root.write("root/a.cue", &text("false"));
-    for name in ["a", "b"] {
-        let specification = loaded.about(&Address::parse(name).unwrap()).unwrap();
-        assert_eq!(specification.output(name).unwrap().value, Data::Bool(true));
-    }
+    let specification = loaded.specification().unwrap();
+    assert_eq!(specification.settings().refresh.as_str(), "1h");
+    assert_eq!(specification.fingerprint(), fingerprint);
 }
 
 #[test]

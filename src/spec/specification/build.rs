@@ -99,14 +99,12 @@ impl Specification {
             links: links(&found, edges, &nodes, &is_known),
             provider_paths: paths(&|kind| kind == Kind::Provider),
             output_paths: paths(&|kind| kind == Kind::Output),
-            outside: outside(&found),
             numbers: numbers(nodes.iter().map(|(node, _)| node)),
             nodes: nodes.into_iter().map(|(node, _)| node.into()).collect(),
             transients,
             environment,
             answers,
             view,
-            excerpt: None,
             graph,
             refill,
             settings,
@@ -221,17 +219,9 @@ pub(super) fn has_value(kind: Kind) -> bool {
     kind.is_node() || kind.is_transient()
 }
 
-pub(super) fn numbers<'a>(nodes: impl Iterator<Item = &'a NodeDecl>) -> FxHashMap<Address, usize> {
+fn numbers<'a>(nodes: impl Iterator<Item = &'a NodeDecl>) -> FxHashMap<Address, usize> {
     let numbered = nodes.enumerate();
     numbered.map(|(i, n)| (n.address.clone(), i)).collect()
-}
-
-/// The variables and remote outputs.
-fn outside(found: &[Found]) -> Vec<(Address, Kind)> {
-    let outside = found
-        .iter()
-        .filter(|f| matches!(f.kind, Kind::Env | Kind::RemoteOutputs));
-    outside.map(|f| (f.address.clone(), f.kind)).collect()
 }
 
 fn graph(found: &[Found]) -> Graph<Label> {

@@ -34,7 +34,7 @@ impl Default for Environment {
 }
 
 /// The variables and states that were asked for, each with the digest of its answer.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Answers {
     pub(crate) variables: BTreeMap<String, String>,
     pub(crate) remote: Vec<(StateLocation, String)>,

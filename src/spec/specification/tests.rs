@@ -6,7 +6,6 @@
 //! [EXPR]` (definitions too), `json [EXPR]`. Errors are printed as the command line prints them.
 
 mod laws;
-mod resumed;
 
 use crate::generate::generate;
 use crate::testing;
@@ -512,19 +511,12 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
         Ok(spec) => spec,
         Err(errors) => return format!("{errors}\n"),
     };
-    let all: Vec<Address> = commands.lines().filter_map(resumed::subject).collect();
-    let resumed = [&all[..], &all[..all.len() / 2]].map(|some| resumed::of(&options, some));
-    let text = answers(spec, commands);
-    for spec in resumed.into_iter().flatten() {
-        assert_eq!(answers(spec, commands), text, "{name}, resumed");
-    }
-    text
+    answers(spec, commands)
 }
 
 fn answers(mut spec: Specification, commands: &str) -> String {
     let mut text = String::new();
     for line in commands.lines() {
-        resumed::cover_for(&mut spec, line);
         let records = |word: &'static str| line.strip_prefix(word).map(|records| (records, word));
         if let Some((records, word)) = records("settle ").or(records("records ")) {
             spec = match settle(spec, records, word == "records ") {

@@ -54,7 +54,7 @@ impl Specification {
     /// first value that is filled ends that.
     pub fn expect_second_pass(&mut self) {
         self.bodies.clear();
-        self.has_current_bodies = self.refill.covers_all();
+        self.has_current_bodies = true;
     }
 
     /// The configuration object of a provider instance, as [`Self::desired`] gives a node's.
@@ -223,11 +223,6 @@ impl Specification {
             return self.view.evaluate_path(&path);
         }
         Ok(())
-    }
-
-    /// Does now what would hold up the first [`Self::fill`].
-    pub(crate) fn prepare_fills(&mut self) {
-        self.refill.index(&mut self.view, &self.graph);
     }
 
     /// Takes away the values at the address of a node.

@@ -75,7 +75,6 @@ impl Plan {
             strict: false,
             no_registry: crate::outside::has_no_registry(),
             data_needs_schema: word == Word::Vet && flags.schema.is_none(),
-            omitted: Default::default(),
         };
         let mut expressions = Vec::new();
         for text in &flags.expressions {
