@@ -14,6 +14,9 @@ use pravo_cue::syntax::names::{Name, Names};
 use pravo_cue::syntax::tree::{Decl, Expr, ExprId, LitKind, Tree};
 use std::collections::HashSet;
 
+/// The directory of generated packages, as part of a path.
+const GENERATED: &str = "/cue.mod/gen/";
+
 /// The labels that lead to a definition, such as `#Block` and `resource`.
 pub type Definition = &'static [&'static str];
 
@@ -35,7 +38,7 @@ impl Set {
     pub(crate) fn member(&self, dir: &str, name: &str) -> Option<Member> {
         let member_of = self.generated.member_of?;
         let root = &self.module.as_ref()?.root;
-        let below = dir.strip_prefix(root)?.strip_prefix("/cue.mod/gen/")?;
+        let below = dir.strip_prefix(root)?.strip_prefix(GENERATED)?;
         member_of(&format!("{below}/{name}"))
     }
 
@@ -49,13 +52,18 @@ impl Set {
         let definitions = Vec::from_iter(definitions);
         let mut used = Used::default();
         let packages = self.packages.iter();
-        let packages = packages.filter(|p| p.members.is_empty() && !self.is_given(&p.import_path));
+        let packages = packages.filter(|p| !self.is_given(&p.import_path));
         for instance in self.instances.iter().chain(packages) {
-            for file in &instance.files {
+            // Files in `cue.mod/usr` may add to a generated package and refer to its members.
+            let is_written = |path: &str| instance.members.is_empty() || !path.contains(GENERATED);
+            for file in instance.files.iter().filter(|file| is_written(&file.path)) {
                 let given = self.names_of_given(&file.tree, &ev.names);
                 used.read(&file.tree, &ev.names, &definitions, &given);
             }
         }
+        // The error about a name that does not exist needs the names that do.
+        let members = self.packages.iter().flat_map(|p| &p.members);
+        used.any = used.any || used.lacks_member(members.map(|(_, member)| member));
         for index in 0..self.packages.len() {
             let mut package = std::mem::take(&mut self.packages[index]);
             let read = self.read_members_of(ev, &mut package, &used);
@@ -126,6 +134,21 @@ impl Used {
         self.any || member.of.iter().any(named)
     }
 
+    /// Returns true if a name is used that none of `members` has.
+    fn lacks_member<'a>(&self, members: impl Iterator<Item = &'a Member>) -> bool {
+        let names = self.names.iter();
+        let mut missing: HashSet<_> = names.map(|(of, name)| (*of, name.as_str())).collect();
+        for member in members {
+            for of in member.of {
+                missing.remove(&(*of, member.name.as_str()));
+            }
+        }
+        // A name that two aliases share stands for several definitions, of which one has to fit.
+        let count = |name: &str| self.names.iter().filter(|(_, used)| used == name).count();
+        let is_missing = |name: &str| missing.iter().filter(|m| m.1 == name).count() == count(name);
+        missing.iter().any(|(_, name)| is_missing(name))
+    }
+
     /// Adds what a file refers to. `given` are the names of packages that have no such members.
     fn read(&mut self, tree: &Tree, names: &Names, definitions: &[Definition], given: &[Name]) {
         let mut reader = Reader {
@@ -135,14 +158,7 @@ impl Used {
             aliases: Vec::new(),
             explained: HashSet::new(),
         };
-        for (_, decl) in tree.all_decls() {
-            if let Decl::Let { name, value, .. } = decl
-                && let Some((definition, head)) = reader.definition(value)
-            {
-                reader.explained.insert(head);
-                reader.aliases.push((name.name, definition));
-            }
-        }
+        reader.find_aliases();
         let all = || (0..tree.expr_count() as u32).map(ExprId);
         for id in all() {
             let (from, label) = match tree.expr(id) {
@@ -156,11 +172,12 @@ impl Used {
             {
                 reader.explained.insert(label);
             }
-            if let Some(label) = label
-                && let Some((definition, head)) = reader.definition(from)
-            {
+            let Some(label) = label else {
+                continue;
+            };
+            for (definition, head) in reader.definitions(from) {
                 reader.explained.insert(head);
-                self.names.insert((definition, label));
+                self.names.insert((definition, label.clone()));
             }
         }
         let heads = definitions.iter().filter_map(|d| names.lookup(d[0]));
@@ -179,22 +196,44 @@ struct Reader<'a> {
     tree: &'a Tree,
     names: &'a Names,
     definitions: &'a [Definition],
-    /// What `let R = x.#Resource` and the like made short names for.
+    /// What `let R = x.#Resource` and the like made short names for. Scopes are not told apart, so
+    /// a name stands for all definitions that any `let` of the file gives it.
     aliases: Vec<(Name, Definition)>,
     /// The names of definitions, and aliases, that stand in front of the label of a member.
     explained: HashSet<ExprId>,
 }
 
 impl Reader<'_> {
-    /// The definition that an expression leads to, and the name it begins with there.
-    fn definition(&self, id: ExprId) -> Option<(Definition, ExprId)> {
-        if let Expr::Ident(name) = self.tree.expr(id)
-            && let Some((_, definition)) = self.aliases.iter().find(|(alias, _)| *alias == name)
-        {
-            return Some((definition, id));
+    /// Collects the aliases, also those of other aliases, in whatever order they are declared.
+    fn find_aliases(&mut self) {
+        let lets = self.tree.all_decls().filter_map(|(_, decl)| match decl {
+            Decl::Let { name, value, .. } => Some((name.name, value)),
+            _ => None,
+        });
+        let lets: Vec<(Name, ExprId)> = lets.collect();
+        loop {
+            let known = self.aliases.len();
+            for (name, value) in &lets {
+                for (definition, head) in self.definitions(*value) {
+                    self.explained.insert(head);
+                    if !self.aliases.contains(&(*name, definition)) {
+                        self.aliases.push((*name, definition));
+                    }
+                }
+            }
+            if self.aliases.len() == known {
+                return;
+            }
         }
-        let mut definitions = self.definitions.iter();
-        definitions.find_map(|definition| Some((*definition, self.head(id, definition)?)))
+    }
+
+    /// Returns the definitions that an expression may lead to, each with the name it begins with.
+    fn definitions(&self, id: ExprId) -> Vec<(Definition, ExprId)> {
+        let aliases = self.aliases.iter();
+        let aliases = aliases.filter(|(alias, _)| self.tree.expr(id) == Expr::Ident(*alias));
+        let written = self.definitions.iter();
+        let written = written.filter_map(|of| Some((*of, self.head(id, of)?)));
+        aliases.map(|(_, of)| (*of, id)).chain(written).collect()
     }
 
     /// The name of a definition's first label, where an expression ends with all of its labels.

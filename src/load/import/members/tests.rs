@@ -9,8 +9,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 const OF: &[Definition] = &[&["#Thing"], &["#Part", "thing"]];
+const OTHER: &[Definition] = &[&["#Other"]];
 
 fn member_of(path: &str) -> Option<Member> {
+    if path == "x.y/p/two.other.cue" {
+        let (name, of) = ("two".to_owned(), OTHER);
+        return Some(Member { name, of });
+    }
     let name = path.strip_prefix("x.y/p/")?.strip_suffix(".thing.cue")?;
     Some(Member {
         name: name.to_owned(),
@@ -35,7 +40,8 @@ fn read(root: &Path, text: &str) -> Vec<String> {
     built.unwrap_or_else(|error| panic!("{text}: {error:?}"));
     let names = set.files().iter().filter_map(|file| {
         let name = Path::new(file).file_name()?.to_str()?;
-        Some(name.strip_suffix(".thing.cue")?.to_owned())
+        let other = name.ends_with(".other.cue").then_some("other");
+        Some(other.or(name.strip_suffix(".thing.cue"))?.to_owned())
     });
     names.collect()
 }
@@ -52,6 +58,10 @@ fn root() -> tempfile::TempDir {
         "module: \"t.u\"\nlanguage: version: \"v0.17.0\"\n",
     );
     write("cue.mod/gen/x.y/p/p.cue", "package p\n#P: q: 1\n");
+    write(
+        "cue.mod/gen/x.y/p/two.other.cue",
+        "package p\n#P: #Other: two: 1\n",
+    );
     for name in ["one", "two", "three"] {
         let text = format!(
             "package p\nimport \"x.y/own\"\n#P: #Thing: {name}: own.#Thing & {{a: 1}}\n\
@@ -69,7 +79,7 @@ fn root() -> tempfile::TempDir {
 #[test]
 fn only_members_that_text_refers_to_are_read() {
     let root = root();
-    let all = vec!["one", "three", "two"];
+    let all = vec!["one", "three", "other", "two"];
     for (text, expected) in [
         ("x: 1", vec![]),
         ("x: p.#P", vec![]),
@@ -92,6 +102,8 @@ fn only_members_that_text_refers_to_are_read() {
             "import \"x.y/own\"\nx: own.#Thing, y: p.#P.#Thing.one",
             vec!["one"],
         ),
+        // An error will list the names that exist.
+        ("x: p.#P.#Thing.tow", all.clone()),
         // The name comes from elsewhere, or the text goes through all members.
         ("n: \"two\", x: p.#P.#Thing[n]", all.clone()),
         ("x: [for k, _ in p.#P.#Thing {k}]", all.clone()),
@@ -115,4 +127,26 @@ fn only_members_that_text_refers_to_are_read() {
             "{text}"
         );
     }
+}
+
+#[test]
+fn aliases_of_one_name_stand_for_each_of_their_definitions() {
+    let root = root();
+    for text in [
+        "x: {let T = p.#P.#Thing, y: T.two}, z: {let T = p.#P.#Other, y: T.two}",
+        "let T = p.#P.#Other\nx: {let T = p.#P.#Thing, y: T.two}, z: T.two",
+        "x: {let T = p.#P.#Thing, y: T.two}, z: {let S = T, let T = p.#P.#Other, y: S.two}",
+    ] {
+        let read = read(root.path(), &format!("import \"x.y/p\"\n{text}"));
+        assert_eq!(read, ["other", "two"], "{text}");
+    }
+}
+
+#[test]
+fn what_a_user_adds_to_a_generated_package_may_refer_to_its_members() {
+    let root = root();
+    let added = root.path().join("cue.mod/usr/x.y/p");
+    fs::create_dir_all(&added).unwrap();
+    fs::write(added.join("a.cue"), "package p\n#One: #P.#Thing.one\n").unwrap();
+    assert_eq!(read(root.path(), "import \"x.y/p\"\nx: p.#One"), ["one"]);
 }
