@@ -87,6 +87,7 @@ impl Context {
                 on: colour(outside::stderr_is_terminal()),
             },
             quiet: global.quiet,
+            verbose: global.verbose > 0,
             ..screen
         };
         Ok(Self {

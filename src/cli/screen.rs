@@ -4,6 +4,7 @@
 use crate::exit::{self, Code};
 use crate::render::events;
 use crate::render::paint::Paint;
+use crate::render::plan::Style;
 use pravo_state::Diagnostic;
 use std::io::{self, ErrorKind, Write};
 use std::sync::OnceLock;
@@ -27,9 +28,19 @@ pub(crate) struct Screen {
     pub(crate) events: bool,
     /// Whether progress is left out.
     pub(crate) quiet: bool,
+    /// If true, plans show all unchanged values.
+    pub(crate) verbose: bool,
 }
 
 impl Screen {
+    /// Returns how plans are rendered.
+    pub(crate) fn style(self) -> Style {
+        Style {
+            paint: self.paint,
+            verbose: self.verbose,
+        }
+    }
+
     /// Prints a result. A write that fails ends nothing here; [`Screen::end`] tells it.
     pub(crate) fn result(self, text: &str) {
         let mut out = io::stdout().lock();

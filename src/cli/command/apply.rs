@@ -70,7 +70,7 @@ fn plan_and_apply(
     warn(context, &planned);
     match screen.events {
         true => screen.emit(events::of_plan(&planned)),
-        false => screen.result(&plan::plan(&planned, screen.paint)),
+        false => screen.result(&plan::plan(&planned, screen.style())),
     }
     warn_of_overlaps(context, &run.locker, &planned);
     let asks = planned.has_changes() && !arguments.auto_approve;

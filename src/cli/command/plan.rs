@@ -37,7 +37,7 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     if !context.global.json {
         context
             .screen
-            .result(&plan::plan(&planned, context.screen.paint));
+            .result(&plan::plan(&planned, context.screen.style()));
     }
     stored::warn_of_overlaps(context, &run.locker, &planned);
     if let (_, Some(demand)) = run.judge(context, &planned, &given)? {

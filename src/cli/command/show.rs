@@ -25,7 +25,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
         let actor = actor
             .as_ref()
             .map_or_else(String::new, |actor| format!(", actor {actor}"));
-        let text = render::plan::plan(&plan, context.screen.paint);
+        let text = render::plan::plan(&plan, context.screen.style());
         format!("Saved plan created {created} by \"{command}\"{actor}\n\n{text}")
     });
     Ok(Code::Done)

@@ -73,7 +73,7 @@ fn show(context: &Context, shelf: &Shelf, summary: &Summary, redact: bool) -> Re
     quote_warnings(context, &saved.plan);
     context.screen.result(&match context.global.json {
         true => as_json(saved.plan, Shown::Planned, redact, Some(id)),
-        false => render::plan::plan(&saved.plan, context.screen.paint),
+        false => render::plan::plan(&saved.plan, context.screen.style()),
     });
     Ok(())
 }

@@ -8,6 +8,9 @@ use super::text;
 use pravo_state::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Type};
 use std::collections::BTreeSet;
 
+/// Attributes that tell which object a change is about, so they are shown even if unchanged.
+const IDENTIFYING: [&str; 2] = ["id", "name"];
+
 /// What happens to the part of a value that a line stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Glyph {
@@ -182,6 +185,8 @@ pub(crate) struct Differ {
     pub(crate) replace: BTreeSet<String>,
     /// Whether equal fields of the object itself are left out.
     pub(crate) hide_equal: bool,
+    /// If true, unchanged parts are shown however long or empty they are.
+    pub(crate) verbose: bool,
     /// The names on the way to values that are never shown, whatever the schema says.
     hidden: BTreeSet<Vec<String>>,
 }
@@ -215,7 +220,8 @@ impl<'a> Pair<'a> {
     }
 
     fn is_null(self) -> bool {
-        self.before.is_none_or(Data::is_null) && self.after.is_none_or(Data::is_null)
+        let is_null = |data: &Data| plain(data).is_null();
+        self.before.is_none_or(is_null) && self.after.is_none_or(is_null)
     }
 
     fn names(self) -> BTreeSet<&'a str> {
@@ -230,10 +236,11 @@ impl<'a> Pair<'a> {
 
     /// What the line of this pair shows in its glyph.
     pub(crate) fn glyph(self) -> Glyph {
-        match (self.before, self.after) {
+        match (self.before.map(plain), self.after.map(plain)) {
             (None, _) => Glyph::Add,
             (_, None) => Glyph::Remove,
-            (Some(before), Some(after)) if before == after => Glyph::None,
+            (Some(Data::Null), Some(Data::Null)) => Glyph::None,
+            _ if self.before == self.after => Glyph::None,
             (Some(Data::Null), Some(_)) => Glyph::Add,
             (Some(_), Some(Data::Null)) => Glyph::Remove,
             _ => Glyph::Change,
@@ -256,6 +263,7 @@ impl Differ {
             lines: Vec::new(),
             replace,
             hide_equal: false,
+            verbose: false,
             hidden: BTreeSet::new(),
         }
     }
@@ -304,6 +312,7 @@ impl Differ {
         } else {
             widest(&mut shown.iter().map(|(name, _)| *name))
         } + 2;
+        let mut rendered = Vec::new();
         for (name, pair) in shown {
             let head = format!("{:<width$}", format!("{}:", text::label(name)));
             let path = join(path, name, in_map);
@@ -314,20 +323,62 @@ impl Differ {
                 head: &head,
                 tail: "",
             };
-            match (pair.before, pair.after) {
-                (Some(before), Some(after))
-                    if in_map && before.is_null() != after.is_null() && !self.hides(&path) =>
-                {
-                    lines::replaced(self, before, after, place);
-                }
-                _ => self.value(pair, place),
+            let unchanged = pair.glyph() == Glyph::None;
+            if unchanged && !in_map && pair.after.is_some_and(|value| self.omits(value, place)) {
+                continue;
             }
+            let lines = self.capture(|differ| match (pair.before, pair.after) {
+                (Some(before), Some(after))
+                    if in_map && before.is_null() != after.is_null() && !differ.masks(place) =>
+                {
+                    lines::replaced(differ, before, after, place);
+                }
+                _ => differ.value(pair, place),
+            });
+            rendered.push((unchanged && !IDENTIFYING.contains(&name), lines));
         }
+        // An unchanged struct inside a change is folded as a whole instead.
+        let may_fold = !self.verbose && (path.is_empty() || pair.glyph() != Glyph::None);
+        let foldable = || rendered.iter().filter(|(foldable, _)| *foldable);
+        let length: usize = foldable().map(|(_, lines)| lines.len()).sum();
+        let folds = may_fold && length > lines::MAX_UNCHANGED_LINES;
+        let count = foldable().count();
+        rendered.retain(|(foldable, _)| !(folds && *foldable));
+        self.lines
+            .extend(rendered.into_iter().flat_map(|(_, lines)| lines));
+        if folds {
+            let note = lines::hidden(count, if in_map { "element" } else { "attribute" });
+            self.push(Glyph::None, depth, format!("# {note}"));
+        }
+    }
+
+    /// Returns the lines that `render` makes, without adding them.
+    pub(crate) fn capture(&mut self, render: impl FnOnce(&mut Self)) -> Vec<Line> {
+        let start = self.lines.len();
+        render(self);
+        self.lines.split_off(start)
+    }
+
+    fn masks(&self, place: Place<'_, '_>) -> bool {
+        place.shape.sensitive() || place.shape.write_only() || self.hides(place.path)
+    }
+
+    /// Returns true if an unchanged attribute is left out because it is empty. A sensitive one
+    /// never is, as that would tell its value.
+    fn omits(&self, value: &Data, place: Place<'_, '_>) -> bool {
+        let is_empty = match plain(value) {
+            Data::String(content) => content.is_empty(),
+            Data::List(items) => items.is_empty(),
+            Data::Map(entries) if is_map(place.shape) => entries.is_empty(),
+            Data::Map(entries) => entries.values().all(|value| plain(value).is_null()),
+            _ => false,
+        };
+        is_empty && !self.verbose && !self.masks(place)
     }
 
     /// One value at its place.
     pub(crate) fn value<'a>(&mut self, pair: Pair<'a>, place: Place<'_, 'a>) {
-        if place.shape.sensitive() || place.shape.write_only() || self.hides(place.path) {
+        if self.masks(place) {
             return self.masked(pair, place);
         }
         let glyph = pair.glyph();

@@ -1,15 +1,18 @@
 //! Lines of values that take more than one: whole values, equal ones, changed lists and texts.
 
-use super::diff::{Differ, Glyph, Pair, Place, Shape, plain};
-use super::text;
-use pravo_state::{Data, json};
+mod pairs;
+mod strings;
 
-/// How many lines an equal value may take before it is folded.
-const FOLD_AFTER: usize = 8;
+pub(crate) use strings::changed_string;
+
+use super::diff::{Differ, Glyph, Pair, Place, is_map, plain};
+use super::text;
+use pravo_state::Data;
+
+/// How many lines an unchanged part may take before it is counted instead of shown.
+pub(crate) const MAX_UNCHANGED_LINES: usize = 8;
 /// How many characters a line may have.
 const WIDTH: usize = 100;
-/// How many equal lines stand around a changed one.
-const CONTEXT: usize = 3;
 
 /// A list before and after.
 pub(crate) struct Lists<'a> {
@@ -21,22 +24,45 @@ pub(crate) struct Lists<'a> {
     pub(crate) set: bool,
 }
 
-/// A value that is folded to one word.
-fn short(value: &Data) -> &'static str {
+/// Says how many unchanged parts are left out.
+pub(crate) fn hidden(count: usize, noun: &str) -> String {
+    let parts = text::counted(count, &format!("unchanged {noun}"));
+    format!("({parts} hidden)")
+}
+
+/// Returns the placeholder for a long unchanged value, and the note that counts its parts.
+fn summary(value: &Data, in_map: bool) -> (String, String) {
     match plain(value) {
-        Data::List(_) => "[…]",
-        Data::String(_) => "\"\"\"…\"\"\"",
-        _ => "{…}",
+        Data::List(items) => ("[…]".to_owned(), hidden(items.len(), "element")),
+        Data::Map(entries) if in_map => ("{…}".to_owned(), hidden(entries.len(), "element")),
+        Data::Map(entries) => {
+            let count = entries.values().filter(|v| !plain(v).is_null()).count();
+            ("{…}".to_owned(), hidden(count, "attribute"))
+        }
+        other => {
+            let content = other.as_str().unwrap_or_default();
+            match strings::json_value(content).filter(|_| !text::is_block(content)) {
+                Some(json) => {
+                    let (placeholder, note) = summary(&json, true);
+                    (format!("json.Marshal({placeholder})"), note)
+                }
+                None => {
+                    let note = hidden(content.lines().count(), "line");
+                    ("\"\"\"…\"\"\"".to_owned(), note)
+                }
+            }
+        }
     }
 }
 
-/// An equal value: shown without glyph, folded when it takes more than eight lines.
+/// Renders an unchanged value without a glyph. A long one takes one line that counts its parts.
 pub(crate) fn folded<'a>(differ: &mut Differ, value: &'a Data, place: Place<'_, 'a>) {
     let start = differ.lines.len();
     whole(differ, Glyph::None, value, place);
-    if differ.lines.len() - start > FOLD_AFTER {
+    if !differ.verbose && differ.lines.len() - start > MAX_UNCHANGED_LINES {
         differ.lines.truncate(start);
-        let line = format!("{}{}{}", place.head, short(value), place.tail);
+        let (placeholder, note) = summary(value, is_map(place.shape));
+        let line = format!("{}{placeholder}{} # {note}", place.head, place.tail);
         differ.push(Glyph::None, place.depth, line);
     }
 }
@@ -48,14 +74,7 @@ pub(crate) fn whole<'a>(differ: &mut Differ, glyph: Glyph, value: &'a Data, plac
     } = place;
     match value {
         Data::Dynamic(_, inner) => whole(differ, glyph, inner, place),
-        Data::String(content) if text::is_block(content) => {
-            differ.push(glyph, depth, format!("{head}\"\"\""));
-            for line in content.split('\n') {
-                differ.push(glyph, depth + 1, text::block_line(line));
-            }
-            let suffix = differ.suffix(place.path);
-            differ.push(glyph, depth + 1, format!("\"\"\"{tail}{suffix}"));
-        }
+        Data::String(content) => strings::whole_string(differ, glyph, content, place),
         Data::Map(entries) if !entries.is_empty() => {
             differ.push(glyph, depth, format!("{head}{{"));
             differ.fields(one_sided(glyph, value), place.shape, place.path, depth + 1);
@@ -93,7 +112,7 @@ fn whole_list<'a>(differ: &mut Differ, glyph: Glyph, items: &'a [Data], place: P
     let Place {
         depth, head, tail, ..
     } = place;
-    let flat: Option<Vec<String>> = items.iter().map(text::scalar).collect();
+    let flat: Option<Vec<String>> = items.iter().map(one_line).collect();
     if let Some(flat) = flat {
         let line = format!("{head}[{}]{tail}", flat.join(", "));
         if 4 + 4 * depth + line.chars().count() <= WIDTH {
@@ -125,82 +144,42 @@ fn element<'a>(differ: &mut Differ, pair: Pair<'a>, index: usize, place: Place<'
     );
 }
 
-/// A list that changed: one element a line.
+/// Renders a changed list, one element a line. If its unchanged elements are long, those that are
+/// not next to a change are counted.
 pub(crate) fn changed_list<'a>(differ: &mut Differ, lists: Lists<'a>, place: Place<'_, 'a>) {
     differ.push(Glyph::Change, place.depth, format!("{}[", place.head));
-    for (index, pair) in pairs(&lists) {
-        element(differ, pair, index, place);
+    let matched = if lists.set {
+        pairs::of_set(lists.before, lists.after)
+    } else {
+        pairs::of_list(lists.before, lists.after)
+    };
+    let is_unchanged = |(_, pair): &pairs::Matched<'_>| pair.glyph() == Glyph::None;
+    let mut runs = Vec::new();
+    for run in matched.chunk_by(|one, next| is_unchanged(one) == is_unchanged(next)) {
+        let render = |(index, pair): &pairs::Matched<'a>| {
+            differ.capture(|differ| element(differ, *pair, *index, place))
+        };
+        let elements: Vec<_> = run.iter().map(render).collect();
+        runs.push((is_unchanged(&run[0]), elements));
+    }
+    let unchanged = runs.iter().filter(|(unchanged, _)| *unchanged);
+    let length: usize = unchanged.flat_map(|(_, run)| run).map(Vec::len).sum();
+    let folds = !differ.verbose && length > MAX_UNCHANGED_LINES;
+    let count = runs.len();
+    for (position, (unchanged, mut run)) in runs.into_iter().enumerate() {
+        // A neighbour tells where in a list the change is, if it takes a single line.
+        let context = |element: &Vec<_>| !lists.set && element.len() == 1;
+        let first = usize::from(position > 0 && context(&run[0]));
+        let last = usize::from(position + 1 < count && run.last().is_some_and(context));
+        if folds && unchanged && run.len() > first + last {
+            let note = format!("# {}", hidden(run.len() - first - last, "element"));
+            let note = differ.capture(|differ| differ.push(Glyph::None, place.depth + 1, note));
+            run.splice(first..run.len() - last, [note]);
+        }
+        differ.lines.extend(run.into_iter().flatten());
     }
     let suffix = differ.suffix(place.path);
     differ.push(Glyph::None, place.depth, format!("]{}{suffix}", place.tail));
-}
-
-/// The elements of a changed list, matched: by content in a set, by the longest common
-/// subsequence in a list, where two structs at one place count as one that changed.
-fn pairs<'a>(lists: &Lists<'a>) -> Vec<(usize, Pair<'a>)> {
-    let removed = |item| Pair {
-        before: Some(item),
-        after: None,
-    };
-    let added = |item| Pair {
-        before: None,
-        after: Some(item),
-    };
-    if lists.set {
-        let gone = lists
-            .before
-            .iter()
-            .enumerate()
-            .filter(|(_, item)| !lists.after.contains(item));
-        let rest = lists.after.iter().enumerate().map(|(index, item)| {
-            let kept = lists.before.contains(item);
-            (
-                index,
-                if kept {
-                    Pair {
-                        before: Some(item),
-                        after: Some(item),
-                    }
-                } else {
-                    added(item)
-                },
-            )
-        });
-        return gone
-            .map(|(index, item)| (index, removed(item)))
-            .chain(rest)
-            .collect();
-    }
-    let mut out = Vec::new();
-    for op in steps(lists.before, lists.after) {
-        match op {
-            Op::Equal(new) => {
-                let item = Some(&lists.after[new]);
-                out.push((
-                    new,
-                    Pair {
-                        before: item,
-                        after: item,
-                    },
-                ));
-            }
-            Op::Remove(old) => out.push((old, removed(&lists.before[old]))),
-            Op::Add(new) => {
-                let item = &lists.after[new];
-                match out.last_mut() {
-                    Some((old, pair)) if *old == new && joins(*pair, item) => {
-                        pair.after = Some(item);
-                    }
-                    _ => out.push((new, added(item))),
-                }
-            }
-        }
-    }
-    out
-}
-
-fn joins(pair: Pair<'_>, item: &Data) -> bool {
-    pair.after.is_none() && matches!((pair.before, item), (Some(Data::Map(_)), Data::Map(_)))
 }
 
 /// A value that another takes the place of: `old -> new`.
@@ -230,118 +209,11 @@ pub(crate) fn replaced<'a>(
     }
 }
 
-/// A value that takes one line; nothing for a list or map with content or a text of several lines.
+/// Returns the text of a value that takes one line; `None` for a list or map with content, JSON and
+/// multi-line strings.
 fn one_line(value: &Data) -> Option<String> {
     match plain(value) {
-        Data::String(content) if text::is_block(content) => None,
+        Data::String(content) if strings::is_long(content) => None,
         other => text::scalar(other),
     }
-}
-
-/// A string that changed: what differs in the values of two JSON texts, in the lines of longer
-/// texts, or the whole of short ones.
-pub(crate) fn changed_string<'a>(
-    differ: &mut Differ,
-    before: &str,
-    after: &str,
-    place: Place<'_, 'a>,
-) {
-    if let (Some(old), Some(new)) = (json_value(before), json_value(after))
-        && old != new
-    {
-        return changed_json(differ, &old, &new, place);
-    }
-    if text::is_block(before) || text::is_block(after) {
-        return changed_text(differ, before, after, place);
-    }
-    let (old, new) = (text::quote(before), text::quote(after));
-    let suffix = differ.suffix(place.path);
-    let line = format!("{}{old} -> {new}{}{suffix}", place.head, place.tail);
-    differ.push(Glyph::Change, place.depth, line);
-}
-
-/// The object or array that a text is, if it is one.
-fn json_value(text: &str) -> Option<Data> {
-    if !text.trim_start().starts_with(['{', '[']) {
-        return None;
-    }
-    json::from_plain(&serde_json::from_str(text).ok()?).ok()
-}
-
-/// Two JSON texts, as the values that they are made from.
-fn changed_json(differ: &mut Differ, before: &Data, after: &Data, place: Place<'_, '_>) {
-    let (head, tail) = (
-        format!("{}json.Marshal(", place.head),
-        format!("){}", place.tail),
-    );
-    let place = Place {
-        shape: Shape::Free,
-        path: place.path,
-        depth: place.depth,
-        head: &head,
-        tail: &tail,
-    };
-    let pair = Pair {
-        before: Some(before),
-        after: Some(after),
-    };
-    differ.value(pair, place);
-}
-
-/// A text of several lines that changed: its lines, with three equal ones around each change.
-fn changed_text<'a>(differ: &mut Differ, before: &str, after: &str, place: Place<'_, 'a>) {
-    let old: Vec<&str> = before.split('\n').collect();
-    let new: Vec<&str> = after.split('\n').collect();
-    let ops = steps(&old, &new);
-    let changed = |index: usize| !matches!(ops[index], Op::Equal(..));
-    differ.push(Glyph::Change, place.depth, format!("{}\"\"\"", place.head));
-    let mut hidden = false;
-    for (index, op) in ops.iter().enumerate() {
-        let near = index.saturating_sub(CONTEXT)..(index + CONTEXT + 1).min(ops.len());
-        if !near.into_iter().any(changed) {
-            if !hidden {
-                differ.push(Glyph::None, place.depth + 1, "…".to_owned());
-            }
-            hidden = true;
-            continue;
-        }
-        hidden = false;
-        let (glyph, line) = match *op {
-            Op::Equal(at) => (Glyph::None, new[at]),
-            Op::Remove(at) => (Glyph::Remove, old[at]),
-            Op::Add(at) => (Glyph::Add, new[at]),
-        };
-        differ.push(glyph, place.depth + 1, text::block_line(line));
-    }
-    let suffix = differ.suffix(place.path);
-    differ.push(
-        Glyph::None,
-        place.depth + 1,
-        format!("\"\"\"{}{suffix}", place.tail),
-    );
-}
-
-/// One step from an old sequence to a new one, by index.
-#[derive(Clone, Copy)]
-enum Op {
-    /// The element of the new sequence is in the old one too.
-    Equal(usize),
-    /// The element of the old sequence goes.
-    Remove(usize),
-    /// The element of the new sequence appears.
-    Add(usize),
-}
-
-/// The steps along the longest common subsequence, removals first.
-fn steps<T: Eq + std::hash::Hash + Ord>(old: &[T], new: &[T]) -> Vec<Op> {
-    let mut steps = Vec::new();
-    for op in similar::capture_diff_slices(similar::Algorithm::Myers, old, new) {
-        if op.tag() == similar::DiffTag::Equal {
-            steps.extend(op.new_range().map(Op::Equal));
-        } else {
-            steps.extend(op.old_range().map(Op::Remove));
-            steps.extend(op.new_range().map(Op::Add));
-        }
-    }
-    steps
 }

@@ -7,19 +7,38 @@ use super::written::with_written;
 use pravo_plan::{Action, Change, Order, Plan, ReadKind};
 use pravo_state::policy::{PolicyChange, Rule};
 use pravo_state::{Address, Data, Step};
+use std::collections::BTreeSet;
+
+/// How a plan is rendered.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Style {
+    /// The colours.
+    pub(crate) paint: Paint,
+    /// If true, no unchanged value is left out or counted.
+    pub(crate) verbose: bool,
+}
+
+impl Style {
+    /// Returns a differ in this style; `replace` names the paths that force a replacement.
+    fn differ(self, replace: BTreeSet<String>) -> Differ {
+        let mut differ = Differ::new(replace);
+        differ.verbose = self.verbose;
+        differ
+    }
+}
 
 /// The text of a plan.
-pub(crate) fn plan(plan: &Plan, paint: Paint) -> String {
+pub(crate) fn plan(plan: &Plan, style: Style) -> String {
     let mut out = String::new();
     if plan.shows_anything() {
         out.push_str("pravo will perform the following actions:\n\n");
         for change in &plan.changes {
-            push_change(&mut out, change, plan.is_destroy(), paint);
+            push_change(&mut out, change, plan.is_destroy(), style);
         }
         for change in &plan.policies {
-            push_policy(&mut out, change, paint);
+            push_policy(&mut out, change, style);
         }
-        push_outputs(&mut out, plan, paint);
+        push_outputs(&mut out, plan, style);
         out.push_str(&plan.summary.plan_line());
     } else if plan.is_destroy() {
         out.push_str("No changes. The state holds nothing that could be destroyed.");
@@ -42,7 +61,8 @@ pub(crate) fn policies_line(plan: &Plan) -> String {
     }
 }
 
-fn push_policy(out: &mut String, change: &PolicyChange, paint: Paint) {
+fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
+    let paint = style.paint;
     let data = |rule: &Rule| {
         let fields = [("description", &rule.description), ("rule", &rule.source)].into_iter();
         Data::Map(
@@ -59,7 +79,7 @@ fn push_policy(out: &mut String, change: &PolicyChange, paint: Paint) {
     let heading = format!("# {} (policy) will be {}", change.addr, change.action());
     out.push_str(&format!("  {}\n", paint.bold(&heading)));
     let (mut differ, head) = (
-        Differ::new(std::collections::BTreeSet::new()),
+        style.differ(BTreeSet::new()),
         &format!("{} ", labels(&change.addr)),
     );
     differ.value(
@@ -82,22 +102,23 @@ fn push_policy(out: &mut String, change: &PolicyChange, paint: Paint) {
 }
 
 /// The text of one change.
-pub(crate) fn change(change: &Change, paint: Paint) -> String {
+pub(crate) fn change(change: &Change, style: Style) -> String {
     let mut out = String::new();
-    push_change(&mut out, change, false, paint);
+    push_change(&mut out, change, false, style);
     out.truncate(out.trim_end().len());
     out.push('\n');
     out
 }
 
-fn push_change(out: &mut String, change: &Change, destroy: bool, paint: Paint) {
+fn push_change(out: &mut String, change: &Change, destroy: bool, style: Style) {
+    let paint = style.paint;
     push_deposed(out, change, paint);
     let Some(heading) = change.heading(destroy) else {
         return;
     };
     let heading = format!("# {} ({}) {heading}", change.address, change.type_name);
     out.push_str(&format!("  {}\n", paint.bold(&heading)));
-    push_body(out, change, paint);
+    push_body(out, change, style);
     for promise in change.lifecycle() {
         let labels = labels(&change.address);
         let glyph = paint.glyph("  ~");
@@ -122,7 +143,8 @@ fn push_deposed(out: &mut String, change: &Change, paint: Paint) {
     }
 }
 
-fn push_body(out: &mut String, change: &Change, paint: Paint) {
+fn push_body(out: &mut String, change: &Change, style: Style) {
+    let paint = style.paint;
     let glyph = paint.glyph(glyph(change));
     let labels = labels(&change.address);
     if change.deferred() {
@@ -140,7 +162,7 @@ fn push_body(out: &mut String, change: &Change, paint: Paint) {
         .iter()
         .map(ToString::to_string)
         .collect();
-    let mut differ = Differ::new(paths);
+    let mut differ = style.differ(paths);
     differ.hide_equal = change.action == Action::Read;
     differ.hide(
         change
@@ -212,7 +234,8 @@ pub(crate) fn labels(address: &Address) -> String {
     out
 }
 
-fn push_outputs(out: &mut String, plan: &Plan, paint: Paint) {
+fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
+    let paint = style.paint;
     if plan.outputs.is_empty() {
         return;
     }
@@ -224,7 +247,7 @@ fn push_outputs(out: &mut String, plan: &Plan, paint: Paint) {
         .unwrap_or(0)
         + 2;
     out.push_str("Changes to outputs:\n");
-    let mut differ = Differ::new(std::collections::BTreeSet::new());
+    let mut differ = style.differ(BTreeSet::new());
     for (name, change) in &plan.outputs {
         let head = format!("{:<width$}", format!("{name}:"));
         let pair = Pair {

@@ -141,7 +141,8 @@ fn long_equal_values_fold_and_texts_show_their_changed_lines() {
     let long = |n: usize| (1..=n).map(|i| format!("line {i}\n")).collect::<String>();
     let before = data(&[("text", long(12).into()), ("id", "a".into())]);
     let same = data(&[("text", long(12).into()), ("id", "b".into())]);
-    let want = "  ~ id:      \"a\" -> \"b\"\n    text:    \"\"\"…\"\"\"\n";
+    let want =
+        "  ~ id:      \"a\" -> \"b\"\n    text:    \"\"\"…\"\"\" # (12 unchanged lines hidden)\n";
     assert_eq!(render(Some(&before), Some(&same), &[]), want);
     let other = data(&[
         ("text", long(12).replace("line 6\n", "six\n").into()),
@@ -152,7 +153,8 @@ fn long_equal_values_fold_and_texts_show_their_changed_lines() {
         shown.contains("  -     line 6\n  +     six\n        line 7\n"),
         "{shown}"
     );
-    assert!(shown.contains("        …\n        line 3\n"), "{shown}");
+    let counted = "        … (2 unchanged lines hidden)\n        line 3\n";
+    assert!(shown.contains(counted), "{shown}");
 }
 
 #[test]
@@ -270,4 +272,99 @@ fn what_is_made_from_a_secret_is_never_shown() {
         assert!(want.iter().all(|line| lines.contains(line)), "{lines:?}");
         assert!(!lines.iter().any(|line| line.contains("pw")), "{lines:?}");
     }
+}
+
+/// Renders a change between two JSON objects that have no schema.
+fn render_json(before: &str, after: &str, verbose: bool) -> String {
+    let read = |text| pravo_state::json::from_plain(&serde_json::from_str(text).unwrap()).unwrap();
+    let (before, after) = (Some(&read(before)), Some(&read(after)));
+    let mut differ = Differ::new(BTreeSet::new());
+    differ.verbose = verbose;
+    differ.fields(Pair { before, after }, Shape::Plain, "", 0);
+    let line = |l: &Line| format!("{}{}", l.glyph.columns().trim(), l.text.replace(' ', ""));
+    differ.lines.iter().map(line).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn unchanged_empty_attributes_are_left_out_at_any_depth() {
+    let object = |n| {
+        format!(
+            r#"{{"a": "", "b": [{{"c": [], "n": {n}}}], "d": {{}}, "e": {{"f": null}}, "g": 0}}"#
+        )
+    };
+    let short = render_json(&object(1), &object(2), false);
+    assert_eq!(short, "~b:[ ~{ ~n:1->2 }, ] g:0");
+    let all = render_json(&object(1), &object(2), true);
+    assert_eq!(all, r#"a:"" ~b:[ ~{ c:[] ~n:1->2 }, ] d:{} e:{ } g:0"#);
+}
+
+#[test]
+fn an_empty_secret_looks_like_any_other() {
+    let with = |id: &str| data(&[("id", id.into()), ("secret", "".into())]);
+    let shown = render(Some(&with("a")), Some(&with("b")), &[]);
+    assert!(shown.contains("secret:  (sensitive)"), "{shown}");
+}
+
+#[test]
+fn many_unchanged_attributes_and_elements_are_counted() {
+    let fields: String = (0..9).map(|n| format!(r#""f{n}": {n}, "#)).collect();
+    let object = |n| format!(r#"{{{fields}"name": "x", "n": {n}}}"#);
+    let short = render_json(&object(1), &object(2), false);
+    assert_eq!(short, r#"~n:1->2 name:"x" #(9unchangedattributeshidden)"#);
+    assert!(render_json(&object(1), &object(2), true).contains("f8:8"));
+
+    let list = |n| format!(r#"{{"l": [1, 2, 3, 4, 5, {n}, 7, 8, 9, 10]}}"#);
+    assert_eq!(
+        render_json(&list(6), &list(0), false),
+        "~l:[ #(4unchangedelementshidden) 5, -6, +0, 7, #(3unchangedelementshidden) ]"
+    );
+    assert!(!render_json(&list(6), &list(0), true).contains("hidden"));
+}
+
+#[test]
+fn edited_elements_of_a_list_are_compared_with_what_they_were() {
+    for (before, after, want) in [
+        (
+            r#"["a\nb", "c\nd"]"#,
+            r#"["a\nB", "c\nD"]"#,
+            r#"~""" a -b +B """, ~""" c -d +D ""","#,
+        ),
+        (
+            r#"["a\nb"]"#,
+            r#"["x\ny", "a\nB"]"#,
+            r#"+""" +x +y +""", ~""" a -b +B ""","#,
+        ),
+        (
+            r#"["{\"a\": 1, \"b\": 2}"]"#,
+            r#"["{\"a\": 1, \"b\": 3}"]"#,
+            "~json.Marshal({ a:1 ~b:2->3 }),",
+        ),
+        (
+            r#"[{"k": 1, "v": 1}, {"k": 2, "v": 2}]"#,
+            r#"[{"k": 2, "v": 3}]"#,
+            "-{ -k:1 -v:1 }, ~{ k:2 ~v:2->3 },",
+        ),
+    ] {
+        let object = |list| format!(r#"{{"l": {list}}}"#);
+        let shown = render_json(&object(before), &object(after), false);
+        assert_eq!(shown, format!("~l:[ {want} ]"));
+    }
+}
+
+#[test]
+fn a_multi_line_string_in_a_set_gets_a_line_diff() {
+    let set = |items| data(&[("set", list(items))]);
+    let shown = render(Some(&set(&["a\nb", "x"])), Some(&set(&["a\nc", "y"])), &[]);
+    let want = "  -     \"x\",\n  ~     \"\"\"\n            a\n  -         b\n  +         c\n";
+    assert!(shown.contains(want), "{shown}");
+}
+
+#[test]
+fn new_json_is_laid_out_unless_that_would_hide_a_key() {
+    let created = |text: &str| render(None, Some(&data(&[("list", list(&[text]))])), &[]);
+    let want =
+        "  + list: [\n  +     json.Marshal({\n  +         a: \"x:\\\"\"\n        }),\n    ]\n";
+    assert_eq!(created(r#"{"a": "x:\""}"#), want);
+    assert!(!created(r#"{"a": 1, "a": 2}"#).contains("json.Marshal"));
+    assert_eq!(created("{}"), "  + list: [\"{}\"]\n");
 }
