@@ -1,8 +1,15 @@
 //! Writes the configuration that an object may have been made with: for objects that were imported.
 
+mod draft;
+
+pub use draft::{Draft, distance};
+
 use crate::normal::{change, many};
 use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock};
 use pravo_state::{AttributePath, Data, PathStep, sensitive};
+
+/// Decides if a configuration sets an attribute, given the names on its path and its value.
+type Filter<'a> = &'a dyn Fn(&str, &Attribute, &Data) -> bool;
 
 /// How much of an object its configuration names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,30 +25,41 @@ enum Extent {
 /// Configurations of an object, the shortest first. Which of them its provider takes for the same
 /// object nobody knows but the provider.
 pub fn configurations(block: &Block, object: &Data) -> [Data; 3] {
-    [Extent::Brief, Extent::Full, Extent::Whole]
-        .map(|extent| only(&block.attributes, &block.blocks, object.clone(), extent))
+    [Extent::Brief, Extent::Full, Extent::Whole].map(|extent| {
+        let keeps =
+            |_: &str, attribute: &Attribute, value: &Data| is_named(attribute, value, extent);
+        only(&block.attributes, &block.blocks, object.clone(), "", &keeps)
+    })
 }
 
-fn only(attributes: &[Attribute], blocks: &[NestedBlock], object: Data, extent: Extent) -> Data {
+/// Sets the attributes that `keeps` rejects to null. `prefix` is the path of the object.
+fn only(
+    attributes: &[Attribute],
+    blocks: &[NestedBlock],
+    object: Data,
+    prefix: &str,
+    keeps: Filter<'_>,
+) -> Data {
     let Data::Map(mut entries) = object else {
         return object;
     };
     for attribute in attributes {
+        let path = format!("{prefix}{}", attribute.name);
         change(&mut entries, &attribute.name, |value| {
             match &attribute.kind {
-                _ if !is_named(attribute, &value, extent) => Data::Null,
-                AttributeKind::Nested(nesting, inner) => {
-                    many(*nesting, value, &|object| only(inner, &[], object, extent))
-                }
+                _ if !keeps(&path, attribute, &value) => Data::Null,
+                AttributeKind::Nested(nesting, inner) => many(*nesting, value, &|object| {
+                    only(inner, &[], object, &format!("{path}."), keeps)
+                }),
                 AttributeKind::Value(_) => value,
             }
         });
     }
     for nested in blocks {
-        let inner = &nested.block;
+        let (inner, prefix) = (&nested.block, format!("{prefix}{}.", nested.name));
         change(&mut entries, &nested.name, |value| {
             many(nested.nesting, value, &|object| {
-                only(&inner.attributes, &inner.blocks, object, extent)
+                only(&inner.attributes, &inner.blocks, object, &prefix, keeps)
             })
         });
     }
@@ -83,6 +101,25 @@ pub fn written(block: &Block, config: &Data) -> (Data, Vec<AttributePath>) {
     (lean(&block.attributes, &block.blocks, shown), secrets)
 }
 
+/// Returns the required attributes that a configuration lacks because the provider did not return
+/// them, as paths without indexes.
+pub fn missing(block: &Block, config: &Data) -> Vec<String> {
+    let found = std::cell::RefCell::new(std::collections::BTreeSet::new());
+    let note = |path: &str, attribute: &Attribute, value: &Data| {
+        if attribute.required && is_null(value) {
+            found.borrow_mut().insert(path.to_owned());
+        }
+        true
+    };
+    only(&block.attributes, &block.blocks, config.clone(), "", &note);
+    found.into_inner().into_iter().collect()
+}
+
+/// Returns true for null, also with a type.
+fn is_null(value: &Data) -> bool {
+    value.means(&Data::Null)
+}
+
 fn clear(value: &mut Data, path: &[PathStep]) {
     let inner = match (path.first(), &mut *value) {
         (None, _) => {
@@ -120,7 +157,7 @@ fn lean(attributes: &[Attribute], blocks: &[NestedBlock], object: Data) -> Data 
         });
     }
     let is_block = |name: &str| blocks.iter().any(|nested| nested.name == name);
-    entries.retain(|name, value| !(value.is_null() || is_block(name) && is_blank(value)));
+    entries.retain(|name, value| !(is_null(value) || is_block(name) && is_blank(value)));
     Data::Map(entries)
 }
 

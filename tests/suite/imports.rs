@@ -91,3 +91,27 @@ fn a_written_configuration_plans_to_no_change_and_holds_no_secret() {
         "{plan}"
     );
 }
+
+#[test]
+fn a_written_configuration_has_what_the_provider_would_pick_anew() {
+    let mut estate = Estate::new("6", "a: $test.#Resource.test_thing");
+    estate.rules = json!([{"call": "read", "set": {"id": "x-1", "mode": "fast", "note": ""}}]);
+    estate.ok(&["import", "a", "x", "-generate", "a.cue"]);
+    let written = estate.world.read("a.cue");
+    assert!(written.contains("mode: \"fast\""), "{written}");
+    assert!(!written.contains("x-1"), "{written}");
+}
+
+#[test]
+fn a_required_attribute_that_the_provider_does_not_return_is_named() {
+    let mut estate = Estate::new("6", "a: $test.#Resource.test_thing");
+    estate.rules = json!([{"call": "read", "set": {"name": null}}]);
+    let printed = estate.ends(0, "import a x -generate a.cue");
+    assert!(printed.contains("a.name is required, but"), "{printed}");
+    assert!(
+        estate
+            .world
+            .read("a.cue")
+            .contains("did not return it: name")
+    );
+}

@@ -1,17 +1,17 @@
 //! Takes over an object that existed before pravo knew of it: `$import`.
 
+mod generate;
+
 use super::{Aim, PlanWork, Refreshed, tell_warnings, told};
-use crate::node::ask::{Asked, Object, Wanted};
+use crate::node::ask::{Asked, Object};
 use crate::node::record::{Succession, Writer};
 use crate::plugin::{Plugin, Problem};
 use crate::run::RunError;
 use crate::secrets::Secrets;
 use crate::transaction::Adopt;
 use crate::world::World;
-use pravo_plan::decide::differing;
-use pravo_plan::written::configurations;
 use pravo_plan::{Reason, Triggers};
-use pravo_state::{Data, Operation, Severity};
+use pravo_state::{Operation, Severity};
 use std::sync::Arc;
 
 /// Finds the object of a node that says which one it is, and records it. From then on the node is
@@ -73,7 +73,7 @@ pub(super) async fn adopt(
     let kept = work.transaction.send(Adopt(record)).await;
     let kept = Arc::new(kept.map_err(|_| RunError::failed("the transaction ended"))??);
     refreshed.written = match task.write {
-        true => Some(write(&asked, &object).await),
+        true => Some(generate::configuration(&asked, &object).await),
         false => None,
     };
     if let Aim::Declared(task) = &mut work.aim {
@@ -109,30 +109,6 @@ async fn find(
         )));
     }
     Ok(object)
-}
-
-/// Writes the configuration of an object: the shortest one under which its provider leaves it as it
-/// is, else the one under which it changes least.
-async fn write(asked: &Asked<'_>, object: &Object) -> Data {
-    let mut best = (usize::MAX, Data::Null);
-    for config in configurations(&asked.typed.schema.block, &object.data) {
-        let wanted = Wanted {
-            config: &config,
-            ignored: &[],
-            anew: false,
-        };
-        let changes = match asked.propose(object, false, wanted).await {
-            Ok(proposal) => differing(&object.data, &proposal.planned).len(),
-            Err(_) => usize::MAX - 1,
-        };
-        if changes < best.0 {
-            best = (changes, config);
-        }
-        if changes == 0 {
-            break;
-        }
-    }
-    best.1
 }
 
 /// Says of each error of a provider that it is about the import.

@@ -113,9 +113,10 @@ fn generate(
     let Some((schema, config)) = &adopted.written else {
         return Err(Failure::new("nothing was generated; this is a bug"));
     };
+    let missing = written::missing(schema, config);
     let (config, secrets) = written::written(schema, config);
     let package = root_package(&context.root).unwrap_or_default();
-    let text = declaration::text(&package, address, (&config, &secrets));
+    let text = declaration::text(&package, address, &config, &secrets, &missing);
     let mut open = File::options();
     let opened = open.write(true).create_new(true).open(file);
     let done = opened.and_then(|mut file| file.write_all(text.as_bytes()));
@@ -133,6 +134,11 @@ fn generate(
         context.screen.warn(&format!(
             "{address}.{path} is sensitive, so it is not in {}; set it yourself",
             file.display()
+        ));
+    }
+    for path in &missing {
+        context.screen.warn(&format!(
+            "{address}.{path} is required, but the provider did not return it; set it yourself"
         ));
     }
     Ok(format!("Wrote {}.\n", file.display()))
@@ -162,7 +168,7 @@ fn report(context: &Context, address: &Address, adopted: Adopted, note: Option<S
     match next {
         Some(change) => {
             text.push_str("\nThe next apply will do this:\n\n");
-            text.push_str(&plan::change(&change, context.screen.paint));
+            text.push_str(&plan::change(&change, context.screen.style()));
         }
         None if known => text.push_str("The next apply will leave it as it is.\n"),
         None => {}

@@ -65,3 +65,51 @@ fn secrets_are_named_and_not_written() {
     let expected = object(&[("name", "web".into()), ("rule", list(&[rule]))]);
     assert_eq!(shown, expected);
 }
+
+#[test]
+fn a_draft_offers_what_the_provider_would_pick_but_no_identifiers() {
+    let names = ["arn", "id", "name", "prefix", "tags", "tags_all"];
+    let spec = vec![text("replicas", "oc"), text("paused", "o")];
+    let schema = block(
+        names.map(|name| text(name, "oc")).into(),
+        vec![nested("spec", Nesting::List, spec)],
+    );
+    let spec = object(&[("replicas", 0.into()), ("paused", false.into())]);
+    let mut values = names
+        .map(|name| (name, name.replace("prefix", "").into()))
+        .to_vec();
+    values.push(("spec", list(&[spec])));
+    let draft = Draft::new(&schema, &object(&values));
+    assert_eq!(draft.computed(), ["name", "spec.replicas", "tags"]);
+    assert_eq!(draft.blank(), ["spec.paused"]);
+    let (shown, _) = written(&schema, &draft.with(&["spec.replicas".into()]).config());
+    let spec = object(&[("replicas", 0.into())]);
+    assert_eq!(shown, object(&[("spec", list(&[spec]))]));
+}
+
+#[test]
+fn a_document_that_only_a_computed_attribute_holds_becomes_the_required_one() {
+    let dynamic = |name, flags| Attribute {
+        kind: AttributeKind::Value(pravo_state::Type::Dynamic),
+        ..text(name, flags)
+    };
+    let attributes = vec![dynamic("manifest", "r"), dynamic("object", "oc")];
+    let schema = block(attributes, Vec::new());
+    let unset = object(&[("owner", Data::Null)]);
+    let document = object(&[("kind", "Job".into()), ("metadata", unset)]);
+    let imported = object(&[("manifest", Data::Null), ("object", document)]);
+    assert_eq!(missing(&schema, &imported), ["manifest"]);
+    let draft = Draft::new(&schema, &imported);
+    assert!(draft.computed().is_empty() && missing(&schema, &draft.config()).is_empty());
+    let manifest = pravo_state::json::to_plain(draft.config().get("manifest").unwrap()).unwrap();
+    assert_eq!(manifest.to_string(), r#"{"kind":"Job"}"#);
+}
+
+#[test]
+fn the_distance_counts_changed_scalars_wherever_their_element_moved() {
+    let rule = |port: i64| object(&[("port", port.into()), ("open", true.into())]);
+    let before = list(&[rule(1), rule(2)]);
+    assert_eq!(distance(&before, &before), 0);
+    assert_eq!(distance(&before, &list(&[rule(2), rule(1)])), 1);
+    assert_eq!(distance(&before, &list(&[rule(2), rule(3)])), 3);
+}

@@ -1,0 +1,78 @@
+//! Finds the configuration that `import -generate` writes, by asking the provider about drafts.
+
+use crate::node::ask::{Asked, Object, Wanted};
+use pravo_plan::written::{Draft, configurations, distance};
+use pravo_state::{Data, Severity};
+
+/// What the provider makes of a configuration. Smaller is better.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Outcome {
+    /// It plans to change this much of the object.
+    Changes(usize),
+    /// It refuses the configuration with this many errors.
+    Errors(usize),
+}
+
+const NO_CHANGES: Outcome = Outcome::Changes(0);
+
+/// Returns a configuration that would create the object again, and under which the provider leaves
+/// the object as it is or else changes it least.
+pub(super) async fn configuration(asked: &Asked<'_>, object: &Object) -> Data {
+    let block = &asked.typed.schema.block;
+    let mut draft = Draft::new(block, &object.data);
+    let mut best = outcome(asked, object, &draft.config()).await;
+
+    // Schemas do not say which attributes conflict, so a group that is refused is halved.
+    let computed = draft.computed();
+    let mut groups = vec![&computed[..]];
+    while let Some(group) = groups.pop().filter(|group| !group.is_empty()) {
+        let larger = draft.with(group);
+        let found = outcome(asked, object, &larger.config()).await;
+        if found <= best && (group.len() == 1 || matches!(found, Outcome::Changes(_))) {
+            (draft, best) = (larger, found);
+        } else if group.len() > 1 {
+            let (first, second) = group.split_at(group.len() / 2);
+            groups.extend([second, first]);
+        }
+    }
+
+    for path in draft.blank() {
+        if best == NO_CHANGES {
+            break;
+        }
+        let larger = draft.with(&[path]);
+        let found = outcome(asked, object, &larger.config()).await;
+        if found < best {
+            (draft, best) = (larger, found);
+        }
+    }
+
+    let mut config = draft.config();
+    if best != NO_CHANGES {
+        // Some attributes help only together, or are deprecated.
+        let [.., whole] = configurations(block, &object.data);
+        if outcome(asked, object, &whole).await == NO_CHANGES {
+            config = whole;
+        }
+    }
+    config
+}
+
+async fn outcome(asked: &Asked<'_>, object: &Object, config: &Data) -> Outcome {
+    let wanted = Wanted {
+        config,
+        ignored: &[],
+        anew: false,
+    };
+    match asked.propose(object, false, wanted).await {
+        Ok(proposal) => Outcome::Changes(distance(&object.data, &proposal.planned)),
+        Err(problem) => {
+            let diagnostics = problem.diagnostics().into_iter();
+            Outcome::Errors(
+                diagnostics
+                    .filter(|d| d.severity == Severity::Error)
+                    .count(),
+            )
+        }
+    }
+}
