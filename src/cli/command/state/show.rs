@@ -8,7 +8,7 @@ use crate::render::diff::Shape;
 use crate::render::text;
 use pravo_state::diagnostic::with_version;
 use pravo_state::time::brief_span;
-use pravo_state::{AttributePath, Block, Data, PathStep, Record, Time, json};
+use pravo_state::{AttributePath, Block, Data, PathStep, Record, Time, Type, json};
 use std::collections::BTreeSet;
 
 /// Runs the command.
@@ -23,16 +23,31 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
         context.screen.result(&record.to_text());
         return Ok(Code::Done);
     }
-    let attributes = json::from_plain(&record.attributes.value())
+    let mut schemas = Schemas::default();
+    let attributes = json::from_plain(&plain_attributes(&record, &mut schemas))
         .map_err(|error| Failure::new(format!("the record of {address}: {error}")))?;
     let mut out = comments(&record, context.now());
-    push(
-        &mut out,
-        &attributes,
-        &Public::of(&record, &mut Schemas::default()),
-    );
+    push(&mut out, &attributes, &Public::of(&record, &mut schemas));
     context.screen.result(&out);
     Ok(Code::Done)
+}
+
+/// Returns the attributes of a record, with dynamic values as plain values instead of the stored
+/// `{type, value}`. An attribute stays as stored if no schema is at hand that fits it.
+pub(super) fn plain_attributes(record: &Record, schemas: &mut Schemas) -> serde_json::Value {
+    let mut attributes = record.attributes.value();
+    let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind);
+    let Some(Type::Object(types, _)) = schema.map(|schema| schema.block.implied_type()) else {
+        return attributes;
+    };
+    for (name, kind) in types.iter().filter(|(_, kind)| kind.has_dynamic()) {
+        if let Some(value) = attributes.get_mut(name)
+            && let Ok(plain) = json::from_json(value, kind).and_then(|data| json::to_plain(&data))
+        {
+            *value = plain;
+        }
+    }
+    attributes
 }
 
 fn comments(record: &Record, now: Time) -> String {
