@@ -1,5 +1,7 @@
 //! What is installed: finds the plugins of a root and learns their schemas.
 
+mod validate;
+
 use crate::estate::Installed;
 use crate::plugin::{Processes, schema_of};
 use crate::run::{Class, RunError};

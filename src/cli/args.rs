@@ -44,7 +44,7 @@ pub(crate) struct Global {
     /// Set fields with @tag(NAME,var=os) and the like from this machine
     #[arg(short = 'T', long = "inject-vars", global = true, hide = true)]
     pub(crate) inject_vars: bool,
-    /// Say what was found and how long each phase took
+    /// Show unchanged values, what was found and how long each phase took
     #[arg(short = 'v', global = true, hide = true, action = ArgAction::Count)]
     pub(crate) verbose: u8,
     /// Record this name as the one who acts
@@ -109,9 +109,9 @@ pub(crate) enum Command {
     /// Find the providers of the specification and generate their CUE packages
     #[command(after_help = "Example:\n  pravo -C network init")]
     Init(Init),
-    /// Evaluate the specification and find its resources, without providers and state
+    /// Evaluate the specification and find its resources, without the state
     #[command(after_help = "Example:\n  pravo validate -t env=prod")]
-    Validate,
+    Validate(Validate),
     /// Print the value of the specification, or of expressions in it
     #[command(after_help = "Example:\n  pravo eval -e web.name -e 'len(servers)'")]
     Eval(Eval),
@@ -180,6 +180,14 @@ pub(crate) struct Init {
     /// Choose the newest versions that $version allows, whatever pravo.lock.hcl holds
     #[arg(long)]
     pub(crate) upgrade: bool,
+}
+
+/// Arguments of `validate`.
+#[derive(Debug, Args)]
+pub(crate) struct Validate {
+    /// Also start the plugins and have them check each configuration; needs no credentials
+    #[arg(long)]
+    pub(crate) providers: bool,
 }
 
 /// Arguments of `eval`.

@@ -39,7 +39,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
     }
     match command {
         Command::Init(arguments) => init::run(context, &arguments),
-        Command::Validate => validate::run(context),
+        Command::Validate(arguments) => validate::run(context, &arguments),
         Command::Eval(arguments) => eval::run(context, &arguments),
         Command::Plan(arguments) => match arguments.stored {
             Some(command) => stored::run(context, command),

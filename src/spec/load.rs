@@ -201,7 +201,7 @@ fn loading(ev: &Evaluator, reports: &[Report], directory: &str) -> SpecErrors {
         ..ReportStyle::default()
     };
     let mut text = write_reports(reports, &ev.sources, style);
-    for line in hint::of(reports) {
+    for line in hint::of(reports, &ev.sources) {
         text.push_str(&format!("  {line}\n"));
     }
     SpecErrors::with_detail("loading .:", text.trim_end_matches('\n'))
@@ -235,7 +235,7 @@ fn shadowed(ev: &Evaluator, set: &Set, directory: &str) -> SpecErrors {
 
 /// Errors of names and literals: the `cue` command finds them while it loads.
 fn built(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
-    let advice = hint::of(&reports);
+    let advice = hint::of(&reports, &ev.sources);
     let mut errors = evaluating(ev, reports, directory);
     for error in &mut errors.0 {
         error.summary = "loading .:".into();

@@ -1,23 +1,42 @@
-//! `pravo validate`: evaluation and discovery, without providers and state.
+//! `pravo validate`: evaluation and discovery, without the state. Only `-providers` starts plugins.
 
+use super::run::{constraints, places, tell_missing_configuration};
 use super::schemas::Schemas;
+use crate::args::Validate;
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
 use pravo_spec::{Counts, Remembered, SpecErrors, Specification};
-use pravo_state::{Diagnostic, json};
+use pravo_state::{Diagnostic, Severity, json};
+use std::path::Path;
 use std::time::Instant;
 
 /// Runs the command.
-pub(super) fn run(context: &Context) -> Result<Code, Failure> {
+pub(super) fn run(context: &Context, arguments: &Validate) -> Result<Code, Failure> {
     let start = Instant::now();
     let mut specification = context.load()?;
     let counts = specification.counts();
-    let warnings = check(&mut specification)?;
+    let mut warnings = check(&mut specification)?;
+    warnings.extend(unusable_imports(&mut specification));
+    let mut errors = Vec::new();
+    if arguments.providers {
+        tell_missing_configuration(context);
+        let installer = places(context, constraints(specification.providers()))?;
+        for diagnostic in installer.validate(Path::new("."), &mut specification)? {
+            match diagnostic.severity {
+                Severity::Error => errors.push(diagnostic),
+                Severity::Warning => warnings.push(diagnostic),
+            }
+        }
+    }
     if context.global.verbose > 0 {
         context.screen.note(&loaded(&counts, start));
     }
     for warning in &warnings {
         context.screen.tell(warning);
+    }
+    if !errors.is_empty() {
+        let code = Code::Specification;
+        return Err(Failure { code, errors });
     }
     let shown = if context.global.json {
         json::pretty(&document(&counts, &warnings))
@@ -26,6 +45,21 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     };
     context.screen.result(&shown);
     Ok(Code::Done)
+}
+
+/// Warns of each `$import` that a plan would refuse. It is not an error here, because `$import` has
+/// no effect once the resource has a record.
+fn unusable_imports(specification: &mut Specification) -> Vec<Diagnostic> {
+    let nodes = specification.nodes().iter().filter(|node| node.imports);
+    let addresses: Vec<_> = nodes.map(|node| node.address.clone()).collect();
+    let errors = addresses
+        .iter()
+        .filter_map(|address| specification.import(address).err());
+    let warning = |error| Diagnostic {
+        severity: Severity::Warning,
+        ..error
+    };
+    errors.flat_map(|errors| errors.0).map(warning).collect()
 }
 
 /// What was found, as a document; one of a specification that is wrong has its errors.

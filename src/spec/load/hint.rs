@@ -3,6 +3,7 @@
 
 use crate::generate::package_name;
 use pravo_cue::print::Report;
+use pravo_cue::syntax::source::Sources;
 
 /// What the errors of imports say of a package that is not there.
 const MISSING: [&str; 2] = [
@@ -11,9 +12,11 @@ const MISSING: [&str; 2] = [
 ];
 
 /// Advice on the errors of a load, one line for each kind.
-pub(super) fn of(reports: &[Report]) -> Vec<String> {
+pub(super) fn of(reports: &[Report], sources: &Sources) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    for line in reports.iter().filter_map(|report| advice(&report.message)) {
+    let explain =
+        |report: &Report| advice(&report.message).or_else(|| out_of_scope(report, sources));
+    for line in reports.iter().filter_map(explain) {
         if !lines.contains(&line) {
             lines.push(line);
         }
@@ -49,10 +52,29 @@ const HABITS: [(&[&str], &str); 6] = [
     ),
 ];
 
+/// Returns the name in the error about a reference that does not resolve.
+fn unresolved(message: &str) -> Option<&str> {
+    let rest = message.strip_prefix("reference \"")?;
+    rest.strip_suffix("\" not found")
+}
+
+/// Explains a reference to a name that its file declares in another scope.
+fn out_of_scope(report: &Report, sources: &Sources) -> Option<String> {
+    let name = unresolved(&report.message)?;
+    let text = sources.get(sources.file_of(report.primary)?).text();
+    let label = format!("{name}:");
+    let starts_word = |at: usize| text[..at].ends_with([' ', '\t', '\n', '{']);
+    let is_declared = text.match_indices(&label).any(|(at, _)| starts_word(at));
+    is_declared.then(|| {
+        format!(
+            "{name} is visible only inside the braces that declare it; refer to it by its path, or \
+             declare it outside its loop or condition too: {name}: {{}}"
+        )
+    })
+}
+
 fn advice(message: &str) -> Option<String> {
-    if let Some(name) = message.strip_prefix("reference \"")
-        && let Some(name) = name.strip_suffix("\" not found")
-    {
+    if let Some(name) = unresolved(message) {
         let (_, advice) = HABITS.iter().find(|(names, _)| names.contains(&name))?;
         return Some((*advice).to_owned());
     }

@@ -1,14 +1,22 @@
 //! Errors of the evaluation with what to write instead, where that can be told.
 
+mod spelling;
+mod types;
+
 use super::{Path, Shape, View};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::Report;
 use pravo_cue::syntax::literal::unquote_string;
 use pravo_cue::syntax::source::Pos;
+use spelling::{is_transposition, nearest};
 
 /// Advice is looked for as often; nobody reads more errors at once.
 const MOST: usize = 50;
+
+/// The most attributes that a type may have for swapped letters in one of them to be obvious. The
+/// message then stays exactly as `cue` words it, which the specification of `validate` shows.
+const FEW_ATTRIBUTES: usize = 5;
 
 /// What people write into a resource out of habit, and how it is written here.
 const HABITS: [(&[&str], &str); 6] = [
@@ -47,11 +55,17 @@ fn explain(view: &mut View, path: &[Label], report: &mut Report) {
     if message == "field not allowed" {
         if let Some(advice) = instead_of_field(view, path) {
             message.push_str(&format!(" ({advice})"));
+        } else if let Some(meant) = allowed_field(view, path) {
+            message.push_str(&format!(" (did you mean {meant}?)"));
         }
     } else if let Some(wrong) = message.strip_prefix("undefined field: ") {
-        if let Some(meant) = instead_of_selector(view, path, wrong) {
+        if let Some(told) = types::missing_type(view, path, wrong) {
+            *message = told;
+        } else if let Some(meant) = instead_of_selector(view, path, wrong) {
             message.push_str(&meant);
         }
+    } else if let Some(told) = wrong_length(message) {
+        *message = told;
     } else if message.starts_with("invalid interpolation: cannot use {") {
         if let Some((node, place)) = node_in(view, path) {
             let (name, read) = (view.text(&node), read(view, &node));
@@ -73,7 +87,12 @@ fn explain(view: &mut View, path: &[Label], report: &mut Report) {
 /// What to add to an error about a step of a path that is not there: the nearest that is.
 pub(crate) fn meant(view: &View, target: &[Label], wrong: Label) -> String {
     let parent = target.iter().position(|label| *label == wrong);
-    let parent = parent.and_then(|at| view.vertex(&target[..at]));
+    let above = parent.map(|at| &target[..at]);
+    let parent = above.and_then(|above| view.vertex(above));
+    if let (Some(above), Some(Shape::List(_))) = (above, parent.map(|v| view.shape(v))) {
+        let (list, wrong) = (view.text(above), view.label(wrong));
+        return format!(" ({list} is a list; write {list}[0].{wrong})");
+    }
     let names = parent.map_or_else(Vec::new, |parent| fields(view, parent));
     match nearest(&view.label(wrong), names.iter().map(String::as_str)) {
         Some(meant) => format!(" (did you mean {meant}?)"),
@@ -81,12 +100,36 @@ pub(crate) fn meant(view: &View, target: &[Label], wrong: Label) -> String {
     }
 }
 
-/// The name among others that differs from a wrong one by a slip of the hand.
-pub(crate) fn nearest<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    let most = (wrong.chars().count() / 3).clamp(1, 3);
-    let with_distance = names.map(|name| (strsim::damerau_levenshtein(wrong, name), name));
-    let near = with_distance.filter(|(distance, _)| (1..=most).contains(distance));
-    near.min().map(|(_, name)| name)
+/// Returns the allowed field that is nearest to the last label of `path`.
+fn allowed_field(view: &mut View, path: &[Label]) -> Option<String> {
+    let (last, above) = path.split_last()?;
+    let (wrong, parent) = (view.label(*last), view.vertex(above)?);
+    let arcs = view.ev.arcs(view.ev.deref(parent)).iter();
+    let arcs = arcs.filter(|arc| !matches!(view.shape(**arc), Shape::Error(_)));
+    let labels = arcs
+        .map(|arc| view.ev.label(*arc))
+        .filter(|l| l.is_string());
+    let names: Vec<String> = labels.map(|label| view.label(label)).collect();
+    let meant = nearest(&wrong, names.iter().map(String::as_str))?;
+    let is_attribute = |name: &&String| !name.starts_with('$') && **name != wrong;
+    let is_obvious = names.iter().filter(is_attribute).count() <= FEW_ATTRIBUTES
+        && is_transposition(&wrong, meant)
+        && is_node(view, parent);
+    (!is_obvious).then(|| meant.to_owned())
+}
+
+/// Rewords the errors of `list.MinItems` and `list.MaxItems`, which print the whole list.
+fn wrong_length(message: &str) -> Option<String> {
+    let (_, cause) = message.rsplit_once("): len(list) ")?;
+    let (_, counts) = cause.strip_suffix(')')?.rsplit_once(" (")?;
+    let (bound, (found, limit)) = match counts.split_once(" > ") {
+        Some(counts) => ("most", counts),
+        None => ("least", counts.split_once(" < ")?),
+    };
+    let plural = if limit == "1" { "" } else { "s" };
+    Some(format!(
+        "want at {bound} {limit} element{plural}, found {found}"
+    ))
 }
 
 /// The labels of a path that an error names; nothing where something on the way is not there.
@@ -206,7 +249,8 @@ fn read(view: &mut View, node: &[Label]) -> String {
 
 /// What to say where a struct was written for a list of them, or the other way round.
 fn list_or_struct(path: &[Label], view: &View, (one, other): (&Side, &Side)) -> Option<String> {
-    let is_type = |side: &Side| side.0.starts_with("[...") || side.0.contains("?:");
+    let is_type =
+        |side: &Side| side.0.starts_with("[...") || side.0.contains("?:") || side.0 == "string";
     let (wanted, found) = match (is_type(one), is_type(other)) {
         (true, false) => (one, other),
         (false, true) => (other, one),
@@ -221,29 +265,13 @@ fn list_or_struct(path: &[Label], view: &View, (one, other): (&Side, &Side)) -> 
             "want a list, found {}; write {label}: [{}]",
             found.0, found.0
         )),
+        ("string", "struct") => Some(format!(
+            "want a string, found a struct; for JSON, import \"encoding/json\" and write \
+             {label}: json.Marshal({{…}})"
+        )),
         ("struct", "list") => Some(format!(
             "want a struct, found a list; write it without brackets: {label}: {{…}}"
         )),
         _ => None,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::nearest;
-
-    #[test]
-    fn the_nearest_name_is_a_slip_away() {
-        let names = ["length", "prefix", "separator", "id"];
-        for (wrong, meant) in [
-            ("lenght", Some("length")),
-            ("prefx", Some("prefix")),
-            ("seperater", Some("separator")),
-            ("ix", Some("id")),
-            ("colour", None),
-            ("length", None),
-        ] {
-            assert_eq!(nearest(wrong, names.into_iter()), meant, "{wrong}");
-        }
     }
 }

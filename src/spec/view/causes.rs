@@ -95,7 +95,7 @@ fn one_for_each_value(reports: Vec<Report>) -> Vec<Report> {
             return Some(report.clone());
         };
         // An alternative without that field says nothing where another has it.
-        if report.message == "field not allowed" {
+        if report.message.starts_with("field not allowed") {
             return None;
         }
         match wanted(conflicts) {

@@ -227,3 +227,33 @@ fn ids_from_a_data_source_import_each_object_once_and_a_wrong_one_stops_no_other
     estate.rules = json!([ids]);
     has(&estate.plan(), ", 1 imported");
 }
+
+#[test]
+fn the_state_shows_a_dynamic_value_without_its_type() {
+    let thing = "a: $test.#Resource.test_thing & {name: \"x\", any: {ports: [80]}, \
+                 tags: {type: \"string\", value: \"v\"}}";
+    let estate = Estate::new("6", thing);
+    estate.apply();
+    let query = |path: &str| estate.json(&format!("state query resources.a.attributes.{path}"));
+    assert_eq!(query("any"), json!({"ports": [80]}));
+    assert_eq!(query("tags"), json!({"type": "string", "value": "v"}));
+    let shown = estate.ok(&["state", "show", "a"]);
+    assert!(
+        shown.contains("ports: [80]") && !shown.contains("tuple"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn validate_asks_a_plugin_only_on_request_and_never_configures_it() {
+    let thing = "a: $test.#Resource.test_thing & {name: \"x\", token: \"hush-hush\"}\n\
+                 b: $test.#Data.test_lookup & {name: a.id}";
+    let mut estate = Estate::new("6", thing);
+    estate.rules = json!([{"call": "validate", "name": "x", "error": "hush-hush is too short"}]);
+    estate.ok(&["validate"]);
+    assert!(estate.log().is_empty());
+    let printed = estate.ends(6, "validate -providers");
+    assert!(printed.contains("a: (sensitive) is too short"), "{printed}");
+    assert_eq!(estate.asked("prepare").len(), 1);
+    assert!(estate.asked("configure").is_empty());
+}

@@ -1,0 +1,219 @@
+//! Asks plugins to validate configurations. No plugin is configured, so no credentials are needed.
+
+use super::{Found, Installer};
+use crate::node::plan::about;
+use crate::plugin::Problem;
+use crate::run::{Class, RunError};
+use crate::secrets::Secrets;
+use pravo_plan::decide::value_at;
+use pravo_provider::{CallError, Client};
+use pravo_spec::{Offered, Position, Specification, Transient};
+use pravo_state::{Address, AttributePath, Data, Diagnostic, Mode, ProviderSchema, Severity};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// What a configuration belongs to.
+#[derive(Clone, Copy)]
+enum Subject {
+    Provider,
+    Node(Mode),
+    Ephemeral,
+}
+
+/// One configuration to validate.
+struct Check {
+    subject: Subject,
+    address: Address,
+    type_name: String,
+    config: Data,
+    position: Option<Position>,
+    /// The values that the plugin's messages must not repeat.
+    secrets: Secrets,
+}
+
+impl Installer {
+    /// Has the plugins validate all resources, data sources and ephemeral resources, and the
+    /// providers that these use. One plugin runs at a time. Returns their errors and warnings.
+    ///
+    /// # Errors
+    /// A configuration that can't be evaluated, or a plugin that is missing or does not answer.
+    pub fn validate(
+        &self,
+        root: &Path,
+        specification: &mut Specification,
+    ) -> Result<Vec<Diagnostic>, RunError> {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .map_err(|error| RunError::failed(format!("failed to start a runtime: {error}")))?;
+        let mut diagnostics = Vec::new();
+        for (source, users) in users_by_source(specification) {
+            let found = self.one(root, &source)?;
+            let checks = checks(specification, &found.installed.schema, users)?;
+            let answers = runtime.block_on(self.ask(&found, &checks))?;
+            for (check, answer) in checks.iter().zip(answers) {
+                let explain = |diagnostic| check.explain(diagnostic, specification);
+                diagnostics.extend(answer.into_iter().map(explain));
+            }
+        }
+        Ok(diagnostics)
+    }
+
+    /// Starts a plugin and returns its diagnostics for each check.
+    async fn ask(&self, found: &Found, checks: &[Check]) -> Result<Vec<Vec<Diagnostic>>, RunError> {
+        let client = Client::launch(&found.located, &self.launch).await;
+        let client = client.map_err(|error| RunError::failed(error.to_string()))?;
+        let mut answers = Vec::new();
+        for check in checks {
+            match check.ask(&client).await {
+                Ok(diagnostics) | Err(CallError::Diagnostics(diagnostics)) => {
+                    answers.push(diagnostics);
+                }
+                Err(error) => {
+                    client.close().await;
+                    let diagnostics = Problem::from(error).diagnostics().into_iter();
+                    return Err(RunError {
+                        class: Class::Failed,
+                        diagnostics: diagnostics.map(|d| check.masked(d)).collect(),
+                    });
+                }
+            }
+        }
+        client.close().await;
+        Ok(answers)
+    }
+}
+
+/// Something that is built from a type of a provider.
+struct User {
+    subject: Subject,
+    address: Address,
+    offered: Offered,
+}
+
+fn users_by_source(specification: &Specification) -> BTreeMap<String, Vec<User>> {
+    let mut users = BTreeMap::<String, Vec<User>>::new();
+    let mut add = |subject, address: &Address, offered: &Offered| {
+        users
+            .entry(offered.source.to_string())
+            .or_default()
+            .push(User {
+                subject,
+                address: address.clone(),
+                offered: offered.clone(),
+            });
+    };
+    for node in specification.nodes() {
+        add(Subject::Node(node.mode), &node.address, &node.offered);
+    }
+    for transient in specification.transients() {
+        if let Transient::Ephemeral(offered) = &transient.what {
+            add(Subject::Ephemeral, &transient.address, offered);
+        }
+    }
+    users
+}
+
+/// Evaluates the configurations of the users of one plugin, after those of their providers.
+fn checks(
+    specification: &mut Specification,
+    schema: &ProviderSchema,
+    users: Vec<User>,
+) -> Result<Vec<Check>, RunError> {
+    let mut checks = Vec::new();
+    let keys: BTreeSet<&str> = users
+        .iter()
+        .map(|user| &*user.offered.provider_key)
+        .collect();
+    for provider in specification.providers().to_vec() {
+        if !keys.contains(provider.key.as_str()) {
+            continue;
+        }
+        let config = specification.provider_config(&provider.key, &schema.provider)?;
+        let mut secrets = secrets_at(&config, &specification.provider_secrets(&provider.key));
+        secrets.take(&schema.provider.block, &config);
+        checks.push(Check {
+            subject: Subject::Provider,
+            address: provider.address,
+            type_name: String::new(),
+            config,
+            position: provider.position,
+            secrets,
+        });
+    }
+    for user in users {
+        let (address, type_name) = (user.address, user.offered.kind.to_string());
+        let types = match user.subject {
+            Subject::Node(Mode::Managed) => &schema.resources,
+            Subject::Node(Mode::Data) => &schema.data_sources,
+            Subject::Ephemeral | Subject::Provider => &schema.ephemerals,
+        };
+        let schema = types.get(&type_name).ok_or_else(|| {
+            RunError::failed(format!(
+                "{address}: the installed provider has no type {type_name}; run \"pravo init\""
+            ))
+        })?;
+        let config = specification.desired(&address, schema)?;
+        let mut secrets = secrets_at(&config, &specification.secrets(&address));
+        secrets.take(&schema.block, &config);
+        checks.push(Check {
+            subject: user.subject,
+            address,
+            type_name,
+            config,
+            position: None,
+            secrets,
+        });
+    }
+    Ok(checks)
+}
+
+fn secrets_at(config: &Data, paths: &[AttributePath]) -> Secrets {
+    let mut secrets = Secrets::default();
+    for value in paths.iter().filter_map(|path| value_at(config, path)) {
+        secrets.all(value);
+    }
+    secrets
+}
+
+impl Check {
+    async fn ask(&self, client: &Client) -> Result<Vec<Diagnostic>, CallError> {
+        let (kind, config) = (&self.type_name, &self.config);
+        match self.subject {
+            Subject::Provider => client.validate_provider_config(config).await,
+            Subject::Node(Mode::Managed) => client.validate_resource(kind, config).await,
+            Subject::Node(Mode::Data) => client.validate_data(kind, config).await,
+            Subject::Ephemeral => client.validate_ephemeral(kind, config).await,
+        }
+    }
+
+    /// Removes secrets from a diagnostic and adds the address.
+    fn masked(&self, mut diagnostic: Diagnostic) -> Diagnostic {
+        diagnostic.summary = self.secrets.mask(&diagnostic.summary);
+        diagnostic.detail = self.secrets.mask(&diagnostic.detail);
+        about(&self.address, diagnostic)
+    }
+
+    /// Like [`Self::masked`], and adds the position to an error.
+    fn explain(&self, diagnostic: Diagnostic, specification: &mut Specification) -> Diagnostic {
+        let path = diagnostic
+            .attribute
+            .as_deref()
+            .and_then(AttributePath::parse);
+        let position = specification.place_of(&self.address, &path.unwrap_or_default());
+        let mut diagnostic = self.masked(diagnostic);
+        if let Some(position) = position.as_ref().or(self.position.as_ref())
+            && diagnostic.severity == Severity::Error
+        {
+            let separator = if diagnostic.detail.is_empty() {
+                ""
+            } else {
+                "\n"
+            };
+            diagnostic
+                .detail
+                .push_str(&format!("{separator}    {position}"));
+        }
+        diagnostic
+    }
+}
