@@ -157,8 +157,18 @@ fn rows(
         let runs = if figure.seconds < 1.0 { RUNS.0 } else { 3 };
         let evaluated = median(runs, forget, || command(program, dir, words))?;
         row("  without a saved evaluation", evaluated, peer);
+        let edit = || edit(&dir.join(folder(program))).map_err(|e| e.to_string());
+        let edited = median(runs, edit, || command(program, dir, words))?;
+        row("  after an edit", edited, peer);
     }
     Ok(calls)
+}
+
+/// Adds a field to the specification. That outdates the evaluation cache and changes no resource.
+fn edit(root: &Path) -> std::io::Result<()> {
+    let path = root.join("main.cue");
+    let text = fs::read_to_string(&path)?;
+    fs::write(path, format!("{text}note_{}: true\n", text.len()))
 }
 
 /// Times a command, and counts its calls to the provider. The calls are counted in a separate run,

@@ -9,6 +9,8 @@ use wait4::Wait4;
 pub struct Figure {
     /// Wall-clock seconds.
     pub seconds: f64,
+    /// User and system CPU time of the process and of the children it waited for, in seconds.
+    pub cpu_seconds: f64,
     /// Largest resident memory of the process, in MiB.
     pub mebibytes: f64,
 }
@@ -37,7 +39,7 @@ pub fn once(command: &mut Command, codes: &[i32]) -> Result<Figure, String> {
     let output = launcher.output().map_err(|error| failed(&error))?;
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
     let words: Vec<&str> = said.split_whitespace().collect();
-    let [seconds, bytes, code] = words[..] else {
+    let [seconds, cpu_seconds, bytes, code] = words[..] else {
         return Err(failed(&said));
     };
     let number = |word: &str| word.parse::<f64>().map_err(|error| failed(&error));
@@ -46,6 +48,7 @@ pub fn once(command: &mut Command, codes: &[i32]) -> Result<Figure, String> {
     }
     Ok(Figure {
         seconds: number(seconds)?,
+        cpu_seconds: number(cpu_seconds)?,
         mebibytes: number(bytes)? / 1024.0 / 1024.0,
     })
 }
@@ -68,8 +71,9 @@ pub fn ran_one() -> bool {
         .spawn();
     match child.and_then(|child| child.wait4()) {
         Ok(usage) => println!(
-            "{} {} {}",
+            "{} {} {} {}",
             start.elapsed().as_secs_f64(),
+            (usage.rusage.utime + usage.rusage.stime).as_secs_f64(),
             usage.rusage.maxrss,
             usage.status.code().unwrap_or(-1)
         ),
@@ -94,6 +98,7 @@ pub fn median(
     }
     Ok(Figure {
         seconds: middle(figures.iter().map(|f| f.seconds).collect()),
+        cpu_seconds: middle(figures.iter().map(|f| f.cpu_seconds).collect()),
         mebibytes: middle(figures.iter().map(|f| f.mebibytes).collect()),
     })
 }
