@@ -4,6 +4,10 @@
 //! name has to be well formed. A block of `console` holds commands (`$ pravo plan`) and what they
 //! print; a line `…` there stands for any lines.
 
+mod aws;
+mod cloud;
+mod kubernetes;
+
 use crate::commands::printed_together;
 use crate::world::World;
 use std::fs;

@@ -1,0 +1,26 @@
+// A network, and one service in two regions. docs/aws.md explains it.
+package shop
+
+import (
+	"pravo.dev/pravo"
+	"pravo.dev/providers/hashicorp/aws"
+)
+
+team:    *"web" | string @tag(team)
+logDays: *14 | int       @tag(log_days,type=int)
+
+// Credentials come from the environment, as for the AWS CLI.
+_account: aws.#Provider & {
+	$version: "~> 6.0"
+	default_tags: [{tags: {Project: "shop", Team: team}}]
+}
+$europe: _account & {region: "eu-west-1"}
+$america: _account & {region: "us-east-2"}
+
+services: {
+	europe: #Service & {#aws: $europe, #name: "shop-europe", #logDays: logDays}
+	america: #Service & {#aws: $america, #name: "shop-america", #logDays: logDays}
+}
+
+subnetIDs: pravo.#Output & {value: {for zone, subnet in subnets {(zone): subnet.id}}}
+roleARN: pravo.#Output & {value: services.europe.role.arn}

@@ -1,0 +1,63 @@
+//! A copy of an example in `docs/examples`, run with a released provider that `.ci/clouds` installed.
+
+use crate::world::{PRAVO, World, text};
+use std::fs;
+use std::io::Write;
+use std::path::Path;
+
+/// Returns a variable that `.ci/clouds` sets. Without it, says that the test is skipped.
+pub(super) fn provided(name: &str) -> Option<String> {
+    let value = std::env::var(name).ok();
+    if value.is_none() {
+        // The test harness would hide a `println!`.
+        let _ = writeln!(std::io::stderr(), "skipped without {name}; run .ci/clouds");
+    }
+    value
+}
+
+/// An initialised copy of an example.
+pub(super) struct Example {
+    pub(super) world: World,
+    /// The variables that point every program at the local server.
+    variables: Vec<(&'static str, String)>,
+}
+
+impl Example {
+    pub(super) fn new(name: &str, variables: Vec<(&'static str, String)>) -> Self {
+        let world = World::new(name);
+        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples");
+        for entry in fs::read_dir(source.join(name)).unwrap() {
+            let entry = entry.unwrap();
+            let file = entry.file_name().into_string().unwrap();
+            if entry.path().is_file() && file != "pravo.lock.hcl" {
+                world.write(&file, fs::read(entry.path()).unwrap());
+            }
+        }
+        let host = world.dir.join("mirror").join("registry.opentofu.org");
+        fs::create_dir_all(&host).unwrap();
+        let providers = std::env::var("PRAVO_TEST_PROVIDERS").unwrap();
+        std::os::unix::fs::symlink(providers, host.join("hashicorp")).unwrap();
+        let mirror = "filesystem_mirror { path = \"mirror\" }";
+        world.write("rc", format!("provider_installation {{\n{mirror}\n}}\n"));
+        let example = Self { world, variables };
+        example.pravo(0, "init");
+        example
+    }
+
+    /// Runs a program that has to exit with `code`. Returns its output, then its errors.
+    #[track_caller]
+    pub(super) fn run(&self, code: i32, program: &str, arguments: &[&str]) -> String {
+        let mut command = self.world.command(program);
+        command.args(arguments).env("TF_CLI_CONFIG_FILE", "rc");
+        let output = command.envs(self.variables.clone()).output().unwrap();
+        let printed = text(&output.stdout) + &text(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{arguments:?}\n{printed}");
+        printed
+    }
+
+    /// Runs pravo with the words of `line`.
+    #[track_caller]
+    pub(super) fn pravo(&self, code: i32, line: &str) -> String {
+        self.run(code, PRAVO, &line.split(' ').collect::<Vec<_>>())
+    }
+}
