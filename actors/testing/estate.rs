@@ -273,6 +273,7 @@ impl Specified for Sketch {
                 waits_for: vec![address(maybe.on.0)],
                 position: None,
                 decided: *decided,
+                outputs: Vec::new(),
                 readers: self
                     .nodes
                     .iter()

@@ -62,7 +62,7 @@ pub struct Disk {
 pub struct Snapshot(Arc<Found>);
 
 /// The answers of the disk, by path. A question that failed has no entry.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Found {
     bytes: HashMap<PathBuf, Vec<u8>>,
     files: HashMap<PathBuf, Names>,
@@ -76,6 +76,7 @@ pub(crate) type Given = BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>;
 #[derive(Debug, Default)]
 struct Watch {
     seen: Seen,
+    found: Found,
     /// The same question had two answers.
     unsteady: bool,
 }
@@ -121,6 +122,12 @@ impl Disk {
         (!watch.unsteady).then(|| watch.seen.clone())
     }
 
+    /// Returns everything that was read, or `None` if the disk does not watch.
+    pub fn snapshot(&self) -> Option<Snapshot> {
+        let watch = self.watch.as_ref()?.borrow();
+        Some(Snapshot(Arc::new(watch.found.clone())))
+    }
+
     /// The bytes of a file.
     ///
     /// # Errors
@@ -135,6 +142,7 @@ impl Disk {
         }
         let bytes = std::fs::read(path);
         self.note(path, Question::Bytes, || digest_of_bytes(&bytes));
+        self.keep(path, bytes.as_ref().ok(), |found| &mut found.bytes);
         bytes
     }
 
@@ -157,6 +165,7 @@ impl Disk {
             names.sort();
         }
         self.note(path, Question::Files, || digest_of_names(&names));
+        self.keep(path, names.as_ref().ok(), |found| &mut found.files);
         names
     }
 
@@ -171,6 +180,7 @@ impl Disk {
         }
         let names = names(path, true);
         self.note(path, Question::Folders, || digest_of_names(&names));
+        self.keep(path, names.as_ref().ok(), |found| &mut found.folders);
         names
     }
 
@@ -185,7 +195,19 @@ impl Disk {
         }
         let kind = kind(path);
         self.note(path, Question::Kind, || digest_of_kind(kind));
+        self.keep(path, kind.as_ref(), |found| &mut found.kinds);
         kind
+    }
+
+    fn keep<T: Clone>(
+        &self,
+        path: &Path,
+        answer: Option<&T>,
+        table: fn(&mut Found) -> &mut HashMap<PathBuf, T>,
+    ) {
+        if let (Some(watch), Some(answer)) = (&self.watch, answer) {
+            table(&mut watch.borrow_mut().found).insert(path.to_owned(), answer.clone());
+        }
     }
 
     fn note(&self, path: &Path, question: fn(String) -> Question, answer: impl FnOnce() -> Answer) {
@@ -365,6 +387,7 @@ mod tests {
         };
         assert_eq!((seen.len(), changed()), (6, 0));
         let then = Disk::of(&Snapshot::take(&seen).unwrap());
+        let kept = Disk::of(&disk.snapshot().unwrap());
         std::fs::write(at("a"), "2").unwrap();
         assert_eq!(changed(), 1);
         std::fs::write(at("b"), "1").unwrap();
@@ -372,6 +395,8 @@ mod tests {
         std::fs::create_dir(at("c")).unwrap();
         assert_eq!(changed(), 5);
         assert_eq!(then.bytes(at("a")).unwrap(), b"1");
+        assert_eq!(kept.bytes(at("a")).unwrap(), b"1");
+        assert_eq!(kept.files(folder.path()).unwrap().known, ["a"]);
         assert!(then.bytes(at("b")).is_err());
         assert_eq!(then.files(folder.path()).unwrap().known, ["a"]);
         assert_eq!(then.folders(folder.path()).unwrap(), Names::default());

@@ -51,7 +51,7 @@ impl Usual for NodeExtras {
 
 /// A place of the specification where values that only an apply makes known decide which nodes
 /// there are.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenContainer {
     /// The path below which nodes may stand or not; nothing for the whole package.
     pub path: Option<Address>,
@@ -62,6 +62,8 @@ pub struct OpenContainer {
     pub decided: bool,
     /// The declared nodes that read something that may stand in it, sorted.
     pub readers: Vec<Address>,
+    /// The outputs that read something that may stand in it, sorted.
+    pub outputs: Vec<Address>,
     /// Where the condition, loop or label stands.
     pub position: Option<Position>,
 }

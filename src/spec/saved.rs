@@ -114,7 +114,7 @@ pub struct Remembered {
     options: LoadOptions,
     cache: Option<Cache>,
     seen: Option<Seen>,
-    /// The files that a saved outline is of, as they were when it was read.
+    /// The files as they were when they were first read. Every later evaluation uses these.
     files: Option<Snapshot>,
     outline: Option<Outline>,
     specification: Option<Specification>,
@@ -173,21 +173,16 @@ impl Remembered {
         }
     }
 
-    /// Evaluates the whole specification. With a saved outline the files are taken as they were
-    /// when the outline was checked, so an edit during the run has no effect.
+    /// Evaluates the whole specification. An edit since the files were first read has no effect.
     fn evaluate(&mut self) -> Result<(), SpecErrors> {
-        let disk = match (&self.files, &self.cache) {
-            (Some(files), _) => Disk::of(files),
-            (None, Some(_)) => Disk::watching(),
-            (None, None) => Disk::default(),
-        };
+        let disk = self.files.as_ref().map_or_else(Disk::watching, Disk::of);
         let mut specification = Specification::load_from(&disk, &self.options)?;
         match &self.outline {
             Some(outline) if outline.answers != *specification.answers() => {
                 return Err(changed_in_use());
             }
-            Some(_) => {}
-            None => self.seen = disk.seen(),
+            _ if self.files.is_none() => (self.seen, self.files) = (disk.seen(), disk.snapshot()),
+            _ => {}
         }
         if self.has_secrets {
             specification.open_secrets()?;
@@ -279,7 +274,7 @@ impl Remembered {
         }
         self.specification()?;
         let specification = self.specification.take().expect("it was just evaluated");
-        self.specification = Some(specification.settle(recorded)?);
+        self.specification = Some(specification.settle_and_mark(recorded)?);
         self.outline = None;
         self.cache = None;
         self.proofs = Proofs::default();

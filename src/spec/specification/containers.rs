@@ -20,6 +20,7 @@ impl Containers {
             Some(known) => {
                 merge(&mut known.waits_for, container.waits_for);
                 merge(&mut known.readers, container.readers);
+                merge(&mut known.outputs, container.outputs);
             }
             None => self.list.push(container),
         }

@@ -20,6 +20,8 @@ pub(super) struct Waiting {
     pub(super) nodes: BTreeSet<usize>,
     /// The numbers of the nodes that read something in it.
     readers: BTreeSet<usize>,
+    /// The outputs that read something in it.
+    outputs: BTreeSet<Address>,
 }
 
 /// What nodes and outputs read.
@@ -94,6 +96,9 @@ impl Edges {
             } else if matches!(thing.kind, Kind::Output | Kind::Provider) {
                 let (hits, positions) = graph.reads(&thing.path, view);
                 edges.look_at(thing, &hits, (&*graph, &*view));
+                if thing.kind == Kind::Output {
+                    edges.note_output(&thing.address, &positions);
+                }
                 let numbers = edges.with_gaps(positions, None).into_keys().collect();
                 match thing.kind {
                     Kind::Output => edges.outputs.push(numbers),
@@ -185,6 +190,7 @@ impl Edges {
                     gap,
                     nodes: BTreeSet::new(),
                     readers: BTreeSet::new(),
+                    outputs: BTreeSet::new(),
                 });
             }
             self.gaps[place].nodes.extend(positions.into_keys());
@@ -247,6 +253,14 @@ impl Edges {
         }
     }
 
+    /// Adds an output to the readers of the gaps among its references.
+    fn note_output(&mut self, output: &Address, positions: &BTreeMap<usize, Pos>) {
+        let first = self.addresses.len();
+        for (number, _) in positions.range(first..) {
+            self.gaps[number - first].outputs.insert(output.clone());
+        }
+    }
+
     /// Puts the nodes that a gap waits for in its place.
     fn with_gaps(
         &mut self,
@@ -280,9 +294,10 @@ impl Edges {
             open.add(OpenContainer {
                 path,
                 waits_for: self.sorted(waiting.nodes.iter().copied()),
-                decided: false,
                 readers: self.sorted(waiting.readers.iter().copied()),
+                outputs: waiting.outputs.iter().cloned().collect(),
                 position: waiting.gap.position.clone(),
+                ..OpenContainer::default()
             });
         }
         open.into_list()

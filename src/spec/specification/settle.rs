@@ -1,4 +1,4 @@
-//! Finding again what recorded values decide.
+//! Finds the nodes again once the nodes that open containers wait for have values.
 
 use super::containers::{Containers, merge};
 use super::{Recorded, Specification};
@@ -7,44 +7,61 @@ use crate::{OpenContainer, SpecErrors};
 use pravo_state::Address;
 use std::collections::HashSet;
 
+/// The number of rounds that answer only the nodes that containers wait for. Later rounds answer
+/// all nodes, because a container may name the many nodes that it waits for one at a time.
+const NARROW_ROUNDS: usize = 3;
+
 impl Specification {
-    /// Fills in the recorded values of the nodes that open containers wait for, and finds again
-    /// what is declared, until nothing new is found. Containers that records decided stay in
-    /// [`Specification::open_containers`], as decided.
+    /// Decides the open containers by recorded values: fills in the nodes that they wait for, with
+    /// all their dependencies, and finds the nodes again, until nothing new is waited for.
     ///
     /// # Errors
-    /// What discovery says with the recorded values in place.
+    /// Fails if the specification is wrong with these values in place.
     pub fn settle(self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
+        self.settle_noting(recorded, &mut Containers::default())
+    }
+
+    /// As [`Specification::settle`], and keeps the decided containers in the list.
+    pub(crate) fn settle_and_mark(self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
         let before: HashSet<Address> = self.numbers.keys().cloned().collect();
         let mut once = Containers::default();
+        let mut this = self.settle_noting(recorded, &mut once)?;
+        this.mark(once, &before);
+        Ok(this)
+    }
+
+    fn settle_noting(
+        mut self,
+        recorded: &mut Recorded<'_>,
+        once: &mut Containers,
+    ) -> Result<Self, SpecErrors> {
         let mut asked = HashSet::new();
-        let mut this = self;
-        loop {
-            for container in &this.open {
-                once.add(container.clone());
+        for round in 0.. {
+            self.open.iter().for_each(|open| once.add(open.clone()));
+            let mut wanted = self.waited_for();
+            wanted.retain(|number| !asked.contains(&self.nodes[*number].address));
+            if round >= NARROW_ROUNDS && !wanted.is_empty() {
+                wanted = self.not_held(0..self.nodes.len());
             }
-            let waits = this.open.iter().flat_map(|open| &open.waits_for);
-            let new: Vec<Address> = waits
-                .filter(|a| asked.insert((*a).clone()))
-                .cloned()
-                .collect();
-            let mut filled = false;
-            for address in new {
-                if let Some((schema, data)) = recorded(&address) {
-                    filled = true;
-                    if this.fill(&address, &schema, &data).is_err() {
-                        // Values that the text does not allow any more decide nothing.
-                        this.empty(&address);
+            let mut has_filled = false;
+            for number in wanted {
+                let address = self.nodes[number].address.clone();
+                if asked.insert(address.clone())
+                    && let Some((schema, data)) = recorded(&address)
+                {
+                    has_filled = true;
+                    if self.fill(&address, &schema, &data).is_err() {
+                        // Values that the text no longer allows decide nothing.
+                        self.empty(&address);
                     }
                 }
             }
-            if !filled {
+            if !has_filled {
                 break;
             }
-            this = this.find_again()?;
+            self = self.discover_again()?;
         }
-        this.mark(once, &before);
-        Ok(this)
+        Ok(self)
     }
 
     /// As [`Specification::settle`], and puts the recorded values of all nodes at their addresses:
@@ -64,11 +81,37 @@ impl Specification {
         Ok(this)
     }
 
+    /// Returns the nodes that open containers wait for, each after its dependencies.
+    fn waited_for(&self) -> Vec<usize> {
+        let waited = self.open.iter().flat_map(|open| &open.waits_for);
+        self.not_held(waited.filter_map(|node| self.numbers.get(node).copied()))
+    }
+
+    /// Returns these nodes with their dependencies, in order, except for those that read an open
+    /// container directly or through others.
+    fn not_held(&self, nodes: impl Iterator<Item = usize>) -> Vec<usize> {
+        let mut held: HashSet<&Address> = self.open.iter().flat_map(|o| &o.readers).collect();
+        let mut order = self.with_dependencies(nodes);
+        order.retain(|number| {
+            let (address, links) = (&self.nodes[*number].address, &self.links[*number]);
+            if links.dependencies.iter().any(|node| held.contains(node)) {
+                held.insert(address);
+            }
+            !held.contains(address)
+        });
+        order
+    }
+
     /// The numbers of all nodes, each after those that it depends on.
     pub(super) fn in_order(&self) -> Vec<usize> {
+        self.with_dependencies(0..self.nodes.len())
+    }
+
+    /// Returns these nodes and their transitive dependencies, each after those that it depends on.
+    fn with_dependencies(&self, nodes: impl Iterator<Item = usize>) -> Vec<usize> {
         let mut order = Vec::new();
         let mut seen = vec![false; self.nodes.len()];
-        for first in 0..self.nodes.len() {
+        for first in nodes {
             let mut stack = vec![(first, false)];
             while let Some((number, done)) = stack.pop() {
                 if done {
@@ -86,7 +129,11 @@ impl Specification {
         order
     }
 
-    fn find_again(mut self) -> Result<Self, SpecErrors> {
+    /// Finds the nodes and the open containers again, with all values that are filled in.
+    ///
+    /// # Errors
+    /// Fails if the specification is wrong with these values in place.
+    pub fn discover_again(mut self) -> Result<Self, SpecErrors> {
         self.refill.restart(&mut self.view);
         let known = self.links.iter().filter(|node| node.known);
         let known: HashSet<Path> = known.map(|node| node.path.clone()).collect();

@@ -135,27 +135,11 @@ fn show(spec: &Specification) -> String {
         );
     }
     text += &show_transients(spec);
-    for node in spec
-        .nodes()
-        .iter()
-        .filter(|n| !n.extras.hangs_on.is_empty())
-    {
-        text += &format!(
-            "{} hangs on {}\n",
-            node.address,
-            names(&node.extras.hangs_on)
-        );
-    }
     for open in spec.open_containers() {
         let path = open.path.as_ref().map_or("the package", Address::as_str);
-        let state = if open.decided {
-            "decided by"
-        } else {
-            "waits for"
-        };
         let place = open.position.as_ref().unwrap();
         let waits = names(&open.waits_for);
-        text += &format!("open {path} {state} {waits} at {place}");
+        text += &format!("open {path} waits for {waits} at {place}");
         if !open.readers.is_empty() {
             text += &format!(", read by {}", names(&open.readers));
         }

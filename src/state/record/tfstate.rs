@@ -19,8 +19,8 @@ use std::sync::Arc;
 pub struct Tfstate {
     /// The instances of its resources, by their address there: `module.m.t.a["k"]`.
     pub instances: BTreeMap<String, Instance>,
-    /// How many instances of data sources it holds. They are read again, not imported.
-    pub data_sources: usize,
+    /// The instances of its data sources. They decide loops, but are read again, not imported.
+    pub data_sources: Vec<Record>,
     /// Its outputs.
     pub outputs: Outputs,
 }
@@ -99,7 +99,7 @@ impl Tfstate {
         for resource in file.resources.iter().flatten() {
             match resource.mode.as_str() {
                 "managed" => state.add(resource)?,
-                "data" => state.data_sources += resource.instances.len(),
+                "data" => state.data_sources.extend(resource.data_records()),
                 other => {
                     return Err(format!(
                         "gives {} the unknown mode {other:?}",
@@ -168,6 +168,20 @@ impl Resource {
     fn address(&self) -> String {
         let dot = if self.module.is_empty() { "" } else { "." };
         format!("{}{dot}{}.{}", self.module, self.kind, self.name)
+    }
+
+    /// Returns the records of a data source. An instance in an older form has no attributes.
+    fn data_records(&self) -> impl Iterator<Item = Record> {
+        self.instances.iter().map(|object| {
+            let mut steps = module_steps(&self.module).unwrap_or_default();
+            steps.push(Step::Field(self.name.clone()));
+            steps.extend(key_step(&object.index_key));
+            let mut record = Record::new(Address::from_steps(&steps), Mode::Data, &self.kind);
+            if let Some(attributes) = &object.attributes {
+                record.attributes = attributes.clone();
+            }
+            record
+        })
     }
 
     fn record(

@@ -1,10 +1,11 @@
 //! `pravo state import-tfstate`: takes over what OpenTofu or Terraform has recorded.
 
-use crate::command::schemas::Schemas;
+mod loops;
+
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_spec::{NodeDecl, Offered, Remembered};
-use pravo_state::record::tfstate::{self, Declared, LeftOut, Tfstate};
+use pravo_spec::{NodeDecl, Remembered};
+use pravo_state::record::tfstate::{self, LeftOut, Tfstate};
 use pravo_state::{Address, Mode, OutputChanges, Record};
 use pravo_store::Records;
 use serde_json::{Value, json};
@@ -36,7 +37,7 @@ pub(super) fn run(
     let map = map.map(read_map).transpose()?.unwrap_or_default();
     let state = context.open(&specification.settings().state)?;
     let recorded = context.wait(state.records())?;
-    settle(&mut specification, &recorded)?;
+    loops::decide(&mut specification, &file, &map, &recorded)?;
     let mut import = Import::of(&file, &map, &specification, &recorded)?;
     let outputs = context.wait(state.outputs())?.unwrap_or_default();
     for (name, output) in file.outputs.0 {
@@ -58,8 +59,11 @@ pub(super) fn run(
         )?;
     }
     import.warn(context);
+    if !import.left_out.is_empty() {
+        warn_of_open_containers(context, &specification);
+    }
     context.report(
-        &import.text(dry_run, file.data_sources),
+        &import.text(dry_run, file.data_sources.len()),
         &import.document(dry_run),
     );
     Ok(Code::Done)
@@ -87,6 +91,23 @@ fn warn_of_map_in_root(context: &Context, map: Option<&Path>) {
     }
 }
 
+fn warn_of_open_containers(context: &Context, specification: &Remembered) {
+    for container in specification
+        .open_containers()
+        .iter()
+        .filter(|c| !c.decided)
+    {
+        let path = container.path.as_ref();
+        let waits_for: Vec<&str> = container.waits_for.iter().map(Address::as_str).collect();
+        context.screen.warn(&format!(
+            "the resources of {} depend on {}, for which neither the file nor the state has \
+             values; apply that alone with -only, and import again",
+            path.map_or("the package", Address::as_str),
+            waits_for.join(", ")
+        ));
+    }
+}
+
 fn read_map(path: &Path) -> Result<BTreeMap<String, Address>, Failure> {
     let shown = path.display().to_string();
     let value = pravo_spec::export(&shown, read(path)?)?;
@@ -95,17 +116,6 @@ fn read_map(path: &Path) -> Result<BTreeMap<String, Address>, Failure> {
             "{shown}: {error}; want lines such as \"aws_vpc.main\": \"net.main\""
         ))
     })
-}
-
-/// Lets the records decide the loops and conditions that wait for a resource.
-fn settle(specification: &mut Remembered, recorded: &Records) -> Result<(), Failure> {
-    let mut schemas = Schemas::default();
-    Ok(specification.settle(&mut |address| {
-        let record = recorded.get(address)?;
-        let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind)?;
-        let object = record.attributes.data(&schema.block.implied_type()).ok()?;
-        Some((schema.clone(), object))
-    })?)
 }
 
 /// Names an object by its type and `id`, or by all its attributes where it has none.
@@ -133,11 +143,7 @@ impl Import {
             .filter(|node| node.mode == Mode::Managed);
         let nodes: HashMap<&Address, &NodeDecl> =
             nodes.map(|node| (&node.address, &**node)).collect();
-        let declared = nodes.iter().map(|(address, node)| {
-            let Offered { kind, source, .. } = &*node.offered;
-            (*address, Declared { kind, source })
-        });
-        let places = tfstate::places(file, declared.collect(), map)
+        let places = tfstate::places(file, loops::declared(specification), map)
             .map_err(|problem| format!("-map: {problem}"))?;
         let mut import = Self::default();
         // An earlier run with another map may have recorded an object at another address.

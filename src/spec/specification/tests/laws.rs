@@ -353,7 +353,7 @@ fn records_take_nothing_away() {
             .filter(|n| !before.contains(&n.address))
         {
             more += 1;
-            let decided = covers(&open, &node.address) && !node.extras.hangs_on.is_empty();
+            let decided = covers(&open, &node.address);
             assert!(decided, "seed {seed}: {} comes from nowhere", node.address);
         }
     }
