@@ -22,7 +22,7 @@ use desk::{Desk, Settled, Verdict, WalkInput};
 use pravo_plan::wave::{Outcome, Suspicion};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::{Position, SpecErrors};
-use pravo_state::{Address, AttributePath, Data};
+use pravo_state::{Address, AttributePath, Data, Name};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -100,10 +100,15 @@ pub(crate) struct ConfigureForRecorded(pub(crate) String);
 #[rtype(result = "BTreeMap<String, Result<OutputValue, SpecErrors>>")]
 pub(crate) struct EvaluateOutputs(pub(crate) BTreeMap<String, OutputValue>);
 
-/// Finds, for each of these nodes, the parts that are made from sensitive values.
+/// Checks that no label in these addresses is made from a sensitive value.
 #[derive(Message)]
-#[rtype(result = "Result<Vec<Vec<AttributePath>>, SpecErrors>")]
-pub(crate) struct FindSecrets(pub(crate) Vec<Address>);
+#[rtype(result = "Result<(), SpecErrors>")]
+pub(crate) struct CheckLabels(pub(crate) Vec<Address>);
+
+/// Returns the secrets that went into a node, and into the provider instance with this key.
+#[derive(Message)]
+#[rtype(result = "desk::GivenSecrets")]
+pub(crate) struct FindSecrets(pub(crate) Address, pub(crate) Name);
 
 /// Answers the secrets that the run knows, to keep them out of texts.
 #[derive(Message)]
@@ -269,11 +274,19 @@ impl Handler<EvaluateOutputs> for Evaluator {
     }
 }
 
+impl Handler<CheckLabels> for Evaluator {
+    type Result = Result<(), SpecErrors>;
+
+    fn handle(&mut self, asked: CheckLabels, _: &mut Self::Context) -> Self::Result {
+        self.desk().check_labels(&asked.0)
+    }
+}
+
 impl Handler<FindSecrets> for Evaluator {
-    type Result = Result<Vec<Vec<AttributePath>>, SpecErrors>;
+    type Result = MessageResult<FindSecrets>;
 
     fn handle(&mut self, asked: FindSecrets, _: &mut Self::Context) -> Self::Result {
-        self.desk().made_of_secrets(&asked.0)
+        MessageResult(self.desk().given_secrets(&asked.0, &asked.1))
     }
 }
 

@@ -37,7 +37,8 @@ pub use estate::judge::{Judge, Verdict};
 pub use install::{Found, Installer};
 pub use plugin::{Processes, schema_of};
 pub use run::{Applied, Class, RunError};
-pub use secrets::Secrets;
+pub use secrets::log::mask_log;
+pub use secrets::{Secrets, marked_paths};
 pub use session::{Adopted, Job, Loaded, Options, Session, Terms};
 pub use specified::Specified;
 

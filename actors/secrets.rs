@@ -1,14 +1,24 @@
-//! Values that must not be shown, and texts without them.
+//! Collects sensitive values and masks them in messages.
+//!
+//! A message is masked by text, with all secrets of the run ([`Secrets`]). An object is masked by
+//! the flow of values, and searched only for the secrets of its own node ([`NodeSecrets`]).
 
+mod inputs;
+pub(crate) mod log;
 mod repeated;
 
+pub use inputs::marked_paths;
+pub(crate) use inputs::{NodeSecrets, recorded_paths};
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use pravo_plan::decide::value_at;
 use pravo_spec::SpecErrors;
-use pravo_state::schema::NestedBlock;
-use pravo_state::{Attribute, AttributeKind, AttributePath, Block, Data, Nesting, Record};
-use repeated::Telling;
-use std::cmp::Reverse;
+use pravo_state::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
+use repeated::MIN_INFIX_BYTES;
+use rustc_hash::FxHashSet;
 use std::collections::BTreeSet;
+use std::ops::Bound::{Included, Unbounded};
 
 /// What stands in the place of a secret.
 const MASK: &str = "(sensitive)";
@@ -21,78 +31,35 @@ const LONG: usize = 6;
 #[derive(Clone, Debug, Default)]
 pub struct Secrets {
     forms: BTreeSet<String>,
-    /// Those by which a value is known to be made from a secret.
-    telling: Telling,
+    /// The first [`LONG`] bytes of each form, or all of a shorter one. Few positions of a text begin
+    /// with one, so masking costs little however many secrets there are.
+    starts: FxHashSet<Box<[u8]>>,
 }
 
 impl Secrets {
-    /// Whether none is known.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.forms.is_empty()
-    }
-
-    /// Whether objects of a schema hold any.
+    /// Returns true if a schema has a sensitive attribute.
     pub(crate) fn are_in(block: &Block) -> bool {
         in_attributes(&block.attributes) || block.blocks.iter().any(|b| Self::are_in(&b.block))
     }
 
-    /// Takes what an object holds at places that its schema calls sensitive.
+    /// Adds the values of an object's sensitive attributes.
     pub fn take(&mut self, block: &Block, object: &Data) {
-        self.attributes(&block.attributes, object);
-        for NestedBlock {
-            name,
-            nesting,
-            block,
-            ..
-        } in &block.blocks
-        {
-            for object in object
-                .get(name)
-                .into_iter()
-                .flat_map(|all| each(*nesting, all))
-            {
-                self.take(block, object);
-            }
-        }
+        each_secret(block, object, &mut |value| self.all(value));
     }
 
-    /// Takes what the record of an object calls sensitive: also what was made from secrets.
+    /// Adds the values that a record names as sensitive, which include those made from secrets.
     pub fn take_recorded(&mut self, record: &Record, object: &Data) {
-        let mut made = Self::default();
-        let paths = record.extras.sensitive.iter();
-        for path in paths.filter_map(|text| AttributePath::parse(text)) {
+        for path in recorded_paths(record) {
             if let Some(value) = value_at(object, &path) {
-                made.all(value);
-            }
-        }
-        // A region that a secret chose is hidden there, and tells nothing elsewhere.
-        self.forms.append(&mut made.forms);
-    }
-
-    fn attributes(&mut self, attributes: &[Attribute], object: &Data) {
-        for attribute in attributes {
-            let Some(value) = object.get(&attribute.name) else {
-                continue;
-            };
-            match &attribute.kind {
-                _ if attribute.sensitive => self.all(value),
-                AttributeKind::Nested(nesting, inner) => {
-                    for object in each(*nesting, value) {
-                        self.attributes(inner, object);
-                    }
-                }
-                AttributeKind::Value(_) => {}
+                self.all(value);
             }
         }
     }
 
-    /// Takes a value with all that is in it.
+    /// Adds every string and number in a value.
     pub(crate) fn all(&mut self, value: &Data) {
         match value {
-            Data::String(text) => {
-                self.telling.take(text);
-                self.text(text);
-            }
+            Data::String(text) => self.text(text),
             Data::Number(number) => self.text(&number.to_string()),
             Data::List(items) => items.iter().for_each(|item| self.all(item)),
             Data::Map(entries) => entries.values().for_each(|entry| self.all(entry)),
@@ -101,27 +68,44 @@ impl Secrets {
         }
     }
 
-    /// Takes a text: as it is, as JSON and addresses write it, and line by line, as a key may be
-    /// quoted.
-    fn text(&mut self, text: &str) {
-        let json = serde_json::Value::from(text).to_string();
-        let lines = text.lines().filter(|line| line.len() >= LONG);
-        let forms = [text, &json[1..json.len() - 1], &in_address(text)];
-        let forms = forms.into_iter().chain(lines).map(str::trim);
-        self.forms
-            .extend(forms.filter(|form| !form.is_empty()).map(str::to_owned));
+    /// Adds a string in each of its encodings, and the parts of it that a message may quote: its
+    /// lines, and its strings if it is JSON.
+    pub(crate) fn text(&mut self, text: &str) {
+        let lines = text.lines().map(|line| line.trim().to_owned());
+        let parts = lines.chain(json_strings(text));
+        for form in parts
+            .filter(|part| part.len() >= LONG)
+            .chain(encodings(text))
+        {
+            self.insert(form);
+        }
+    }
+
+    fn insert(&mut self, form: String) {
+        let start = &form.as_bytes()[..form.len().min(LONG)];
+        self.starts.insert(start.into());
+        self.forms.insert(form);
+    }
+
+    /// Returns true if a string contains a secret that is too long to be there by chance.
+    pub(crate) fn is_in(&self, text: &str) -> bool {
+        let mut found = text
+            .char_indices()
+            .filter_map(|(at, _)| self.long_at(&text[at..]));
+        found.any(|length| length >= MIN_INFIX_BYTES)
     }
 
     /// Adds those of others.
     pub(crate) fn join(&mut self, others: &Self) {
         self.forms.extend(others.forms.iter().cloned());
+        self.starts.extend(others.starts.iter().cloned());
     }
 
     /// A text without the secrets; of two that overlap the longer one counts.
     pub(crate) fn mask(&self, text: &str) -> String {
         let mut masked = String::with_capacity(text.len());
         let mut from = 0;
-        while let Some((at, Reverse(length))) = self.next(text, from) {
+        while let Some((at, length)) = self.next(text, from) {
             masked.push_str(&text[from..at]);
             masked.push_str(MASK);
             from = at + length;
@@ -143,17 +127,103 @@ impl Secrets {
         errors
     }
 
-    /// The next secret in a text: its place and its length.
-    fn next(&self, text: &str, from: usize) -> Option<(usize, Reverse<usize>)> {
-        let found = self.forms.iter().filter_map(|secret| {
-            let mut places = text[from..].match_indices(secret.as_str());
-            let place = places.find(|(at, _)| {
-                secret.len() >= LONG || stands_alone(text, from + at, secret.len())
-            });
-            place.map(|(at, _)| (from + at, Reverse(secret.len())))
-        });
-        found.min()
+    /// Returns the position and the length of the next secret in a text.
+    fn next(&self, text: &str, from: usize) -> Option<(usize, usize)> {
+        if self.forms.is_empty() {
+            return None;
+        }
+        let mut positions = text[from..].char_indices().map(|(at, _)| from + at);
+        positions.find_map(|at| {
+            let length = self.long_at(&text[at..]);
+            Some((at, length.or_else(|| self.short_at(text, at))?))
+        })
     }
+
+    /// Returns the length of the longest long secret that a text begins with.
+    fn long_at(&self, text: &str) -> Option<usize> {
+        if !self.starts.contains(text.as_bytes().get(..LONG)?) {
+            return None;
+        }
+        let start = &text[..(LONG..).find(|end| text.is_char_boundary(*end))?];
+        let forms = self.forms.range::<str, _>((Included(start), Unbounded));
+        let forms = forms.take_while(|form| form.starts_with(start));
+        let found = forms.filter(|form| text.starts_with(form.as_str()));
+        found.map(String::len).max()
+    }
+
+    /// Returns the length of the longest short secret that stands alone at a position.
+    fn short_at(&self, text: &str, at: usize) -> Option<usize> {
+        if text[..at].ends_with(char::is_alphanumeric) {
+            return None;
+        }
+        (1..LONG).rev().find(|length| {
+            text.get(at..at + length).is_some_and(|word| {
+                self.starts.contains(word.as_bytes())
+                    && !text[at + length..].starts_with(char::is_alphanumeric)
+            })
+        })
+    }
+}
+
+/// Calls `found` with the value of each sensitive attribute of an object.
+fn each_secret(block: &Block, object: &Data, found: &mut dyn FnMut(&Data)) {
+    each_secret_attribute(&block.attributes, object, found);
+    for nested in &block.blocks {
+        let objects = object.get(&nested.name).into_iter();
+        for object in objects.flat_map(|all| each(nested.nesting, all)) {
+            each_secret(&nested.block, object, found);
+        }
+    }
+}
+
+fn each_secret_attribute(attributes: &[Attribute], object: &Data, found: &mut dyn FnMut(&Data)) {
+    for attribute in attributes {
+        let Some(value) = object.get(&attribute.name) else {
+            continue;
+        };
+        match &attribute.kind {
+            _ if attribute.sensitive => found(value),
+            AttributeKind::Nested(nesting, inner) => {
+                for object in each(*nesting, value) {
+                    each_secret_attribute(inner, object, found);
+                }
+            }
+            AttributeKind::Value(_) => {}
+        }
+    }
+}
+
+/// Returns every string in a value.
+pub(crate) fn strings(value: &Data) -> Vec<String> {
+    match value {
+        Data::String(text) => vec![text.clone()],
+        Data::List(items) => items.iter().flat_map(strings).collect(),
+        Data::Map(entries) => entries.values().flat_map(strings).collect(),
+        Data::Dynamic(_, inner) => strings(inner),
+        Data::Null | Data::Bool(_) | Data::Number(_) | Data::Unknown => Vec::new(),
+    }
+}
+
+/// Returns the strings in a JSON object or array, and none for any other text.
+fn json_strings(text: &str) -> Vec<String> {
+    if !text.trim_start().starts_with(['{', '[']) {
+        return Vec::new();
+    }
+    let value = serde_json::from_str(text).ok();
+    let data = value.and_then(|value| json::from_plain(&value).ok());
+    data.as_ref().map(strings).unwrap_or_default()
+}
+
+/// Returns a secret as it is, and as JSON, URLs and base64 encode it.
+fn encodings(secret: &str) -> Vec<String> {
+    let json = serde_json::Value::from(secret).to_string();
+    let forms = [secret, &json[1..json.len() - 1], &in_address(secret)];
+    let mut forms: Vec<String> = forms.iter().map(|form| form.trim().to_owned()).collect();
+    if secret.len() >= LONG {
+        forms.push(STANDARD.encode(secret));
+    }
+    forms.retain(|form| !form.is_empty());
+    forms
 }
 
 fn in_attributes(attributes: &[Attribute]) -> bool {
@@ -162,15 +232,6 @@ fn in_attributes(attributes: &[Attribute]) -> bool {
         AttributeKind::Nested(_, inner) => in_attributes(inner),
         AttributeKind::Value(_) => false,
     })
-}
-
-fn stands_alone(text: &str, at: usize, length: usize) -> bool {
-    let before = text[..at].chars().next_back();
-    let after = text[at + length..].chars().next();
-    [before, after]
-        .into_iter()
-        .flatten()
-        .all(|c| !c.is_alphanumeric())
 }
 
 /// Whether a line of a message is the place of something, as in `./web.cue:12:3`: its numbers are

@@ -2,8 +2,8 @@
 
 use pravo_spec::saved::{Configured, Proof, Remembered, Subject};
 use pravo_spec::{
-    AttributeReads, Needs, NodeDecl, OpenContainer, OutputDecl, OutputValue, Position,
-    ProviderDecl, Recorded, Settings, SpecErrors, TransientDecl,
+    AttributeReads, Marks, Needs, NodeDecl, OpenContainer, OutputDecl, OutputValue, Position,
+    ProviderDecl, Recorded, SensitiveInputs, Settings, SpecErrors, TransientDecl,
 };
 use pravo_state::policy::Rules;
 use pravo_state::{Address, AttributePath, Data, Schema};
@@ -102,12 +102,40 @@ pub trait Specified: Send + 'static {
     /// Tells the schema of a node, so that what is sensitive is known.
     fn know(&mut self, _address: &Address, _schema: &Schema) {}
 
-    /// The parts of a node that are made from sensitive values of others.
+    /// Returns the parts of a node's or transient's configuration that are made from secrets.
     ///
     /// # Errors
     /// The errors of the specification that keep a value from being evaluated.
-    fn secrets(&mut self, _address: &Address) -> Result<Vec<AttributePath>, SpecErrors> {
-        Ok(Vec::new())
+    fn sensitive_inputs(
+        &mut self,
+        _address: &Address,
+        _marks: &Marks<'_>,
+    ) -> Result<SensitiveInputs, SpecErrors> {
+        Ok(SensitiveInputs::default())
+    }
+
+    /// Returns the parts of a provider's configuration that are made from secrets.
+    ///
+    /// # Errors
+    /// As for [`Specified::sensitive_inputs`].
+    fn sensitive_provider_inputs(
+        &mut self,
+        _key: &str,
+        _marks: &Marks<'_>,
+    ) -> Result<SensitiveInputs, SpecErrors> {
+        Ok(SensitiveInputs::default())
+    }
+
+    /// Returns true if any part of an output is made from a secret.
+    ///
+    /// # Errors
+    /// As for [`Specified::sensitive_inputs`].
+    fn is_sensitive_output(
+        &mut self,
+        _address: &Address,
+        _marks: &Marks<'_>,
+    ) -> Result<bool, SpecErrors> {
+        Ok(false)
     }
 
     /// Refuses labels that are made from sensitive values, in the addresses of these nodes and
@@ -249,8 +277,28 @@ impl Specified for Remembered {
         }
     }
 
-    fn secrets(&mut self, address: &Address) -> Result<Vec<AttributePath>, SpecErrors> {
-        Ok(self.specification()?.secrets(address))
+    fn sensitive_inputs(
+        &mut self,
+        address: &Address,
+        marks: &Marks<'_>,
+    ) -> Result<SensitiveInputs, SpecErrors> {
+        Ok(self.specification()?.sensitive_inputs(address, marks))
+    }
+
+    fn sensitive_provider_inputs(
+        &mut self,
+        key: &str,
+        marks: &Marks<'_>,
+    ) -> Result<SensitiveInputs, SpecErrors> {
+        Ok(self.specification()?.sensitive_provider_inputs(key, marks))
+    }
+
+    fn is_sensitive_output(
+        &mut self,
+        address: &Address,
+        marks: &Marks<'_>,
+    ) -> Result<bool, SpecErrors> {
+        Ok(self.specification()?.is_sensitive_output(address, marks))
     }
 
     fn check_labels(&mut self, nodes: &[Address]) -> Result<(), SpecErrors> {

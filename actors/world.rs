@@ -3,20 +3,19 @@
 //! Nodes share the address of an actor behind a counted pointer, as each copy of one allocates.
 
 use crate::estate::Estate;
+use crate::evaluator::Evaluator;
 use crate::evaluator::desk::ProviderNow;
-use crate::evaluator::{Evaluator, KnownSecrets};
 use crate::halt::Halt;
 use crate::planner::Planner;
 use crate::plugin::Plugins;
 use crate::provider::Provider;
 use crate::run::RunError;
-use crate::secrets::Secrets;
 use crate::session::Loaded;
 use crate::supervision::{EndGuard, Ended, Who};
 use actix::{Actor, Addr, Handler, Message, Recipient};
 use crossbeam_channel::Sender;
 use errands::Errands;
-use pravo_state::{Address, AttributePath, Data, Event, Operation, Outside, Record};
+use pravo_state::{Address, Data, Event, Operation, Outside};
 use pravo_store::{Locker, State};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -140,51 +139,6 @@ impl World {
         }
     }
 
-    /// A text without the secrets that the run knows.
-    pub(crate) async fn discreet(&self, text: &str) -> String {
-        match self.evaluator.send(KnownSecrets).await {
-            Ok(secrets) => secrets.mask(text),
-            // Nobody knows any more whether it is one.
-            Err(_) => "(hidden)".to_owned(),
-        }
-    }
-
-    /// Returns the secrets that the run knows, or `None` if the evaluator has ended.
-    async fn known_secrets(&self) -> Option<Arc<Secrets>> {
-        self.evaluator.send(KnownSecrets).await.ok()
-    }
-
-    /// The name of an object, where it may be shown.
-    async fn shown(&self, id: Option<String>) -> Option<String> {
-        let id = id?;
-        let secrets = self.known_secrets().await?;
-        (!secrets.is_in(&id)).then_some(id)
-    }
-
-    /// Notes in a record where its object repeats a secret.
-    pub(crate) async fn note_secrets(&self, record: &mut Record) {
-        let (Some(typed), Some(known)) = (self.estate.type_of(record), self.known_secrets().await)
-        else {
-            return;
-        };
-        if known.is_empty() && !typed.has_secrets {
-            return;
-        }
-        let Ok(object) = typed.object(record) else {
-            return;
-        };
-        let mut own = Secrets::default();
-        own.take(&typed.block, &object);
-        let paths = record.extras.sensitive.iter();
-        let mut paths = paths
-            .filter_map(|text| AttributePath::parse(text))
-            .collect();
-        for secrets in [&*known, &own] {
-            secrets.add_repeated(&mut paths, &typed.kind, &object);
-        }
-        record.extras.sensitive = paths.iter().map(ToString::to_string).collect();
-    }
-
     /// Runs one call that people see: tells its start, its progress and its end.
     pub(crate) async fn observed<T, E>(
         &self,
@@ -194,7 +148,7 @@ impl World {
         id_of: impl FnOnce(&T) -> Option<String>,
     ) -> Result<T, E> {
         let _running = self.halt.count();
-        let id = self.shown(id).await;
+        let id = self.shown(addr, id).await;
         let started = std::time::Instant::now();
         self.tell(Event::Started {
             addr: addr.clone(),
@@ -217,7 +171,7 @@ impl World {
         let elapsed = started.elapsed();
         match &result {
             Ok(value) => {
-                let id = self.shown(id_of(value)).await;
+                let id = self.shown(addr, id_of(value)).await;
                 self.tell(Event::Completed {
                     addr: addr.clone(),
                     operation,
@@ -245,6 +199,7 @@ fn next_beat(beat: Duration) -> Duration {
 }
 
 pub(crate) mod errands;
+mod secrets;
 
 #[cfg(test)]
 mod tests;

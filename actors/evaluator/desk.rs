@@ -16,10 +16,12 @@ use pravo_plan::reach::ReadCause;
 use pravo_plan::{OutputValue, Reason, Refresh, Triggers};
 use pravo_spec::saved::Proof;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
-use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, Type, hash};
+use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, hash};
 
 use pravo_store::Records;
 use rustc_hash::FxHashMap;
+pub(crate) use secrets::GivenSecrets;
+use secrets::SecretFlow;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 pub(crate) use transients::Errand;
@@ -188,6 +190,7 @@ pub(crate) struct Desk {
     secrets: Option<Arc<Secrets>>,
     /// Those of them that no record holds.
     hidden: Secrets,
+    flow: SecretFlow,
     passing: Vec<Passing>,
 }
 
@@ -203,6 +206,7 @@ impl Desk {
         }
         Self {
             hidden,
+            flow: SecretFlow::new(&estate),
             passing: vec![Passing::Asleep; estate.transients.list.len()],
             spec,
             input: WalkInput::of(Known::new(&estate, Records::new()), Time::EPOCH),
@@ -236,7 +240,7 @@ impl Desk {
 
     fn take_input(&mut self, input: WalkInput) {
         self.input = input;
-        self.secrets = None;
+        self.reset_secrets();
         self.providers.clear();
         self.forget_transients();
     }
@@ -328,6 +332,7 @@ impl Desk {
             let schema = &node.typed.schema;
             let filled = self.spec.fill(&node.decl.address, schema, &object);
             self.discreet(filled)?;
+            self.note_answer(place, &object);
         }
         self.books[place].filled = true;
         Ok(())
@@ -388,6 +393,7 @@ impl Desk {
         let node = &estate.nodes[place];
         let config = self.spec.desired(&node.decl.address, &node.typed.schema);
         let config = self.discreet(config)?;
+        self.note_config(place, &config)?;
         Ok(pravo_plan::normal::canonical(
             &node.typed.schema.block,
             config,
@@ -512,6 +518,7 @@ impl Desk {
         let schema = &instance.config.schema;
         let config = self.spec.provider_config(key, schema);
         let config = self.discreet(config)?;
+        self.note_provider_config(key, &schema.block, &config)?;
         let points = match self.estate.transients.configure(key) {
             true => self.where_it_points(key, &schema.block, &config)?,
             false => config.clone(),
@@ -556,13 +563,9 @@ impl Desk {
         self.fill_addresses(&decl.dependencies)?;
         let output = self.spec.output(name);
         let output = self.discreet(output)?;
-        let repeats = !self
-            .secrets()
-            .repeated(&Type::Dynamic, &output.value)
-            .is_empty();
         let output = OutputValue {
             value: output.value,
-            sensitive: output.sensitive || repeats,
+            sensitive: output.sensitive || self.is_sensitive_output(&decl.address)?,
         };
         self.prove_output(decl, &output);
         Ok(output)

@@ -381,7 +381,7 @@ async fn keep(
     if found == Found::Differs {
         note_attributes(&mut next, recorded, &object.data);
     }
-    world.note_secrets(&mut next).await;
+    world.note_read_secrets(&mut next, kept).await;
     let done = if found.is_drift() {
         Done::Drift
     } else {

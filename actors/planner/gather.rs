@@ -53,7 +53,7 @@ pub(super) async fn gather(
         .retain(|name, change| change.action != OutputAction::Delete || !open::is_in(&open, name));
     let expected = expected::list(estate, findings, input);
     let (mut entries, blast_radius) = entries(estate, findings);
-    sensitive::mark(world, &mut entries.changes).await?;
+    sensitive::mark(world, &findings.records, &mut entries.changes).await?;
     if !input.drift {
         refuse_reserved(world, findings, &entries.changes)?;
     }

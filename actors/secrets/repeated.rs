@@ -1,76 +1,96 @@
-//! Finds where an object repeats a secret that its schema does not call one: a provider often
-//! returns what it was given under another name.
+//! Finds where an object repeats a secret in an attribute that its schema does not declare
+//! sensitive. A provider often returns what it was given under another name.
 
-use super::Secrets;
-use pravo_state::{AttributePath, Data, PathStep, Type};
-use std::collections::{BTreeSet, HashSet};
+use super::encodings;
+use pravo_state::{AttributePath, Block, Data, PathStep, Type, sensitive};
+use std::collections::BTreeSet;
 
-/// The length from which a secret is told from words that occur anywhere, such as `true`.
-const START: usize = 8;
+/// The length in bytes from which a secret is also found inside a longer string. A shorter one
+/// could be there by chance.
+pub(super) const MIN_INFIX_BYTES: usize = 8;
 
-/// Secrets that are long enough to be known again.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Telling {
-    all: BTreeSet<String>,
-    /// Their first bytes: most texts hold none of them, and need no look at each secret.
-    starts: HashSet<[u8; START]>,
+/// The length in bytes from which a secret is found in a string that equals it.
+const MIN_EQUAL_BYTES: usize = 4;
+
+/// A search for the secrets of one node.
+pub(super) struct Search<'a> {
+    /// The secrets, in each encoding that a provider may give them.
+    secrets: BTreeSet<String>,
+    /// Sensitive values of any length and type, with their paths in the configuration. They are
+    /// found at the same path below another attribute, as in `tags.a` and `tags_all.a`.
+    derived: &'a [(AttributePath, Data)],
 }
 
-impl Telling {
-    pub(super) fn take(&mut self, text: &str) {
-        let text = text.trim();
-        if let Some(start) = text.as_bytes().first_chunk()
-            && self.all.insert(text.to_owned())
-        {
-            self.starts.insert(*start);
+impl<'a> Search<'a> {
+    pub(super) fn new<'s>(
+        secrets: impl Iterator<Item = &'s str>,
+        derived: &'a [(AttributePath, Data)],
+    ) -> Self {
+        let secrets = secrets.filter(|secret| secret.trim().len() >= MIN_EQUAL_BYTES);
+        Self {
+            secrets: secrets.flat_map(encodings).collect(),
+            derived,
         }
     }
 
-    fn is_in(&self, text: &str) -> bool {
-        let starts = |part: &[u8]| part.first_chunk().is_some_and(|s| self.starts.contains(s));
-        text.as_bytes().windows(START).any(starts)
-            && self.all.iter().any(|secret| text.contains(secret.as_str()))
-    }
-}
-
-impl Secrets {
-    /// Whether a text is a known secret, or holds one.
-    pub(crate) fn is_in(&self, text: &str) -> bool {
-        self.telling.is_in(text)
+    /// Returns true if a string is a secret, or contains it and the secret is long enough.
+    pub(super) fn holds(text: &str, secret: &str) -> bool {
+        text.trim() == secret || secret.len() >= MIN_INFIX_BYTES && text.contains(secret)
     }
 
-    /// The places in an object whose texts hold a known secret. A path ends at a list of simple
-    /// values, at a set, and at a map with a secret in a key.
-    pub(crate) fn repeated(&self, kind: &Type, object: &Data) -> Vec<AttributePath> {
-        let mut found = Vec::new();
-        if !self.telling.all.is_empty() {
-            self.find(kind, object, &AttributePath::default(), &mut found);
-        }
-        found
+    /// Returns true if a string holds one of the secrets.
+    pub(super) fn is_in(&self, text: &str) -> bool {
+        self.secrets.iter().any(|secret| Self::holds(text, secret))
     }
 
-    /// Adds the places in an object whose texts hold a known secret to those that are known to be
-    /// sensitive. No path names a secret key: it ends at the map.
-    pub(crate) fn add_repeated(&self, to: &mut Vec<AttributePath>, kind: &Type, object: &Data) {
-        for AttributePath(steps) in to.iter_mut() {
-            let is_secret = |step: &PathStep| name(step).is_some_and(|name| self.is_in(name));
+    /// Adds the paths at which an object repeats a secret to `paths`, and removes those that
+    /// another one covers. A path ends at a list of scalars, at a set, and at a map with a secret
+    /// in a key.
+    pub(super) fn add_matches(&self, block: &Block, object: &Data, paths: &mut Vec<AttributePath>) {
+        for AttributePath(steps) in paths.iter_mut() {
+            let is_secret = |step: &PathStep| name(step).is_some_and(|name| self.is_in_key(name));
             if let Some(at) = steps.iter().skip(1).position(is_secret) {
                 steps.truncate(at + 1);
             }
         }
-        for path in self.repeated(kind, object) {
-            if !to.iter().any(|known| leads_to(known, &path)) {
-                to.retain(|known| !leads_to(&path, known));
-                to.push(path);
+        let mut found = Vec::new();
+        if !self.secrets.is_empty() || !self.derived.is_empty() {
+            let top = AttributePath::default();
+            self.find(&block.implied_type(), object, &top, &mut found);
+            let by_schema = sensitive(block, object);
+            found.retain(|path| !by_schema.iter().any(|known| leads_to(known, path)));
+        }
+        for path in std::mem::take(paths).into_iter().chain(found) {
+            if !paths.iter().any(|known| leads_to(known, &path)) {
+                paths.retain(|known| !leads_to(&path, known));
+                paths.push(path);
             }
         }
-        to.sort();
-        to.dedup();
+        paths.sort();
+    }
+
+    /// Returns true if a key holds a long secret. Short words are too common as keys.
+    fn is_in_key(&self, key: &str) -> bool {
+        key.len() >= MIN_INFIX_BYTES && self.is_in(key)
+    }
+
+    /// Returns true if a value is a copy of a derived one below another attribute.
+    fn is_copy(&self, value: &Data, at: &AttributePath) -> bool {
+        self.derived.iter().any(|(path, derived)| {
+            let mut steps = path.0.iter().zip(&at.0).skip(1);
+            at.0.len() > 1
+                && path.0.len() == at.0.len()
+                && derived == value
+                && steps.all(|(one, other)| is_same_step(one, other))
+        })
     }
 
     fn find(&self, kind: &Type, value: &Data, at: &AttributePath, found: &mut Vec<AttributePath>) {
         match value {
             Data::String(text) if self.is_in(text) => found.push(at.clone()),
+            Data::String(_) | Data::Number(_) | Data::Bool(_) if self.is_copy(value, at) => {
+                found.push(at.clone());
+            }
             Data::Dynamic(kind, inner) => self.find(kind, inner, at, found),
             Data::List(items) => {
                 let mut inside = Vec::new();
@@ -87,7 +107,8 @@ impl Secrets {
                 found.append(&mut inside);
             }
             Data::Map(entries)
-                if !matches!(kind, Type::Object(..)) && entries.keys().any(|k| self.is_in(k)) =>
+                if !matches!(kind, Type::Object(..))
+                    && entries.keys().any(|k| self.is_in_key(k)) =>
             {
                 found.push(at.clone());
             }
@@ -107,11 +128,15 @@ impl Secrets {
     }
 }
 
-/// Whether a path is another one, or leads to it. Whether a name is an attribute or a key is no
-/// difference: the specification does not tell them apart.
+/// Returns true if `other` begins with `path`.
 fn leads_to(path: &AttributePath, other: &AttributePath) -> bool {
-    let same = |(a, b): (&PathStep, &PathStep)| a == b || name(a).is_some() && name(a) == name(b);
-    path.0.len() <= other.0.len() && path.0.iter().zip(&other.0).all(same)
+    let mut steps = path.0.iter().zip(&other.0);
+    path.0.len() <= other.0.len() && steps.all(|(one, other)| is_same_step(one, other))
+}
+
+/// Compares two steps. An attribute equals a key of the same name, as it does in CUE.
+fn is_same_step(one: &PathStep, other: &PathStep) -> bool {
+    one == other || name(one).is_some() && name(one) == name(other)
 }
 
 fn name(step: &PathStep) -> Option<&str> {
@@ -121,7 +146,7 @@ fn name(step: &PathStep) -> Option<&str> {
     }
 }
 
-/// The type of an element of a list, set or tuple.
+/// Returns the type of an element of a list, set or tuple.
 fn element(kind: &Type, index: usize) -> &Type {
     match kind {
         Type::List(kind) | Type::Set(kind) => kind,

@@ -12,6 +12,8 @@ use args::{Command, Global, Parsed, Plugin, Refusal};
 use context::Context;
 use exit::{Code, Failure};
 use screen::Screen;
+use tracing::field::Field;
+use tracing_subscriber::fmt::format::{Writer, debug_fn};
 use tracing_subscriber::prelude::*;
 
 /// Runs the command line of this process and returns its exit code.
@@ -38,11 +40,25 @@ fn trace() {
         .with_env_filter(tracing_subscriber::EnvFilter::new(format!(
             "h2=off,{filter}"
         )))
+        .fmt_fields(debug_fn(write_field).delimited(" "))
         .with_writer(std::io::stderr)
         .with_ansi(outside::stderr_is_terminal() && outside::variable("NO_COLOR").is_none())
         .finish()
         .with(without_sdk)
         .init();
+}
+
+/// Writes one field of a log line, with secrets masked and without escape sequences.
+fn write_field(
+    out: &mut Writer<'_>,
+    field: &Field,
+    value: &dyn std::fmt::Debug,
+) -> std::fmt::Result {
+    let text = pravo_actors::mask_log(&format!("{value:?}")).replace('\x1b', "\\x1b");
+    match field.name() {
+        "message" => write!(out, "{text}"),
+        name => write!(out, "{name}={text}"),
+    }
 }
 
 fn dispatch(screen: Screen, arguments: &[String]) -> u8 {

@@ -43,6 +43,6 @@ pub use pravo_state::Mode;
 pub use saved::{Cache, Remembered};
 pub use settings::{Age, Settings, StateLocation};
 pub use specification::{
-    Environment, Given, Judgement, LoadOptions, Recorded, Showing, Specification, arguments,
-    export, foreign_references, function_schema, judge, load_rules,
+    Environment, Given, Judgement, LoadOptions, Marked, Marks, Recorded, SensitiveInputs, Showing,
+    Specification, arguments, export, foreign_references, function_schema, judge, load_rules,
 };

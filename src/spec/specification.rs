@@ -24,6 +24,7 @@ pub use environment::Environment;
 pub use foreign::foreign_references;
 pub use policy::{Judgement, judge, load_rules};
 pub use query::{Given, export};
+pub use secrets::{Marked, Marks, SensitiveInputs};
 pub use show::Showing;
 pub(crate) use transient::secrets;
 pub use transient::{arguments, function_schema};

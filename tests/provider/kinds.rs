@@ -151,7 +151,11 @@ pub(crate) fn offer(newer: bool, rule: &Rule) -> Offer {
             attribute.sensitive |= rule.sensitive.contains(&attribute.name);
         }
     }
-    let mut lookup = BTreeMap::from([("test_lookup".to_owned(), lookup())]);
+    let mut lookup = lookup();
+    for attribute in &mut lookup.block.attributes {
+        attribute.sensitive |= rule.sensitive.contains(&attribute.name);
+    }
+    let mut lookup = BTreeMap::from([("test_lookup".to_owned(), lookup)]);
     let can = |name: &str| rule.can.iter().any(|own| own == name);
     if can("functions_only") {
         resources.clear();

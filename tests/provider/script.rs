@@ -28,6 +28,8 @@ pub(crate) struct Rule {
     pub(crate) until_stop: bool,
     /// Writes more than any pipe holds to all places that a plugin can write to.
     pub(crate) chatter: bool,
+    /// Writes this line to the log.
+    pub(crate) log: Option<String>,
     /// Ends the process with this message.
     pub(crate) die: Option<String>,
     /// Breaks the connection while the process lives.
@@ -57,7 +59,7 @@ pub(crate) struct Rule {
     /// What the plugin can do besides the basic calls: `plan_destroy`, `schema_optional`, `meta`.
     /// With `functions_only` it has no types.
     pub(crate) can: Vec<String>,
-    /// Further attributes of a `test_thing` that its schema calls sensitive.
+    /// Further attributes of a `test_thing` or `test_lookup` that its schema calls sensitive.
     pub(crate) sensitive: Vec<String>,
     /// The version of the schema of a `test_thing`.
     pub(crate) version: i64,

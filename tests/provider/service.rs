@@ -46,6 +46,9 @@ impl Service {
         if rule.chatter {
             chatter().await;
         }
+        if let Some(line) = &rule.log {
+            eprintln!("[DEBUG] {line}");
+        }
         if let Some(message) = &rule.die {
             eprintln!("{message}");
             std::process::exit(2);

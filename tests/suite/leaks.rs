@@ -1,7 +1,9 @@
 //! Secrets of a whole life of a root: they stand in no text, no log and no file that others can
 //! read.
 
+use super::estate::Estate;
 use super::world::{PRAVO, World, text};
+use serde_json::json;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -169,4 +171,45 @@ fn secrets_stand_in_no_text_no_log_and_no_readable_file() {
             assert!(!text.contains(secret), "{} after {words}", file.display());
         }
     }
+}
+
+#[test]
+fn derived_and_decoded_secrets_are_masked_in_plugin_logs_and_messages() {
+    let mut estate = Estate::new(
+        "6",
+        "pass: pravo.#SecretEnv & {name: \"PASS\"}\n\
+         a: $test.#Resource.test_thing & {name: \"a\", token: \"hush-token\", \
+         secret: strings.ToUpper(pass.value)}",
+    );
+    let main = estate.world.read("main.cue");
+    let main = main.replacen("import", "import \"strings\"\nimport", 1);
+    estate.world.write("main.cue", main);
+    let said = "saw hush-pass, HUSH-PASS, aHVzaC1wYXNz and hush-token in a";
+    estate.rules = json!([{"call": "plan", "log": said, "error": said}]);
+    let mut plan = estate.command(&["plan"]);
+    plan.env("PASS", "hush-pass").env("PRAVO_LOG", "debug");
+    let told = text(&plan.output().unwrap().stderr);
+    let masked = "saw (sensitive), (sensitive), (sensitive) and (sensitive) in a";
+    assert!(told.matches(masked).count() >= 2, "{told}");
+    assert!(!told.to_lowercase().contains("hush"), "{told}");
+}
+
+#[test]
+fn an_answer_is_searched_only_for_the_secrets_of_its_resource_and_provider() {
+    let mut estate = Estate::new(
+        "6",
+        "$own: test.#Provider & {endpoint: \"there\", token: \"provider-token\"}\n\
+         a: $own.#Resource.test_thing & {name: \"a\"}\n\
+         b: $test.#Resource.test_thing & {name: \"b\", token: \"resource-token\"}\n\
+         c: $test.#Resource.test_thing & {name: \"c\", note: a.mode}\n\
+         d: $test.#Resource.test_thing & {name: \"d\"}",
+    );
+    let mode = "provider-token, resource-token";
+    estate.rules = json!([{"call": "apply", "set": {"mode": mode}}]);
+    estate.apply();
+    let marked = |name: &str| estate.record(name).unwrap()["sensitive"].clone();
+    assert_eq!(marked("a"), json!(["mode"]));
+    assert_eq!(marked("b"), json!(["mode", "token"]));
+    assert_eq!(marked("c"), json!(["mode", "note"]));
+    assert_eq!(marked("d"), json!(null));
 }

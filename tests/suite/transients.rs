@@ -73,10 +73,43 @@ fn an_ephemeral_resource_is_renewed_until_it_is_closed() {
 
 #[test]
 fn an_ephemeral_resource_is_closed_after_an_error() {
-    let estate = estate(&[json!({"call": "apply", "error": format!("no {SECRET} here")})]);
+    let estate = estate(&[
+        json!({"call": "apply", "error": format!("no {SECRET} here")}),
+        json!({"call": "schema", "sensitive": ["answer"]}),
+    ]);
+    estate.ok(&["init"]);
     let told = estate.fail();
     assert!(told.contains("no (sensitive) here"), "{told}");
     assert_eq!(opened(&estate), 2);
+}
+
+#[test]
+fn a_plain_ephemeral_result_is_shown_in_messages_but_not_logged() {
+    let said = format!("no {SECRET} here");
+    let estate = estate(&[json!({"call": "plan", "error": said, "log": format!("got {SECRET}")})]);
+    let mut plan = estate.command(&["plan"]);
+    let told = text(&plan.env("PRAVO_LOG", "debug").output().unwrap().stderr);
+    assert!(told.contains(&said), "{told}");
+    assert!(told.contains("got (sensitive)"), "{told}");
+}
+
+#[test]
+fn a_function_result_is_secret_only_if_an_argument_is() {
+    let call = |first: &str| {
+        format!(
+            "pass: pravo.#SecretEnv & {{name: \"PASS\"}}\n\
+             $safe: test.#Provider & {{endpoint: \"there\", token: pass.value}}\n\
+             j: $safe.#Function.join & {{first: {first}}}\n\
+             a: $test.#Resource.test_thing & {{name: j.result}}"
+        )
+    };
+    let estate = Estate::new("6", &call("\"x\""));
+    estate.ok(&["validate"]);
+    for secret in ["pass.value", "$safe.token", "\"a \\(pass.value)\""] {
+        estate.declare(&call(secret));
+        let told = estate.ends(6, "validate");
+        assert!(told.contains("would record the value of pass"), "{told}");
+    }
 }
 
 #[test]

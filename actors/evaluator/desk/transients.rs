@@ -4,7 +4,7 @@
 use super::{Desk, ProviderNow};
 use crate::estate::transients::{Reader, What};
 use pravo_spec::SpecErrors;
-use pravo_state::{Attribute, AttributeKind, AttributePath, Block, Data, Nesting, PathStep};
+use pravo_state::{AttributePath, Block, Data, Nesting, PathStep};
 use std::sync::Arc;
 
 /// What became of a transient in this run.
@@ -59,6 +59,7 @@ impl Desk {
         self.fill_addresses(&passing.decl.dependencies)?;
         let config = self.spec.desired(passing.address(), &typed.schema);
         let config = self.discreet(config)?;
+        self.note_transient_config(passing.address(), &typed.block, &config)?;
         let provider = key.map(|key| self.provider(key)).transpose()?;
         let is_known = provider.as_ref().is_none_or(ProviderNow::is_known);
         if is_known && config.is_wholly_known() {
@@ -68,25 +69,11 @@ impl Desk {
         Ok(None)
     }
 
-    /// Puts the value of a transient at its address. What an ephemeral resource gives is a secret.
+    /// Puts the value of a transient at its address.
     pub(crate) fn give(&mut self, place: usize, value: &Data) -> Result<(), SpecErrors> {
         let estate = Arc::clone(&self.estate);
         if let What::Ephemeral(_, typed) = &estate.transients.list[place].what {
-            let block = &typed.schema.block;
-            self.hidden.take(block, value);
-            // A number that nobody calls sensitive gives nothing away, but would blacken every text
-            // with a number.
-            let is_given =
-                |a: &&Attribute| !a.computed && matches!(a.kind, AttributeKind::Value(_));
-            let given = block.attributes.iter().filter(is_given);
-            let mut made = value.clone();
-            if let Data::Map(entries) = &mut made {
-                for attribute in given {
-                    entries.remove(&attribute.name);
-                }
-            }
-            texts(&made, &mut |text| self.hidden.all(text));
-            self.secrets = None;
+            self.learn_ephemeral(&typed.block, value);
         }
         self.pass(place, Passing::Given, value)
     }
@@ -126,14 +113,6 @@ impl Desk {
         }
     }
 
-    /// Keeps a value out of all texts from now on.
-    pub(super) fn hide(&mut self, value: &Data) {
-        self.hidden.all(value);
-        if let Some(secrets) = &mut self.secrets {
-            Arc::make_mut(secrets).all(value);
-        }
-    }
-
     /// An answer of the specification whose errors quote no secret that the run knows.
     pub(super) fn discreet<T>(&mut self, answer: Result<T, SpecErrors>) -> Result<T, SpecErrors> {
         answer.map_err(|errors| self.secrets().mask_errors(errors))
@@ -149,22 +128,9 @@ impl Desk {
         let hidden = self.spec.provider_secrets(key);
         let mut config = config.clone();
         for AttributePath(path) in self.discreet(hidden)? {
-            if let Some(value) = take_out(block, &mut config, &path) {
-                self.hide(&value);
-            }
+            take_out(block, &mut config, &path);
         }
         Ok(config)
-    }
-}
-
-/// Finds every text in a value.
-fn texts(value: &Data, found: &mut dyn FnMut(&Data)) {
-    match value {
-        Data::String(_) => found(value),
-        Data::List(items) => items.iter().for_each(|item| texts(item, found)),
-        Data::Map(entries) => entries.values().for_each(|entry| texts(entry, found)),
-        Data::Dynamic(_, inner) => texts(inner, found),
-        Data::Null | Data::Bool(_) | Data::Number(_) | Data::Unknown => {}
     }
 }
 
@@ -207,7 +173,8 @@ fn take_out(block: &Block, object: &mut Data, path: &[PathStep]) -> Option<Data>
 mod tests {
     //! Which values a configuration is without.
 
-    use super::{take_out, texts};
+    use super::take_out;
+    use crate::secrets::strings;
     use pravo_state::{AttributePath, Block, Data, NestedBlock, Nesting, json};
 
     #[test]
@@ -243,9 +210,7 @@ mod tests {
             let mut data: Data = json::from_plain(&object).unwrap();
             let AttributePath(steps) = AttributePath::parse(path).unwrap();
             let taken = take_out(&block, &mut data, &steps).unwrap();
-            let mut found = 0;
-            texts(&taken, &mut |_| found += 1);
-            assert!(found > 0, "{path}");
+            assert!(!strings(&taken).is_empty(), "{path}");
             assert_eq!(json::to_plain(&data).unwrap().to_string(), left, "{path}");
         }
     }

@@ -1,70 +1,55 @@
-//! Which parts of a plan nobody may read, although their schemas do not say so.
+//! Marks the parts of a plan that are sensitive although their schemas do not say so.
 
-use crate::evaluator::{FindSecrets, KnownSecrets};
+use crate::evaluator::{CheckLabels, FindSecrets, KnownSecrets};
+use crate::known::Known;
 use crate::run::RunError;
-use crate::secrets::Secrets;
+use crate::secrets::{NodeSecrets, Secrets, recorded_paths};
 use crate::world::World;
 use pravo_plan::{Change, Path};
 use pravo_state::Record;
 
-/// The parts of an object that its record names as sensitive.
+/// Returns the parts of an object that its record names as sensitive.
 pub(super) fn recorded(record: Option<&Record>) -> Vec<Path> {
-    let paths = record
-        .into_iter()
-        .flat_map(|record| &record.extras.sensitive);
-    paths.filter_map(|text| Path::parse(text)).collect()
+    record.map(recorded_paths).unwrap_or_default()
 }
 
 /// Marks what is made from sensitive values, in the objects as they are and as they will be.
 pub(in crate::planner) async fn mark(
     world: &World,
+    records: &Known,
     changes: &mut [Change],
 ) -> Result<(), RunError> {
-    let has_secrets = !world.estate.secrets.is_empty() || !world.estate.with_secrets.is_empty();
-    let wanted = changes.iter_mut().filter(|c| has_secrets && !c.removed);
-    let mut wanted: Vec<&mut Change> = wanted.collect();
-    if !wanted.is_empty() {
-        let addresses = wanted.iter().map(|change| change.address.clone()).collect();
-        let found = world.evaluator.send(FindSecrets(addresses)).await;
-        let found = found.map_err(|_| ended())?;
-        for (change, paths) in wanted.iter_mut().zip(found?) {
-            change.extras.sensitive = paths;
-        }
-    }
-    mark_repeated(world, changes).await
-}
-
-/// Marks what repeats a known secret: a provider may return it under another name.
-async fn mark_repeated(world: &World, changes: &mut [Change]) -> Result<(), RunError> {
-    if changes.is_empty() {
-        return Ok(());
-    }
-    let known = world.evaluator.send(KnownSecrets).await;
-    let mut secrets = Secrets::clone(&*known.map_err(|_| ended())?);
-    // The evaluator knows nothing of objects that are declared no more.
-    for change in changes.iter().filter(|change| change.removed) {
-        if let Some(object) = &change.before {
-            secrets.take(&change.schema, object);
-        }
-    }
-    if secrets.is_empty() {
-        return Ok(());
-    }
+    let declared = changes.iter().filter(|change| !change.removed);
+    let addresses = declared.map(|change| change.address.clone()).collect();
+    world.evaluate(CheckLabels(addresses)).await??;
     for change in changes {
-        let kind = change.schema.implied_type();
-        if let Some(object) = &change.before {
-            secrets.add_repeated(&mut change.extras.sensitive_before, &kind, object);
+        let asked = FindSecrets(change.address.clone(), change.provider.clone());
+        let given = world.evaluate(asked).await?;
+        let block = &change.schema;
+        let mut recorded = NodeSecrets::default();
+        if let (Some(record), Some(object)) = (records.get(&change.address), &change.before)
+            && (!record.extras.sensitive.is_empty() || Secrets::are_in(block))
+        {
+            recorded = NodeSecrets::of_record(block, record, object);
+            let paths = &mut change.extras.sensitive_before;
+            recorded.mark(&given.provider, block, object, paths);
         }
-        if let Some(object) = &change.after {
-            secrets.add_repeated(&mut change.extras.sensitive, &kind, object);
+        if let Some(object) = &change.after
+            && (given.node.is_some() || !change.extras.sensitive_before.is_empty())
+        {
+            let mut paths = Vec::new();
+            let secrets = given.node.as_deref().unwrap_or(&recorded);
+            secrets.mark(&given.provider, block, object, &mut paths);
+            if !paths.is_empty() {
+                change.extras.sensitive = paths;
+            }
         }
-        for id in &mut change.extras.deposed {
-            id.take_if(|id| secrets.is_in(id));
+        if !change.extras.deposed.is_empty() {
+            let secrets = world.evaluate(KnownSecrets).await?;
+            for id in &mut change.extras.deposed {
+                id.take_if(|id| secrets.is_in(id));
+            }
         }
     }
     Ok(())
-}
-
-fn ended() -> RunError {
-    RunError::failed("the evaluator ended")
 }

@@ -99,7 +99,7 @@ impl Walk<'_> {
             Ok(Planned::Entry(entry)) => {
                 let (change, _) = gather::declared_change(&estate, &self.findings, place, *entry);
                 let mut changes = [change];
-                gather::mark(self.world, &mut changes).await?;
+                gather::mark(self.world, &self.findings.records, &mut changes).await?;
                 let [change] = changes;
                 Ok(Some(Box::new(change)))
             }

@@ -4,8 +4,8 @@ use super::schemas::Schemas;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_actors::Secrets;
-use pravo_spec::{NodeDecl, Showing, Specification};
+use pravo_actors::{Secrets, marked_paths};
+use pravo_spec::{Marked, NodeDecl, Showing, Specification};
 use pravo_state::{Address, Data, Record, Schema, json};
 use pravo_store::State;
 use std::collections::HashMap;
@@ -24,8 +24,10 @@ pub(super) fn run(context: &Context, arguments: &args::Eval) -> Result<Code, Fai
         all: arguments.all,
         json: context.global.json,
     };
-    let (mut specification, secrets) = fill(context, specification, &state)?;
-    let texts = specification.show(&arguments.expressions, showing);
+    let mut marks = HashMap::new();
+    let (mut specification, secrets) = fill(context, specification, &state, &mut marks)?;
+    let marks = |address: &Address| marks.get(address).cloned();
+    let texts = specification.show_marked(&arguments.expressions, showing, &marks);
     let texts = texts.map_err(|errors| secrets.mask_errors(errors))?;
     context.screen.result(&if showing.json && texts.len() > 1 {
         one_document(&texts)?
@@ -46,11 +48,13 @@ fn one_document(texts: &[String]) -> Result<String, Failure> {
 }
 
 /// Puts what is recorded at the addresses of the nodes, and tells what their schemas keep secret.
-/// Answers the recorded secrets too, which no error may quote.
+/// Returns the recorded secrets too, which no error may quote, and adds the parts that records mark
+/// as sensitive to `marks`.
 fn fill(
     context: &Context,
     specification: Specification,
     state: &State,
+    marks: &mut HashMap<Address, Marked>,
 ) -> Result<(Specification, Secrets), Failure> {
     let records = context.wait(state.records())?;
     let mut schemas = Schemas::default();
@@ -65,6 +69,11 @@ fn fill(
         let data = recorded(record, declared.get(address).map(Arc::as_ref), schema)?;
         secrets.take(&schema.block, &data);
         secrets.take_recorded(record, &data);
+        let marked = Marked {
+            paths: marked_paths(&schema.block, record, &data).into(),
+            is_complete: false,
+        };
+        marks.insert(address.clone(), marked);
         Some((schema.clone(), data))
     });
     let mut filled = filled.map_err(|errors| secrets.mask_errors(errors))?;

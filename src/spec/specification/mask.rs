@@ -1,12 +1,12 @@
 //! What is left out of a value, or masked in it, before a person sees it.
 
-use super::{Showing, Specification};
+use super::{Marks, Showing, Specification};
 use crate::view::{Path, Shape, View};
 use pravo_cue::eval::altered::Instead;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Attribute, AttributeKind, Block};
+use pravo_state::{Attribute, AttributeKind, Block, PathStep};
 
 /// What stands in a value for something sensitive; no text of a specification is likely to be it.
 pub(super) const MASK: &str = "\u{1}sensitive\u{1}";
@@ -17,7 +17,13 @@ pub(super) const PRINTED_MASK: &str = "\"\\u0001sensitive\\u0001\"";
 impl Specification {
     /// A value without provider structs, if it is the whole one, and with masks over what is
     /// sensitive below it.
-    pub(super) fn for_show(&mut self, value: Val, whole: bool, showing: Showing) -> Val {
+    pub(super) fn for_show(
+        &mut self,
+        value: Val,
+        whole: bool,
+        showing: Showing,
+        marks: &Marks<'_>,
+    ) -> Val {
         let Data::Vertex(v) = value.data else {
             return value;
         };
@@ -36,7 +42,7 @@ impl Specification {
         let stands_there = self.view.vertex(&at).map(|at| self.view.ev.deref(at));
         if !showing.json && stands_there == Some(self.view.ev.deref(v)) {
             let mask = Instead::Value(self.view.ev.new_string(MASK));
-            for path in self.hidden(&at) {
+            for path in self.hidden(&at, marks) {
                 add(path, mask);
             }
         }
@@ -48,7 +54,7 @@ impl Specification {
 
     /// The paths of everything below a path that nobody may read: attributes and outputs that are
     /// sensitive, and what is made from such attributes.
-    fn hidden(&mut self, at: &[Label]) -> Vec<Path> {
+    fn hidden(&mut self, at: &[Label], marks: &Marks<'_>) -> Vec<Path> {
         let mut hidden = self.sensitive_paths(at);
         let outputs = self.outputs.iter().zip(&self.output_paths);
         let outputs = outputs.filter(|(output, _)| output.sensitive);
@@ -57,11 +63,12 @@ impl Specification {
             path.push(self.view.ev.string_label("value"));
             hidden.push(path);
         }
-        let mut made = self.secret_parts(None, at);
+        let mut made = self.derived_paths(None, at, marks);
         for number in 0..self.nodes.len() {
             let path = self.links[number].path.clone();
             if path.starts_with(at) || at.starts_with(&path) {
-                made.extend(self.secret_parts(Some(number), &path));
+                made.extend(self.derived_paths(Some(number), &path, marks));
+                made.extend(self.marked_paths(number, marks));
             }
         }
         // What is not concrete is hidden too: it prints its parts, and one may be a recorded value.
@@ -70,6 +77,23 @@ impl Specification {
         // One mask covers what lies below it.
         hidden.dedup_by(|below, above| below.starts_with(above));
         hidden
+    }
+
+    /// Returns the marked parts of a node that have a value in the specification.
+    fn marked_paths(&mut self, number: usize, marks: &Marks<'_>) -> Vec<Path> {
+        let marked = marks(&self.nodes[number].address).unwrap_or_default();
+        let mut found = Vec::new();
+        for steps in marked.paths.iter() {
+            let mut path = self.links[number].path.clone();
+            path.extend(steps.0.iter().map(|step| match step {
+                PathStep::Attribute(name) | PathStep::Key(name) => self.view.ev.string_label(name),
+                PathStep::Index(index) => Label::index_of(*index),
+            }));
+            if self.view.exists(&path) {
+                found.push(path);
+            }
+        }
+        found
     }
 
     /// The paths of sensitive values at nodes below a path, or at the one it leads into.

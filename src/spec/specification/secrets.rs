@@ -1,27 +1,51 @@
-//! Which parts of a node are made of what another node keeps secret.
+//! Follows the flow of values to find the parts of a node that are made from secrets.
+
+mod inputs;
+
+pub use inputs::{Marked, Marks, SensitiveInputs};
 
 use super::{Specification, secret};
-use crate::SpecErrors;
-use crate::graph::Hit;
+use crate::graph::{Hit, References};
 use crate::view::Path;
+use crate::{SpecErrors, Transient};
 use pravo_cue::eval::label::{Label, LabelKind};
+use pravo_cue::eval::vertex::VId;
 use pravo_state::{Address, AttributePath, PathStep};
 use std::collections::HashSet;
 
-/// Whether something that is read is what is looked for.
+/// Returns true if a read is of the kind that a search looks for.
 pub(super) type Test<'a> = dyn Fn(&Specification, &Hit<Label>) -> bool + 'a;
 
+/// Tells a search how to go on after it has seen a read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Next {
+    /// End the search with this read.
+    Stop,
+    /// Go on with what the read value is made from.
+    Follow,
+    /// Ignore what the read value is made from.
+    Skip,
+}
+
+/// Looks at each read of a search.
+pub(super) type Visit<'a> = dyn FnMut(&Specification, &Hit<Label>) -> Next + 'a;
+
+fn stop_at<'a>(test: &'a Test<'_>) -> impl FnMut(&Specification, &Hit<Label>) -> Next + 'a {
+    move |spec, hit| {
+        if test(spec, hit) {
+            Next::Stop
+        } else {
+            Next::Follow
+        }
+    }
+}
+
 impl Specification {
-    /// The parts of a node's configuration whose values flow from a sensitive attribute of another
-    /// node, such as a text with a password in it. Types that were never told ([`Self::know`]) are
-    /// taken for types without secrets.
+    /// Returns the parts of a node's configuration that are made from a sensitive attribute, such
+    /// as a string with a password in it. A type whose schema was never given ([`Self::know`]) is
+    /// assumed to have no sensitive attribute.
     pub fn secrets(&mut self, address: &Address) -> Vec<AttributePath> {
-        let Some(number) = self.numbers.get(address).copied() else {
-            return Vec::new();
-        };
-        let top = self.links[number].path.clone();
-        let parts = self.secret_parts(Some(number), &top);
-        self.below(&top, parts.into_iter())
+        self.sensitive_inputs(address, &|_| None).paths
     }
 
     /// Paths below another, as paths of attributes.
@@ -36,20 +60,23 @@ impl Specification {
         found
     }
 
-    /// The innermost values at and below a path that flow from a sensitive attribute of a node:
-    /// those inside this node, or those outside of all nodes.
-    pub(super) fn secret_parts(&mut self, node: Option<usize>, top: &[Label]) -> Vec<Path> {
-        let parts = self.parts_from(node, top, &Self::is_secret);
-        parts.into_iter().map(|(path, _)| path).collect()
-    }
-
-    /// The innermost values at and below a path that flow from something that a test names, each
-    /// with that.
+    /// Returns the innermost values at and below a path that are made from a read that passes the
+    /// test, each with that read. It looks inside `node`, or outside of all nodes for `None`.
     pub(super) fn parts_from(
         &mut self,
         node: Option<usize>,
         top: &[Label],
         test: &Test<'_>,
+    ) -> Vec<(Path, Hit<Label>)> {
+        self.find_parts(node, top, &mut stop_at(test))
+    }
+
+    /// Does [`Self::parts_from`] for the reads at which `visit` stops.
+    pub(super) fn find_parts(
+        &mut self,
+        node: Option<usize>,
+        top: &[Label],
+        visit: &mut Visit<'_>,
     ) -> Vec<(Path, Hit<Label>)> {
         let mut found = Vec::new();
         let mut stack = vec![top.to_vec()];
@@ -60,7 +87,7 @@ impl Specification {
             // Nothing flows into the package itself, but much into what it holds.
             let source = match &path[..] {
                 [] => None,
-                path => match self.source(node, path, test) {
+                path => match self.search_path(node, path, visit) {
                     Some(source) => Some(source),
                     None => continue,
                 },
@@ -75,55 +102,120 @@ impl Specification {
         found
     }
 
-    /// Whether a value of a node is made of what another keeps secret, directly or through other
-    /// nodes.
+    /// Returns true if a value is made from a sensitive one, directly or through other nodes.
     pub(super) fn flows_from_secret(&mut self, node: Option<usize>, path: &[Label]) -> bool {
         self.source(node, path, &Self::is_secret).is_some()
     }
 
-    /// What a value of a node is made of, directly or through others, and a test names.
+    /// Returns a read that passes the test and that a value is made from, directly or indirectly.
     pub(super) fn source(
         &mut self,
         node: Option<usize>,
         path: &[Label],
         test: &Test<'_>,
     ) -> Option<Hit<Label>> {
-        let hits = self.graph.sources(path, &mut self.view);
-        self.among(node, hits, test)
+        self.search_path(node, path, &mut stop_at(test))
     }
 
-    /// The first of these parts of nodes, or of what they are made of, that a test names. What a
-    /// node reads of itself counts only by what it is made of.
-    fn among(
+    /// Visits the reads that the value at a path is made from.
+    pub(super) fn search_path(
+        &mut self,
+        node: Option<usize>,
+        path: &[Label],
+        visit: &mut Visit<'_>,
+    ) -> Option<Hit<Label>> {
+        let hits = match node {
+            Some(node) if self.links[node].path == path => self.inputs_of(node),
+            _ => self.sources(path),
+        };
+        self.search(node, hits, visit)
+    }
+
+    /// Visits the reads that the last label of a path is computed from.
+    pub(super) fn search_label(
+        &mut self,
+        node: Option<usize>,
+        path: &[Label],
+        visit: &mut Visit<'_>,
+    ) -> Option<Hit<Label>> {
+        let references = self.view.labels_from(path);
+        let hits = self.graph.sources_of(references, &mut self.view);
+        self.search(node, hits, visit)
+    }
+
+    /// Visits reads of `node` and the reads that their values are made from, until `visit` stops.
+    fn search(
         &mut self,
         node: Option<usize>,
         hits: Vec<Hit<Label>>,
-        test: &Test<'_>,
+        visit: &mut Visit<'_>,
     ) -> Option<Hit<Label>> {
         let mut seen = HashSet::new();
         let mut stack = vec![(node, hits)];
-        while let Some((node, hits)) = stack.pop() {
+        while let Some((reader, hits)) = stack.pop() {
             for hit in hits {
-                let own = Some(hit.node) == node;
-                let whole = hit.rest.is_empty() || hit.node >= self.nodes.len();
-                if (own && whole)
-                    || hit.node >= self.links.len()
-                    || !seen.insert((hit.clone(), own))
-                {
+                let is_whole = hit.rest.is_empty() || self.is_call(hit.node);
+                let names_itself = is_whole && Some(hit.node) == reader;
+                if names_itself || hit.node >= self.links.len() || !seen.insert(hit.clone()) {
                     continue;
                 }
-                if !own && test(self, &hit) {
-                    return Some(hit);
+                match visit(self, &hit) {
+                    Next::Stop => return Some(hit),
+                    Next::Skip => continue,
+                    Next::Follow => {}
                 }
-                let mut path = self.links[hit.node].path.clone();
-                // What a transient answers is made of all that it is given.
-                if hit.node < self.nodes.len() {
-                    path.extend_from_slice(&hit.rest);
-                }
-                stack.push((Some(hit.node), self.graph.sources(&path, &mut self.view)));
+                // The result of a function is made from all of its arguments.
+                let sources = if is_whole {
+                    self.inputs_of(hit.node)
+                } else {
+                    let path = self.path_of_hit(&hit);
+                    self.sources(&path)
+                };
+                stack.push((Some(hit.node), sources));
             }
         }
         None
+    }
+
+    /// Returns the reads that the value at a path is made from. A part of a struct or list that is
+    /// taken from elsewhere as a whole has no reference of its own, so that counts too.
+    fn sources(&mut self, path: &[Label]) -> Vec<Hit<Label>> {
+        let mut hits = self.graph.sources(path, &mut self.view);
+        let mut inherited = self.view.inherited(path, 0);
+        inherited.retain(|reference| self.view.vertex(&reference.path).is_some());
+        let inherited = self.graph.sources_of(inherited, &mut self.view);
+        hits.extend(inherited.into_iter().filter(|hit| !hit.by_provider));
+        hits
+    }
+
+    /// Returns what the fields of a node or transient are made from. The configuration of the
+    /// provider that it is built from does not count, unless a field reads it.
+    fn inputs_of(&mut self, number: usize) -> Vec<Hit<Label>> {
+        let top = self.links[number].path.clone();
+        let mut hits = self.graph.sources(&top, &mut self.view);
+        if !hits.iter().any(|hit| hit.by_provider) {
+            return hits;
+        }
+        hits.retain(|hit| !hit.by_provider);
+        let fields = self.view.vertex(&top).map(|v| self.view.children(v));
+        for field in fields.unwrap_or_default() {
+            let label = self.view.ev.label(field);
+            if self.view.position(field).is_some() && !self.view.label(label).starts_with('$') {
+                let path = [&top[..], &[label]].concat();
+                hits.extend(self.graph.sources(&path, &mut self.view));
+            }
+        }
+        hits
+    }
+
+    fn is_call(&self, number: usize) -> bool {
+        let transient = number.checked_sub(self.nodes.len());
+        let transient = transient.and_then(|place| self.transients.get(place));
+        transient.is_some_and(|transient| matches!(transient.what, Transient::Call(_)))
+    }
+
+    pub(super) fn path_of_hit(&self, hit: &Hit<Label>) -> Path {
+        [&self.links[hit.node].path[..], &hit.rest].concat()
     }
 
     /// Refuses labels that are made of what a node keeps secret: of these nodes, and of what may
@@ -153,12 +245,10 @@ impl Specification {
         };
         let position = self.view.place(first.position);
         let hits = self.graph.sources_of(references, &mut self.view);
-        let Some(secret) = self.among(None, hits, &Self::is_secret) else {
+        let Some(secret) = self.search(None, hits, &mut stop_at(&Self::is_secret)) else {
             return Ok(());
         };
-        let mut read = self.links[secret.node].path.clone();
-        read.extend_from_slice(&secret.rest);
-        let secret = self.view.text(&read);
+        let secret = self.view.text(&self.path_of_hit(&secret));
         Err(SpecErrors::at(
             format!(
                 "a label is made from {secret}, which is sensitive: labels are shown and stored as \
@@ -168,10 +258,14 @@ impl Specification {
         ))
     }
 
-    /// Whether what is read is sensitive.
-    fn is_secret(&self, hit: &Hit<Label>) -> bool {
-        if hit.node >= self.nodes.len() {
-            return self.is_hidden(hit);
+    /// Returns true if a read is of a secret variable, or of an attribute that its schema declares
+    /// sensitive.
+    pub(super) fn is_secret(&self, hit: &Hit<Label>) -> bool {
+        if let Some(place) = hit.node.checked_sub(self.nodes.len()) {
+            return match self.transients[place].what {
+                Transient::Ephemeral(_) => self.is_flagged(&self.links[hit.node].path, &hit.rest),
+                _ => self.is_hidden(hit),
+            };
         }
         let Some(block) = self.block_of(hit.node) else {
             return false;
@@ -181,7 +275,33 @@ impl Specification {
         secret::reads_sensitive(&block, &names)
     }
 
-    fn attribute_path(&self, labels: &[Label]) -> AttributePath {
+    /// Returns true if a path below `top` leads to, into or above a field that the generated
+    /// package flags with `@pravo(sensitive)`.
+    fn is_flagged(&self, top: &[Label], rest: &[Label]) -> bool {
+        let has_flag = |v: VId| {
+            let attributes = self.view.ev.attributes(v);
+            let mut flags = attributes.iter().filter(|a| a.name() == "pravo");
+            flags.any(|a| a.body().split(',').any(|flag| flag == "sensitive"))
+        };
+        let mut reached = self.view.vertex(top);
+        for label in rest {
+            reached = reached.and_then(|v| self.view.composite(v));
+            reached = reached.and_then(|v| self.view.ev.field(v, *label));
+            if reached.is_some_and(has_flag) {
+                return true;
+            }
+        }
+        let mut stack = Vec::from_iter(reached);
+        while let Some(v) = stack.pop() {
+            if has_flag(v) {
+                return true;
+            }
+            stack.extend(self.view.children(v));
+        }
+        false
+    }
+
+    pub(super) fn attribute_path(&self, labels: &[Label]) -> AttributePath {
         let step = |label: &Label| match label.kind() {
             LabelKind::Int => PathStep::Index(label.index()),
             _ => PathStep::Attribute(self.view.label(*label)),

@@ -1,0 +1,176 @@
+//! The secrets that went into one node. Only these are looked for in what its provider returns.
+
+use super::repeated::Search;
+use super::{each_secret, strings};
+use pravo_plan::decide::value_at;
+use pravo_spec::SensitiveInputs;
+use pravo_state::{AttributePath, Block, Data, PathStep, Record, sensitive};
+use std::collections::BTreeSet;
+
+/// The sensitive and the plain values that a node was given.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NodeSecrets {
+    /// The parts of the object that are made from sensitive values.
+    paths: Vec<AttributePath>,
+    /// The values of those parts.
+    derived: Vec<(AttributePath, Data)>,
+    /// The lists, sets and maps that the record marks, as it has them.
+    marked_collections: Vec<(AttributePath, Data)>,
+    secrets: BTreeSet<String>,
+    /// The strings that are shown in any case. A secret inside one of them is not looked for.
+    plain: BTreeSet<String>,
+}
+
+impl NodeSecrets {
+    /// Collects the secrets of a configuration.
+    pub(crate) fn of_config(block: &Block, config: &Data, inputs: SensitiveInputs) -> Self {
+        let mut secrets: BTreeSet<String> = BTreeSet::new();
+        for (_, value) in &inputs.values {
+            secrets.extend(strings(value));
+        }
+        let mut plain = strings_outside_secrets(block, config);
+        plain.retain(|text| !secrets.contains(text));
+        secrets.extend(inputs.origins.iter().flat_map(strings));
+        each_secret(block, config, &mut |value| secrets.extend(strings(value)));
+        Self {
+            paths: inputs.paths,
+            derived: inputs.values,
+            marked_collections: Vec::new(),
+            secrets,
+            plain,
+        }
+    }
+
+    /// Collects the secrets that a record names, for a node whose configuration is not evaluated.
+    pub(crate) fn of_record(block: &Block, record: &Record, object: &Data) -> Self {
+        let mut this = Self {
+            paths: marked_paths(block, record, object),
+            ..Self::default()
+        };
+        this.add_record(block, record, object);
+        // A record that was imported from a tfstate file has never been searched.
+        let was_searched = !record.extras.sensitive.is_empty() || this.secrets.is_empty();
+        if was_searched {
+            this.plain = strings_outside_secrets(block, object);
+            let marked = this.paths.iter().filter_map(|path| value_at(object, path));
+            for text in marked.flat_map(strings) {
+                this.plain.remove(&text);
+            }
+        }
+        this
+    }
+
+    /// Adds the secrets that went into the object earlier, which it may still hold.
+    pub(crate) fn add_record(&mut self, block: &Block, record: &Record, object: &Data) {
+        each_secret(block, object, &mut |value| {
+            self.secrets.extend(strings(value));
+        });
+        for path in marked_paths(block, record, object) {
+            match value_at(object, &path) {
+                Some(value) if is_collection(value) => {
+                    self.marked_collections.push((path, value.clone()));
+                }
+                Some(value) => self.secrets.extend(strings(value)),
+                None => {}
+            }
+        }
+    }
+
+    /// Adds the secrets of another set, but not its plain values.
+    pub(crate) fn add_secrets(&mut self, other: &Self) {
+        self.secrets.extend(other.secrets.iter().cloned());
+    }
+
+    /// Returns true if nothing that the node was given is sensitive.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.secrets.is_empty() && self.paths.is_empty() && self.marked_collections.is_empty()
+    }
+
+    /// Returns the secrets, without those that a plain value shows.
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = &str> {
+        let secrets = self.secrets.iter().map(String::as_str);
+        secrets.filter(|secret| !self.is_shown(secret))
+    }
+
+    fn is_shown(&self, secret: &str) -> bool {
+        let mut plain = self.plain.iter();
+        plain.any(|text| Search::holds(text, secret.trim()))
+    }
+
+    /// Prepares a search for these secrets and for some others.
+    fn search<'a>(&'a self, others: impl Iterator<Item = &'a str>) -> Search<'a> {
+        let others = others.filter(|secret| !self.is_shown(secret));
+        Search::new(self.secrets().chain(others), &self.derived)
+    }
+
+    /// Returns true if a string holds a secret of the node or of its provider.
+    pub(crate) fn is_in(&self, provider: &Self, text: &str) -> bool {
+        self.search(provider.secrets()).is_in(text)
+    }
+
+    /// Adds the parts of an object that are made from secrets, or repeat one, to `paths`.
+    pub(crate) fn mark(
+        &self,
+        provider: &Self,
+        block: &Block,
+        object: &Data,
+        paths: &mut Vec<AttributePath>,
+    ) {
+        let unchanged = self.marked_collections.iter();
+        let unchanged = unchanged.filter(|(path, value)| value_at(object, path) == Some(value));
+        paths.extend(unchanged.map(|(path, _)| path.clone()));
+        paths.extend(self.paths.iter().cloned());
+        let mut own = Vec::new();
+        each_secret(block, object, &mut |value| own.extend(strings(value)));
+        let search = self.search(provider.secrets().chain(own.iter().map(String::as_str)));
+        search.add_matches(block, object, paths);
+    }
+}
+
+/// Returns the parts of a recorded object that are sensitive although its schema does not say so.
+pub fn marked_paths(block: &Block, record: &Record, object: &Data) -> Vec<AttributePath> {
+    let mut paths = recorded_paths(record);
+    if !paths.is_empty() {
+        let by_schema = sensitive(block, object);
+        paths.retain(|path| !by_schema.contains(path));
+    }
+    paths
+}
+
+/// Returns the parts of an object that its record names as sensitive.
+pub(crate) fn recorded_paths(record: &Record) -> Vec<AttributePath> {
+    let paths = record.extras.sensitive.iter();
+    paths
+        .filter_map(|text| AttributePath::parse(text))
+        .collect()
+}
+
+fn is_collection(value: &Data) -> bool {
+    match value {
+        Data::Dynamic(_, inner) => is_collection(inner),
+        other => matches!(other, Data::List(_) | Data::Map(_)),
+    }
+}
+
+/// Returns the strings of an object, without those of sensitive and of write-only attributes.
+fn strings_outside_secrets(block: &Block, object: &Data) -> BTreeSet<String> {
+    let (mut object, _) = pravo_plan::normal::without_write_only(block, object.clone());
+    for path in sensitive(block, &object) {
+        clear(&mut object, &path.0);
+    }
+    strings(&object).into_iter().collect()
+}
+
+fn clear(value: &mut Data, path: &[PathStep]) {
+    let inner = match (value, path.first()) {
+        (value, None) => return *value = Data::Null,
+        (Data::List(items), Some(PathStep::Index(index))) => items.get_mut(*index),
+        (Data::Map(entries), Some(PathStep::Attribute(name) | PathStep::Key(name))) => {
+            entries.get_mut(name)
+        }
+        _ => None,
+    };
+    if let Some(inner) = inner {
+        clear(inner, &path[1..]);
+    }
+}

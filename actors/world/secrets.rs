@@ -1,0 +1,76 @@
+//! Keeps secrets out of progress lines, and marks them in records.
+
+use super::World;
+use crate::evaluator::{FindSecrets, KnownSecrets};
+use crate::secrets::{NodeSecrets, recorded_paths};
+use pravo_state::{Address, Record};
+
+impl World {
+    /// Returns a text without the secrets that the run knows.
+    pub(crate) async fn discreet(&self, text: &str) -> String {
+        match self.evaluator.send(KnownSecrets).await {
+            Ok(secrets) => secrets.mask(text),
+            // Without the evaluator, any text could be a secret.
+            Err(_) => "(hidden)".to_owned(),
+        }
+    }
+
+    /// Returns the `id` of a node's object, unless it holds a secret.
+    pub(crate) async fn shown(&self, address: &Address, id: Option<String>) -> Option<String> {
+        let id = id?;
+        if !self.evaluator.send(KnownSecrets).await.ok()?.is_in(&id) {
+            return Some(id);
+        }
+        // It may only happen to contain the secret of another node.
+        let node = &self.estate.nodes[self.estate.place(address)?];
+        let asked = FindSecrets(address.clone(), node.decl.offered.provider_key.clone());
+        let given = self.evaluator.send(asked).await.ok()?;
+        (!given.node?.is_in(&given.provider, &id)).then_some(id)
+    }
+
+    /// Marks the sensitive parts of an object that was applied or imported, in its record.
+    pub(crate) async fn note_secrets(&self, record: &mut Record) {
+        self.mark_record(record, None).await;
+    }
+
+    /// Marks the sensitive parts of an object that was read, in the record that replaces `old`.
+    pub(crate) async fn note_read_secrets(&self, record: &mut Record, old: &Record) {
+        if record.attributes != old.attributes || old.extras.sensitive.is_empty() {
+            self.mark_record(record, Some(old)).await;
+        }
+    }
+
+    async fn mark_record(&self, record: &mut Record, read_over: Option<&Record>) {
+        let asked = FindSecrets(record.addr.clone(), record.origin.provider_key.clone());
+        let (Some(typed), Ok(given)) = (self.estate.type_of(record), self.evaluate(asked).await)
+        else {
+            return;
+        };
+        if given.is_empty() && !typed.has_secrets && record.extras.sensitive.is_empty() {
+            return;
+        }
+        let Ok(object) = typed.object(record) else {
+            return;
+        };
+        let mut paths = recorded_paths(record);
+        match (given.node, read_over) {
+            (Some(secrets), None) => {
+                secrets.mark(&given.provider, &typed.block, &object, &mut paths)
+            }
+            // The configuration may have changed since the apply, so the record says what is plain.
+            (configured, old) => {
+                let old = old.and_then(|old| Some((old, typed.object(old).ok()?)));
+                let (old, before) = old.as_ref().map_or((&*record, &object), |(r, o)| (*r, o));
+                let mut secrets = NodeSecrets::of_record(&typed.block, old, before);
+                configured
+                    .iter()
+                    .for_each(|other| secrets.add_secrets(other));
+                secrets.mark(&given.provider, &typed.block, &object, &mut paths);
+            }
+        }
+        paths.extend(pravo_state::sensitive(&typed.block, &object));
+        paths.sort();
+        paths.dedup();
+        record.extras.sensitive = paths.iter().map(ToString::to_string).collect();
+    }
+}
