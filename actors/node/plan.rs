@@ -4,31 +4,29 @@
 mod adopt;
 mod look_up;
 mod protect;
+mod read;
 mod work;
 
 pub(crate) use work::{Aim, Entry, PlanWork, Planned, Report, Ticket};
 
-use super::ask::{Asked, Object, Proposal, Wanted, kept_identity};
+use super::ask::{Asked, Object, Proposal, Wanted};
 use super::stored;
 use crate::estate::Typed;
-use crate::evaluator::PlaceOf;
-use crate::evaluator::desk::{ProviderNow, Task};
+use crate::estate::transients::Reader;
+use crate::evaluator::desk::Task;
+use crate::evaluator::{Desire, PlaceOf};
 use crate::plugin::Problem;
 use crate::provider::Ready;
 use crate::run::{Class, RunError};
-use crate::transaction::{Back, WriteBack};
 use crate::world::World;
-use pravo_plan::drift::{Found, ReadBack, note_attributes, read_back};
-use pravo_plan::ignored::differs_only_there;
+use pravo_plan::drift::Found;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
 use pravo_plan::{Action, ChangeExtras, Frozen, Path, Reason};
 use pravo_spec::{Position, foreign_references};
-use pravo_state::{
-    Action as Done, Address, AttributePath, Data, Diagnostic, Event, Mode, Operation, Rare, Record,
-    Severity, Touched,
-};
+use pravo_state::{Address, AttributePath, Data, Diagnostic, Event, Mode, Rare, Record, Severity};
 use pravo_store::Kept;
+use read::Prior;
 use std::sync::Arc;
 
 /// What the reading of a record brought.
@@ -43,6 +41,8 @@ struct Refreshed {
     warnings: Vec<String>,
     unrecorded: Option<String>,
     is_lost: bool,
+    /// The provider plans to change the object.
+    plans_change: bool,
 }
 
 pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
@@ -58,10 +58,12 @@ pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
         name_places(world, &work.address, error).await;
     }
     let drift = work.mode == Mode::Managed && refreshed.found.is_some_and(Found::is_drift);
+    let cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
     Report {
         address: work.address,
-        read: refreshed.found.map(|found| (work.aim.read_cause(), found)),
-        planned: matches!(&work.aim, Aim::Declared(task) if drift || !task.causes.is_empty()),
+        read: refreshed.found.map(|found| (cause, found)),
+        planned: refreshed.plans_change
+            || matches!(&work.aim, Aim::Declared(task) if drift || !task.causes.is_empty()),
         imported: refreshed.imported.is_some(),
         written: refreshed.written,
         kept: refreshed.kept,
@@ -106,29 +108,55 @@ async fn work_on(
         (Aim::Declared(task), Mode::Managed) => {
             declared(world, work, task, &asked, refreshed).await
         }
-        (Aim::Read(provider), _) => {
-            let cause = Some(ReadCause::Older);
-            known(world, work, &asked, (cause.as_ref(), provider), refreshed)
-                .await
-                .map(|_| Planned::Same {
-                    reasons: Vec::new(),
-                    news: None,
-                })
+        (Aim::Read(_), _) => read_only(world, work, &asked, None, refreshed).await,
+        (Aim::Input(_), _) => {
+            let config = Box::pin(config_of(world, work)).await?;
+            read_only(world, work, &asked, config.as_ref(), refreshed).await
         }
-        (
-            Aim::Delete {
-                read,
-                causes,
-                provider,
-            },
-            _,
-        ) => {
-            let about = (read.as_ref(), provider);
-            Box::pin(delete(world, work, &asked, (causes, about), refreshed)).await
+        (Aim::Delete { causes, .. }, _) => {
+            Box::pin(delete(world, work, &asked, causes, refreshed)).await
         }
     };
     refreshed.is_lost = result.as_ref().is_err_and(Problem::is_lost);
     result.map_err(|problem| told(world, work, problem))
+}
+
+/// Evaluates the configuration of a declared node.
+async fn config_of(world: &World, work: &PlanWork) -> Result<Option<Data>, RunError> {
+    let Some(place) = work.place else {
+        return Ok(None);
+    };
+    world.run_errands(Reader::Node(place)).await?;
+    Ok(Some(world.evaluate(Desire(work.address.clone())).await??))
+}
+
+/// Reads a record without making an entry of the plan. With a configuration it also finds out if
+/// the provider would change the object.
+async fn read_only(
+    world: &World,
+    work: &PlanWork,
+    asked: &Asked<'_>,
+    config: Option<&Data>,
+    refreshed: &mut Refreshed,
+) -> Result<Planned, Problem> {
+    let prior = Prior::load(world, work, asked).await?;
+    let mut proposed = Ok(None);
+    // Drift is planned by the next wave in any case.
+    if let Some(config) = config.filter(|_| !prior.found().is_some_and(Found::is_drift)) {
+        let wanted = Wanted {
+            config,
+            ignored: ignored(world, work),
+            anew: false,
+        };
+        proposed = asked.propose(&prior.object, false, wanted).await.map(Some);
+    }
+    let proposal = proposed.as_ref().ok().and_then(Option::as_ref);
+    prior.record(world, work, proposal, refreshed).await?;
+    refreshed.plans_change = proposed?.is_some_and(|proposal| proposal.action != Action::NoOp);
+    Ok(Planned::Same {
+        reasons: Vec::new(),
+        news: None,
+    })
 }
 
 /// What follows where a provider can't be used. One whose configuration is not wholly known yet may
@@ -284,183 +312,47 @@ pub(crate) fn shown_id(typed: &Typed, object: &Data) -> Option<String> {
     object.get("id")?.as_str().map(str::to_owned)
 }
 
-/// The object of the record, read again where that is due. Null values when it is gone.
-async fn known(
-    world: &World,
-    work: &PlanWork,
-    asked: &Asked<'_>,
-    (read, provider): (Option<&ReadCause>, &ProviderNow),
-    refreshed: &mut Refreshed,
-) -> Result<Object, Problem> {
-    let Some(kept) = &work.record else {
-        return Ok(Object::default());
-    };
-    let stored = asked.stored(kept).await?;
-    match read {
-        Some(_) => {
-            Box::pin(read_again(
-                (world, work),
-                asked,
-                (kept, stored),
-                provider,
-                refreshed,
-            ))
-            .await
-        }
-        // Of a gone object nothing is left that belongs to a new one.
-        None if kept.gone => Ok(Object::default()),
-        None => Ok(stored),
-    }
-}
-
-/// Reads the object of a record, and writes what that found.
-async fn read_again(
-    (world, work): (&World, &PlanWork),
-    asked: &Asked<'_>,
-    (kept, stored): (&Kept<Record>, Object),
-    provider: &ProviderNow,
-    refreshed: &mut Refreshed,
-) -> Result<Object, Problem> {
-    let about = (&work.address, Operation::Refresh);
-    let id = shown_id(&work.typed, &stored.data);
-    let (object, warnings) = world
-        .observed(about, id.clone(), asked.refresh(&stored), |_| id)
-        .await?;
-    tell_warnings(world, &work.address, warnings);
-    let mut found = Found::judge(kept, &stored.data, &object.data);
-    let config = match &work.aim {
-        Aim::Declared(task) => Some(&task.config),
-        Aim::Read(_) | Aim::Delete { .. } => None,
-    };
-    let block = &work.typed.schema.block;
-    let objects = (&stored.data, &object.data);
-    if found == Found::Differs && differs_only_there(block, objects, config, ignored(world, work)) {
-        found = Found::Ignored;
-    }
-    refreshed.found = Some(found);
-    keep(
-        (world, work),
-        kept,
-        (found, &stored.data, &object),
-        provider,
-        refreshed,
-    )
-    .await?;
-    let gone = object.data.is_null();
-    Ok(if gone { Object::default() } else { object })
-}
-
 /// The parts of the node that may change on their own.
 fn ignored<'a>(world: &'a World, work: &PlanWork) -> &'a [Path] {
     let node = work.place.map(|place| &world.estate.nodes[place]);
     node.map_or(&[], |node| &node.ignored)
 }
 
-/// Writes what a read found.
-async fn keep(
-    (world, work): (&World, &PlanWork),
-    kept: &Kept<Record>,
-    (found, recorded, object): (Found, &Data, &Object),
-    provider: &ProviderNow,
-    refreshed: &mut Refreshed,
-) -> Result<(), Problem> {
-    let read = ReadBack {
-        found,
-        object: &object.data,
-        private: &object.private,
-        provider_config: provider.digest.as_deref(),
-        identity: kept_identity(object.identity.as_ref()),
-        now: work.now,
-        txn: &work.txn,
-    };
-    let mut next = read_back(kept, &work.typed.schema, &read).map_err(|error| {
-        Problem::Refused(vec![Diagnostic::error(format!(
-            "what was read can't be kept: {error}"
-        ))])
-    })?;
-    if found == Found::Differs {
-        note_attributes(&mut next, recorded, &object.data);
-    }
-    world.note_read_secrets(&mut next, kept).await;
-    let done = if found.is_drift() {
-        Done::Drift
-    } else {
-        Done::Refresh
-    };
-    write(work, kept, next, done, refreshed).await
-}
-
-async fn write(
-    work: &PlanWork,
-    kept: &Kept<Record>,
-    next: Record,
-    done: Done,
-    refreshed: &mut Refreshed,
-) -> Result<(), Problem> {
-    let touched = Touched::new(work.address.clone(), done, kept.revision, next.revision);
-    let message = WriteBack {
-        read: kept.clone(),
-        next: next.clone(),
-        touched,
-    };
-    match work.transaction.send(message).await {
-        Ok(Ok(Back::Written(kept))) => refreshed.kept = Some(Arc::from(kept)),
-        Ok(Ok(Back::Held)) => refreshed.kept = Some(unwritten(kept, next)),
-        Ok(Ok(Back::Moved)) => {
-            refreshed.kept = Some(unwritten(kept, next));
-            let text = format!(
-                "{} was written by another command while the plan read it; its record is left as \
-                 it is",
-                work.address
-            );
-            refreshed.warnings.push(text);
-        }
-        Ok(Err(error)) => {
-            // A plan is as good without it: it goes on with what was read.
-            refreshed.kept = Some(unwritten(kept, next));
-            refreshed.unrecorded = Some(error.to_string());
-        }
-        Err(_) => return Err(Problem::refused("the transaction ended")),
-    }
-    Ok(())
-}
-
-/// A record that could not be written. The plan goes on with it; if the read changed its
-/// revision, the apply will find the plan stale.
-fn unwritten(kept: &Kept<Record>, next: Record) -> Arc<Kept<Record>> {
-    Arc::new(Kept {
-        value: next,
-        version: kept.version.clone(),
-    })
-}
-
-/// Causes, then what the read says, then consequences.
-fn reasons(
-    causes: Vec<Reason>,
-    (read, provider): (Option<&ReadCause>, &ProviderNow),
-    found: Option<Found>,
-    recorded: bool,
-) -> Vec<Reason> {
+/// Lists the causes, then what the read says, then the consequences.
+fn reasons(work: &PlanWork, causes: &[Reason], refreshed: &Refreshed) -> Vec<Reason> {
     let mut reasons = Vec::with_capacity(causes.len() + 1);
-    reasons.extend(causes);
-    let drift = found.is_some_and(Found::is_drift);
-    if drift {
-        reasons.retain(|r| !matches!(r, Reason::DriftEarlier(_)));
-        if !reasons.contains(&Reason::Drift) {
-            reasons.push(Reason::Drift);
-        }
+    reasons.extend_from_slice(causes);
+    if let Some(kept) = &refreshed.kept
+        && refreshed.found.is_some_and(Found::is_drift)
+    {
+        reasons.retain(|reason| !matches!(reason, Reason::DriftIn(_)));
+        reasons.extend(drift_in(kept));
     }
-    match read {
+    let drift = work.found(refreshed.found).is_some_and(Found::is_drift);
+    if drift {
+        reasons.retain(|reason| !matches!(reason, Reason::DriftEarlier(_)));
+        reasons.push(Reason::Drift);
+    }
+    if work.has_other_provider_config() {
+        reasons.push(Reason::ProviderConfigChanged);
+    } else if refreshed.plans_change && !drift && causes.iter().all(Reason::is_about_record) {
+        reasons.push(Reason::ProviderPlansChange);
+    }
+    let (provider, earlier) = (work.aim.provider(), work.earlier.as_ref());
+    match work.aim.read_cause().or(earlier.map(|(cause, _)| cause)) {
         Some(ReadCause::Forced(reason)) => reasons.push(reason.clone()),
         Some(ReadCause::Older) => reasons.push(Reason::Refreshed(drift)),
-        None if recorded && provider.is_known() => reasons.push(Reason::RefreshSkipped),
-        None if recorded => reasons.push(Reason::ProviderWaits(provider.key.clone())),
-        None => {}
+        None if work.record.is_none() => {}
+        None if provider.is_known() => reasons.push(Reason::RefreshSkipped),
+        None => reasons.push(Reason::ProviderWaits(provider.key.clone())),
     }
     reasons.sort();
+    reasons.dedup();
     reasons
 }
 
+/// Plans a declared resource. Its provider is asked if there is a cause, and also whenever this
+/// plan has read the object: a provider may plan a change for reasons that no record shows.
 async fn declared(
     world: &World,
     work: &PlanWork,
@@ -469,55 +361,50 @@ async fn declared(
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
     refuse_other_kind(work)?;
-    let about = (task.read.as_ref(), &task.provider);
     let prior = match refreshed.imported.clone() {
-        Some(object) => object,
-        None => known(world, work, asked, about, refreshed).await?,
+        Some(object) => Prior::from(object),
+        None => Prior::load(world, work, asked).await?,
     };
-    let (read, found) = match (&task.read, &work.earlier) {
-        (None, Some((cause, found))) => (Some(cause), Some(*found)),
-        (read, _) => (read.as_ref(), refreshed.found),
-    };
-    let drift = refreshed.found.is_some_and(Found::is_drift);
-    let record = work.record.as_ref();
-    let about = (read, &task.provider);
-    let mut causes = task.causes.clone();
-    if let Some(kept) = refreshed.kept.as_ref().filter(|_| drift) {
-        causes.retain(|cause| !matches!(cause, Reason::DriftIn(_)));
-        causes.extend(drift_in(kept));
-    }
-    let mut reasons = reasons(causes, about, found, record.is_some());
-    let is_news = refreshed.found.is_some_and(Found::is_news);
-    let news = is_news.then(|| Arc::new(prior.data.clone()));
-    if task.causes.is_empty() && !drift {
-        reasons.push(Reason::Skipped);
-        return Ok(Planned::Same { reasons, news });
-    }
-    let tainted = record.is_some_and(|record| record.tainted);
-    let record_only = task.causes.iter().all(Reason::is_about_record) && !drift;
-    let proposal = if record_only {
-        kept_as_it_is(&prior)
-    } else {
+    let has_cause = !task.causes.iter().all(Reason::is_about_record);
+    let is_read = work.found(prior.found()).is_some();
+    if has_cause {
         tell_foreign(world, &work.address, &task.config).await;
-        let ignored = ignored(world, work);
+    }
+    let proposed = if has_cause || is_read || work.has_other_provider_config() {
         let wanted = Wanted {
             config: &task.config,
-            ignored,
+            ignored: ignored(world, work),
             anew: task.causes.iter().any(Reason::forces_replacement),
         };
-        asked.propose(&prior, tainted, wanted).await?
+        let tainted = work.record.as_ref().is_some_and(|record| record.tainted);
+        asked.propose(&prior.object, tainted, wanted).await
+    } else {
+        Ok(kept_as_it_is(&prior.object))
     };
+    prior
+        .record(world, work, proposed.as_ref().ok(), refreshed)
+        .await?;
+    let (prior, mut proposal) = (prior.object, proposed?);
+    refreshed.plans_change = proposal.action != Action::NoOp;
+    let must_record = refreshed.plans_change
+        || refreshed
+            .found
+            .is_some_and(|found| found.is_drift() || found == Found::UnderOtherConfig);
+    if !has_cause && !must_record {
+        proposal = kept_as_it_is(&prior);
+    }
     protect::refuse_replacement(world, work, &task.causes, &proposal).await?;
     tell_warnings(world, &work.address, proposal.warnings.clone());
-    if proposal.action == Action::NoOp && task.causes == [Reason::Full] && !drift {
+    let mut reasons = reasons(work, &task.causes, refreshed);
+    if !must_record && matches!(task.causes[..], [] | [Reason::Full]) {
+        reasons.extend(task.causes.is_empty().then_some(Reason::Skipped));
+        let is_news = refreshed.found.is_some_and(Found::is_news);
+        let news = is_news.then(|| Arc::new(prior.data));
         return Ok(Planned::Same { reasons, news });
     }
+    let about = (reasons, work.found(refreshed.found));
     Ok(Planned::Entry(Box::new(entry(
-        work,
-        task,
-        &prior,
-        proposal,
-        (reasons, found),
+        work, task, &prior, proposal, about,
     ))))
 }
 
@@ -608,11 +495,12 @@ async fn delete(
     world: &World,
     work: &PlanWork,
     asked: &Asked<'_>,
-    (causes, about): (&[Reason], (Option<&ReadCause>, &ProviderNow)),
+    causes: &[Reason],
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
-    let prior = known(world, work, asked, about, refreshed).await?;
-    let reasons = reasons(causes.to_vec(), about, refreshed.found, true);
+    let prior = Prior::load(world, work, asked).await?;
+    prior.record(world, work, None, refreshed).await?;
+    let (prior, reasons) = (prior.object, reasons(work, causes, refreshed));
     let gone = prior.data.is_null();
     let before = Arc::new(prior.data.clone());
     let proposal = if gone {

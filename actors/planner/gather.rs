@@ -8,7 +8,7 @@ mod renamed;
 mod sensitive;
 mod summary;
 
-pub(super) use announce::{stopped_creates, warnings};
+pub(super) use announce::{stopped_creates, under_other_config, warnings};
 pub(super) use sensitive::mark;
 
 use super::findings::Findings;
@@ -73,6 +73,7 @@ pub(super) async fn gather(
     let mut warnings = open.clone();
     warnings.extend(announce::nothing_declared(estate, &changes, input));
     warnings.extend(renamed.into_iter().filter(|_| !input.drift));
+    warnings.extend(under_other_config(findings).filter(|_| input.drift));
     warnings.extend(announce::left_behind(&changes));
     warnings.extend(announce::warnings(findings));
     let mut plan = Plan {

@@ -1,5 +1,6 @@
 //! Compares what was read with what was recorded.
 
+use crate::saved::closure;
 use crate::{Action, Change, Plan, Reason};
 use pravo_state::schema::Schema;
 use pravo_state::{Address, Attributes, Data, Opaque, Record, Time, TransactionId, json};
@@ -19,6 +20,9 @@ pub enum Found {
     StillGone,
     /// The object is there, though the record says it is gone.
     Back,
+    /// The object differs or is gone under another provider configuration than the recorded one.
+    /// The configuration may be the cause, so this is planned but not recorded.
+    UnderOtherConfig,
 }
 
 impl Found {
@@ -42,7 +46,7 @@ impl Found {
 
     /// Whether the read says something else than the record.
     pub fn is_news(self) -> bool {
-        self.is_drift() || self == Self::Ignored
+        self.is_drift() || matches!(self, Self::Ignored | Self::UnderOtherConfig)
     }
 }
 
@@ -61,13 +65,29 @@ pub fn note_attributes(record: &mut Record, recorded: &Data, read: &Data) {
     record.extras.drifted_in.dedup();
 }
 
-/// Whether two values are the same but for what is null in one and empty in the other.
+/// Returns true if the provider plans to put back a recorded value that the read did not return.
+/// Then the difference is drift, even if it is only one between null and empty.
+pub fn is_put_back(recorded: &Data, read: &Data, planned: &Data) -> bool {
+    let Data::Map(attributes) = recorded else {
+        return false;
+    };
+    attributes.iter().any(|(name, value)| {
+        let has_value = |object: &Data| object.get(name).is_some_and(|own| own.means(value));
+        !has_value(read) && has_value(planned)
+    })
+}
+
+/// Returns true if two values are the same except for what is null in one and empty in the other.
+/// An entry of a map counts even if its value is empty.
 fn is_alike(one: &Data, other: &Data) -> bool {
     match (one, other) {
         (Data::Map(a), Data::Map(b)) => {
-            let alike = |(name, a)| is_alike(a, b.get(name).unwrap_or(&Data::Null));
-            let is_new = |name: &str| !a.contains_key(name);
-            a.iter().all(alike) && b.iter().all(|(name, b)| !is_new(name) || is_empty(b))
+            let is_in_b = |(name, a): (&str, &Data)| match b.get(name) {
+                Some(b) => is_alike(a, b),
+                None => a.is_null(),
+            };
+            let is_in_a = |(name, b): (&str, &Data)| a.contains_key(name) || b.is_null();
+            a.iter().all(is_in_b) && b.iter().all(is_in_a)
         }
         (Data::List(a), Data::List(b)) => {
             a.len() == b.len() && a.iter().zip(b).all(|(a, b)| is_alike(a, b))
@@ -170,17 +190,37 @@ pub struct Drifted {
     pub action: Option<Action>,
     /// Why.
     pub reasons: Vec<Reason>,
+    /// False if the next plan changes neither this resource nor one that depends on it. Always
+    /// true after a sweep, which can't tell.
+    pub needs_change: bool,
 }
 
 impl Report {
-    /// Takes it out of a plan that read every record.
+    /// Builds the report from a plan that read every record and whose `needs` are filled.
     pub fn of(plan: &Plan) -> Self {
+        // Drift reaches a dependent only through the values that it reads.
+        let has_other_inputs = |change: &&Change| {
+            change.is_change()
+                && change.reasons.iter().any(|reason| {
+                    matches!(
+                        reason,
+                        Reason::SpecificationChanged(..)
+                            | Reason::InputsUnknown(_)
+                            | Reason::Triggered(_)
+                    )
+                })
+        };
+        let readers = plan.changes.iter().filter(has_other_inputs);
+        let read = closure(readers.map(|change| &change.address).collect(), &plan.needs);
         let drifted = plan.changes.iter().filter(|change| change.drifted);
+        let describe = |change: &Change| {
+            Drifted::of(change, change.is_change() || read.contains(&change.address))
+        };
         Self {
             total: plan.summary.resources,
             read: plan.summary.resources_read,
             due: 0,
-            changed: drifted.map(Drifted::of).collect(),
+            changed: drifted.map(describe).collect(),
         }
     }
 
@@ -191,7 +231,7 @@ impl Report {
 }
 
 impl Drifted {
-    fn of(change: &Change) -> Self {
+    fn of(change: &Change, needs_change: bool) -> Self {
         let of_the_read = |reason: &Reason| {
             matches!(
                 reason,
@@ -204,6 +244,7 @@ impl Drifted {
             gone: change.gone,
             action: Some(change.action),
             reasons: reasons.filter(|r| !of_the_read(r)).cloned().collect(),
+            needs_change,
         }
     }
 }

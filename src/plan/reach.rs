@@ -208,6 +208,13 @@ pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
     })
 }
 
+/// Returns true if the provider instance is configured differently than when the record was
+/// written. A record that comes from a state file does not say how it was configured.
+pub fn has_other_provider_config(record: &Record, digest: Option<&str>) -> bool {
+    let recorded = record.extras.provider_config.as_deref();
+    recorded != digest && !(recorded.is_none() && record.is_from_tfstate())
+}
+
 /// Whether, and why, a plan reads the record of a resource.
 pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCause> {
     if look.refresh == Refresh::Nothing {
@@ -216,8 +223,8 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
     if let Some(doubt) = doubt(record, look.lock) {
         return Some(ReadCause::Forced(doubt));
     }
-    if let (Some(was), Some(is)) = (&record.extras.provider_config, look.provider_config)
-        && is != Some(was.as_str())
+    if let Some(digest) = look.provider_config
+        && has_other_provider_config(record, digest)
     {
         return Some(ReadCause::Forced(Reason::ProviderConfigChanged));
     }
@@ -226,7 +233,11 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
     }
     let older = look.age.is_older(record.refreshed_at, now);
     let due = look.looked_at || look.own_age || look.refresh == Refresh::Expired;
-    (older && due).then_some(ReadCause::Older)
+    if older && (due || record.gone) {
+        return Some(ReadCause::Older);
+    }
+    // The read that found it gone may have looked in the wrong account.
+    record.gone.then_some(ReadCause::Forced(Reason::MarkedGone))
 }
 
 /// The reason that a skipped node's record was not read.

@@ -5,6 +5,11 @@ use pravo_state::{Address, Promises};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
+const PROVIDER_PLANS_CHANGE: &str =
+    "its provider plans a change although its configuration is the same";
+
+const MARKED_GONE: &str = "read again whatever the refresh age, because it was found gone";
+
 /// One reason. Their order here is the order in which they are shown: causes, then the refresh,
 /// then consequences. Long ones are boxed, as a plan holds several reasons for each node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -57,12 +62,16 @@ pub enum Reason {
     DriftIn(Vec<String>),
     /// A data source answered something else than its record holds.
     DataDiffers,
+    /// The provider plans a change although the configuration and the object are as recorded.
+    ProviderPlansChange,
     /// An apply stopped while it held the node: transaction, holder, host.
     LockLeft(Box<[String; 3]>),
     /// The provider instance points somewhere else.
     ProviderConfigChanged,
     /// The record has no time of a refresh.
     OutcomeUnknown,
+    /// The record says that the object is gone, which is checked before anything acts on it.
+    MarkedGone,
     /// The record can't be read before the provider instance of that key is configured for good.
     ProviderWaits(String),
     /// Every record was to be read.
@@ -150,6 +159,8 @@ impl fmt::Display for Reason {
                 f.write_str("refresh found the real state differs from the state (drift)")
             }
             Self::DataDiffers => f.write_str("the data source answered differently"),
+            Self::ProviderPlansChange => f.write_str(PROVIDER_PLANS_CHANGE),
+            Self::MarkedGone => f.write_str(MARKED_GONE),
             Self::LockLeft(lock) => left_locked(f, lock),
             Self::ProviderConfigChanged => {
                 f.write_str("the non-sensitive configuration of its provider changed")

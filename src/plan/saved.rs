@@ -4,6 +4,7 @@ pub(crate) mod forms;
 mod overview;
 mod part;
 
+pub(crate) use part::closure;
 pub use part::{Part, Selection, Unselectable};
 
 use crate::{Change, Plan};

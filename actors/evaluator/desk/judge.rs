@@ -86,11 +86,12 @@ impl Desk {
             causes.push(Reason::Full);
         }
         // A provider that is not configured for good can plan, but it can't read.
-        let read = record.filter(|_| provider.is_settled()).and_then(|record| {
-            let digest = Some(provider.digest.as_deref());
-            self.resource_read(place, record, &causes, digest)
-        });
-        Ok(untouched(&causes, read.as_ref()).unwrap_or_else(|| {
+        let digest = provider.is_settled().then_some(provider.digest.as_deref());
+        let record = record.filter(|_| digest.is_some());
+        let read = record.and_then(|record| self.resource_read(place, record, &causes, digest));
+        let must_plan = record.is_some_and(|record| self.must_plan(record, digest));
+        let verdict = untouched(&causes, read.as_ref()).filter(|_| !must_plan);
+        Ok(verdict.unwrap_or_else(|| {
             Verdict::Reach(Box::new(Task {
                 config,
                 hash,
@@ -103,6 +104,13 @@ impl Desk {
         }))
     }
 
+    /// Returns true if the provider has to plan a resource that is not read now: this plan has
+    /// read it before, or the configuration of the provider has changed.
+    pub(super) fn must_plan(&self, record: &Record, provider_config: Option<Option<&str>>) -> bool {
+        record.mode == Mode::Managed
+            && (self.input.read.contains(&record.addr) || is_other_config(record, provider_config))
+    }
+
     /// Why the record of a resource has to be read, if it has to.
     pub(super) fn resource_read(
         &self,
@@ -113,7 +121,8 @@ impl Desk {
     ) -> Option<ReadCause> {
         let node = &self.estate.nodes[place];
         let address = &node.decl.address;
-        if self.input.read.contains(address) {
+        // What a read under another provider configuration found is in no record.
+        if self.input.read.contains(address) && !is_other_config(record, provider_config) {
             return None;
         }
         let look = Look {
@@ -128,14 +137,22 @@ impl Desk {
     }
 
     /// Why a data source has to be read although its configuration is as recorded, if it has to.
-    pub(super) fn data_read(&self, place: usize) -> Option<ReadCause> {
+    pub(super) fn data_read(
+        &self,
+        place: usize,
+        provider_config: Option<Option<&str>>,
+    ) -> Option<ReadCause> {
         match self.input.refresh {
             Refresh::Nothing => return None,
             Refresh::All => return Some(ReadCause::Forced(Reason::RefreshAll)),
             Refresh::Age | Refresh::Expired => {}
         }
         let node = &self.estate.nodes[place];
-        let refreshed_at = self.record(place).and_then(|record| record.refreshed_at);
+        let record = self.record(place);
+        if record.is_some_and(|record| is_other_config(record, provider_config)) {
+            return Some(ReadCause::Forced(Reason::ProviderConfigChanged));
+        }
+        let refreshed_at = record.and_then(|record| record.refreshed_at);
         let lock = self.input.left_locks.get(&node.decl.address);
         match lock.and_then(reach::lock_left) {
             Some(left) => Some(ReadCause::Forced(left)),
@@ -181,7 +198,7 @@ impl Desk {
                 answer: Arc::clone(answer),
             };
         }
-        let read = self.data_read(place);
+        let read = self.data_read(place, Some(provider.digest.as_deref()));
         untouched(&causes, read.as_ref()).unwrap_or_else(|| {
             Verdict::Reach(Box::new(Task {
                 config,
@@ -206,6 +223,11 @@ impl Desk {
         addresses.sort();
         addresses
     }
+}
+
+/// Returns true if the provider's configuration is known and is not the recorded one.
+fn is_other_config(record: &Record, provider_config: Option<Option<&str>>) -> bool {
+    provider_config.is_some_and(|digest| reach::has_other_provider_config(record, digest))
 }
 
 /// Whether the recorded answer of a data source is one to another question, or there is none.

@@ -111,14 +111,14 @@ impl Desk {
             Some(&record.config_hash),
             &[],
         );
+        let digest = provider.map(|provider| provider.digest.as_deref());
         let read = match present.mode {
-            Mode::Data => self.data_read(place),
-            Mode::Managed => {
-                self.resource_read(place, record, &[], provider.map(|p| p.digest.as_deref()))
-            }
+            Mode::Data => self.data_read(place, digest),
+            Mode::Managed => self.resource_read(place, record, &[], digest),
         };
         input.full
             || read.is_some()
+            || self.must_plan(record, digest)
             || input.requests.contains_key(address)
             || input.answers.contains_key(address)
             || self.estate.open.holds(place, |_| true)

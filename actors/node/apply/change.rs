@@ -44,6 +44,7 @@ impl Run<'_> {
             typed: &node.typed,
             named,
         };
+        self.check_still_gone(&asked).await?;
         let replaces = self.work.subject.is_replaced();
         if replaces && !self.work.subject.ends_first() {
             let prior = self.prior();
@@ -76,6 +77,23 @@ impl Run<'_> {
         let what = (&config, hash.as_str(), &provider);
         self.make(node, &asked, (prior, proposal), what, replaces)
             .await
+    }
+
+    /// Stops the apply of a saved plan if an object exists that the plan found gone. The plan may
+    /// have been made with the credentials of another account.
+    async fn check_still_gone(&mut self, asked: &Asked<'_>) -> Result<(), Stopped> {
+        let change = &self.work.subject.change;
+        let is_due = self.work.is_saved && change.gone && change.refreshed;
+        let Some(record) = self.recorded().filter(|_| is_due) else {
+            return Ok(());
+        };
+        let read = async { asked.refresh(&asked.stored(record).await?).await }.await;
+        let (object, _) = read.map_err(|problem| self.problem(problem))?;
+        if object.data.is_null() {
+            return Ok(());
+        }
+        let what = "the plan found its object gone, but it exists";
+        Err(Stopped::Differs(what.to_owned()))
     }
 
     /// The object that the plan started from.
@@ -230,7 +248,7 @@ impl Run<'_> {
     }
 
     /// Warns of attributes with another value than the configured one, where the provider would
-    /// change the object for that: it is left alone until something else about it changes.
+    /// change the object for that.
     async fn warn_of_stored(
         &mut self,
         asked: &Asked<'_>,
@@ -245,9 +263,9 @@ impl Run<'_> {
             _ => return,
         };
         let mut warning = Diagnostic::warning(format!(
-            "{}: the provider stored other values than the configured ones; the next change of \
-             {} {next}, unless they are configured as they are stored",
-            self.address, self.address
+            "{}: the provider stored other values than the configured ones; the next plan that \
+             reads it {next}, unless they are configured as they are stored",
+            self.address
         ));
         warning.detail = lines.join("\n");
         self.report.warnings.push(warning);

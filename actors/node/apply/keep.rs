@@ -324,6 +324,7 @@ impl Run<'_> {
             old.attributes == record.attributes
                 && old.config_hash == record.config_hash
                 && old.dependencies == record.dependencies
+                && old.extras.provider_config == record.extras.provider_config
         });
         if same && !matches!(*node.age, pravo_plan::Age::Every(..)) {
             self.report.touched = true;

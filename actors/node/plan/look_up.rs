@@ -1,8 +1,7 @@
 //! A data source in the plan wave: it is asked, and its answer compared with its record.
 
-use super::{
-    Entry, PlanWork, Planned, Refreshed, refuse_other_kind, shown_id, tell_warnings, write,
-};
+use super::read::write;
+use super::{Entry, PlanWork, Planned, Refreshed, refuse_other_kind, shown_id, tell_warnings};
 use crate::evaluator::desk::Task;
 use crate::node::ask::Asked;
 use crate::plugin::Problem;
@@ -46,8 +45,12 @@ pub(super) async fn look_up(
     refreshed.found = Some(if same { Found::Same } else { Found::Differs });
     let mut reasons = task.causes.clone();
     if same && task.causes.is_empty() {
-        if let (Age::Every(..), Some(kept)) = (&*work.age, &work.record) {
+        if let Some(kept) = &work.record
+            && (matches!(*work.age, Age::Every(..))
+                || kept.extras.provider_config != task.provider.digest)
+        {
             let mut next = kept.value.clone();
+            next.extras.provider_config = task.provider.digest.clone();
             next.refreshed_at = Some(work.now);
             next.updated_at = Some(work.now);
             next.txn = Some(work.txn.clone());
@@ -67,6 +70,9 @@ pub(super) async fn look_up(
         (None, _) => Some(ReadKind::First),
         (Some(_), false) => {
             reasons.push(Reason::DataDiffers);
+            if task.read == Some(ReadCause::Forced(Reason::ProviderConfigChanged)) {
+                reasons.push(Reason::ProviderConfigChanged);
+            }
             Some(ReadKind::Differs)
         }
         (Some(_), true) => None,

@@ -8,7 +8,7 @@ use crate::transaction::Transaction;
 use crate::world::World;
 use actix::Addr;
 use pravo_plan::drift::Found;
-use pravo_plan::reach::ReadCause;
+use pravo_plan::reach::{ReadCause, has_other_provider_config};
 use pravo_plan::{Action, Age, ChangeExtras, Frozen, ReadKind, Reason};
 use pravo_state::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
 use pravo_store::Kept;
@@ -33,6 +33,21 @@ pub(crate) struct PlanWork {
     pub(crate) transaction: Rc<Addr<Transaction>>,
     pub(crate) txn: TransactionId,
     pub(crate) now: Time,
+}
+
+impl PlanWork {
+    /// Returns true if the provider is configured differently than when the record was written.
+    pub(super) fn has_other_provider_config(&self) -> bool {
+        let provider = self.aim.provider();
+        let differs =
+            |record: &Record| has_other_provider_config(record, provider.digest.as_deref());
+        provider.is_known() && self.record.as_ref().is_some_and(|kept| differs(kept))
+    }
+
+    /// Returns what this plan's read of the object found: the one just now, else an earlier one.
+    pub(super) fn found(&self, now: Option<Found>) -> Option<Found> {
+        now.or(self.earlier.as_ref().map(|(_, found)| *found))
+    }
 }
 
 /// What the planner knows of a declared node when it starts its actor.
@@ -72,8 +87,11 @@ impl Ticket {
 pub(crate) enum Aim {
     /// A declared node: its record is read if the task says so, and it is planned if it has to be.
     Declared(Box<Task>),
-    /// Only its record is read, because a reached node reads it.
+    /// Only its record is read.
     Read(ProviderNow),
+    /// A planned node depends on it, so its record is read and its provider is asked whether it
+    /// would change the object. If so, the next wave plans it.
+    Input(ProviderNow),
     /// It is to be destroyed.
     Delete {
         read: Option<ReadCause>,
@@ -83,20 +101,21 @@ pub(crate) enum Aim {
 }
 
 impl Aim {
-    /// Why the record is read, if it is.
-    pub(super) fn read_cause(&self) -> ReadCause {
-        let cause = match self {
-            Self::Declared(task) => &task.read,
-            Self::Delete { read, .. } => read,
-            Self::Read(_) => &None,
-        };
-        cause.clone().unwrap_or(ReadCause::Older)
+    /// Returns why the record is read, or `None` if it is not.
+    pub(super) fn read_cause(&self) -> Option<&ReadCause> {
+        match self {
+            Self::Declared(task) => task.read.as_ref(),
+            Self::Delete { read, .. } => read.as_ref(),
+            Self::Read(_) | Self::Input(_) => Some(&ReadCause::Older),
+        }
     }
 
     pub(super) fn provider(&self) -> &ProviderNow {
         match self {
             Self::Declared(task) => &task.provider,
-            Self::Read(provider) | Self::Delete { provider, .. } => provider,
+            Self::Read(provider) | Self::Input(provider) | Self::Delete { provider, .. } => {
+                provider
+            }
         }
     }
 }
@@ -106,7 +125,7 @@ pub(crate) struct Report {
     pub(crate) address: Address,
     /// The record was read, because of this, and that said this.
     pub(crate) read: Option<(ReadCause, Found)>,
-    /// The node was planned and not merely read, so the plan looks at its inputs too.
+    /// The node has a cause or its provider plans a change, so the plan looks at its inputs too.
     pub(crate) planned: bool,
     /// Its object existed before and was imported.
     pub(crate) imported: bool,

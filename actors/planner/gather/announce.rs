@@ -4,6 +4,7 @@ use crate::estate::Estate;
 use crate::planner::findings::Findings;
 use crate::session::Options;
 use crate::world::World;
+use pravo_plan::drift::Found;
 use pravo_plan::{Action, Change, Order, reach};
 use pravo_state::{Address, Lock};
 use pravo_store::Marks;
@@ -81,6 +82,21 @@ pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
     all.extend(about_nodes.filter(|text| told.insert(*text)).cloned());
     all.extend(unrecorded(findings));
     all
+}
+
+/// Names the resources whose differences a search for drift can't report as drift.
+pub(in crate::planner) fn under_other_config(findings: &Findings) -> Option<String> {
+    let reads = findings.reads.iter();
+    let differing = reads.filter(|(_, (_, found))| *found == Found::UnderOtherConfig);
+    let mut names: Vec<&str> = differing.map(|(address, _)| address.as_str()).collect();
+    names.sort_unstable();
+    (!names.is_empty()).then(|| {
+        format!(
+            "these differ from their records, which may be due to the changed configuration of \
+             their provider and is not counted as drift (run \"pravo plan\"): {}",
+            some_of(&names)
+        )
+    })
 }
 
 /// Says that the state did not take what was read.

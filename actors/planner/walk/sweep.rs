@@ -39,6 +39,7 @@ pub(in crate::planner) async fn sweep(
         )
     };
     let mut warnings = gather::warnings(&walk.findings);
+    warnings.extend(gather::under_other_config(&walk.findings));
     warnings.extend(walk.log(report.as_ref().map(summary)).await);
     Ok((report?, warnings))
 }
@@ -79,6 +80,7 @@ impl Walk<'_> {
             reasons: std::iter::once(Reason::Drift)
                 .chain(reach::drift_in(kept))
                 .collect(),
+            needs_change: true,
         });
         let read = self.findings.reads.len();
         Ok(Report {

@@ -116,9 +116,10 @@ impl Walk<'_> {
                     }
                 }
                 (Role::Input(place), report) => {
+                    let is_planned = matches!(&report.finding, Finding::Asked(r) if r.planned);
                     self.take_answer(place, report.finding);
                     let read = self.findings.reads.get(estate.graph.address(place));
-                    if read.is_some_and(|(_, found)| found.is_news()) {
+                    if is_planned || read.is_some_and(|(_, found)| found.is_news()) {
                         changed.push(place);
                     }
                 }
@@ -193,7 +194,12 @@ impl Walk<'_> {
             .await
             .ok()?
             .ok()?;
-        provider.is_known().then_some(Aim::Read(provider))
+        let aim = if self.findings.held.contains(address) {
+            Aim::Read
+        } else {
+            Aim::Input
+        };
+        provider.is_known().then(|| aim(provider))
     }
 
     /// Notes what a node found in its turn. Answers whether the plan looks at its inputs.

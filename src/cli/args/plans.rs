@@ -147,6 +147,9 @@ pub(crate) struct Drift {
     /// With --due: read at most so many
     #[arg(long, value_name = "N", requires = "due")]
     pub(crate) limit: Option<std::num::NonZeroUsize>,
+    /// Exit with 2 only for drift that the next plan would change something for
+    #[arg(long, conflicts_with = "due")]
+    pub(crate) changes_only: bool,
 }
 
 /// Arguments of `apply`.

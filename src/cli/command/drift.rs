@@ -14,6 +14,7 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
         context,
         Options {
             drift: true,
+            save: true,
             ..Options::default()
         },
     )?;
@@ -27,19 +28,17 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
     for warning in &warnings {
         context.screen.warn(warning);
     }
+    let counts = |node: &Drifted| node.needs_change || !arguments.changes_only;
+    let is_drift = report.changed.iter().any(counts);
     context.screen.result(&if context.global.json {
         json::pretty(&document(&report))
     } else {
-        text(&report)
+        text(&report, is_drift)
     });
-    Ok(if report.is_drift() {
-        Code::Changes
-    } else {
-        Code::Done
-    })
+    Ok(if is_drift { Code::Changes } else { Code::Done })
 }
 
-fn text(report: &Report) -> String {
+fn text(report: &Report, is_drift: bool) -> String {
     let Report {
         total,
         read,
@@ -57,18 +56,30 @@ fn text(report: &Report) -> String {
         return format!("No drift. {sweep}");
     }
     let count = changed.len();
-    let mut out = format!("Drift. {count} of {total} resources changed outside pravo:\n");
-    for node in changed {
-        out.push_str(&format!("  {}: {}\n", node.address, action(node)));
-        out.extend(
-            node.reasons
-                .iter()
-                .map(|reason| format!("    - {reason}\n")),
-        );
+    let mut out = if is_drift {
+        format!("Drift. {count} of {total} resources changed outside pravo:\n")
+    } else {
+        format!("No drift that needs a change. {sweep}")
+    };
+    let (to_change, others): (Vec<_>, Vec<_>) = changed.iter().partition(|node| node.needs_change);
+    out.extend(to_change.into_iter().map(lines));
+    if !others.is_empty() {
+        out.push_str("Nothing would be changed for these:\n");
+        out.extend(others.into_iter().map(lines));
     }
-    if read < total {
+    if is_drift && read < total {
         out.push_str(&sweep);
     }
+    out
+}
+
+fn lines(node: &Drifted) -> String {
+    let mut out = format!("  {}: {}\n", node.address, action(node));
+    out.extend(
+        node.reasons
+            .iter()
+            .map(|reason| format!("    - {reason}\n")),
+    );
     out
 }
 
@@ -88,6 +99,7 @@ fn document(report: &Report) -> serde_json::Value {
             "addr": node.address.as_str(),
             "gone": node.gone,
             "action": action(node),
+            "needs_change": node.needs_change,
             "reasons": reasons.collect::<Vec<_>>(),
         })
     });

@@ -59,6 +59,8 @@ fn empty_and_null_are_no_difference() {
         (map(&[("k", Data::Null)]), map(&[("k", "".into())]), true),
         (map(&[("k", "v".into())]), map(&[]), false),
         (map(&[]), map(&[("k", "v".into())]), false),
+        (map(&[("k", "".into())]), map(&[]), false),
+        (map(&[]), map(&[("k", "".into())]), false),
         ("v".into(), "".into(), false),
         (Data::Null, Data::Bool(false), false),
     ];

@@ -48,7 +48,10 @@ fn counts(change: &Change) -> bool {
 }
 
 /// These nodes, and all that the edges lead to.
-fn closure<'a>(mut found: Nodes<'a>, edges: &'a BTreeMap<Address, Vec<Address>>) -> Nodes<'a> {
+pub(crate) fn closure<'a>(
+    mut found: Nodes<'a>,
+    edges: &'a BTreeMap<Address, Vec<Address>>,
+) -> Nodes<'a> {
     let mut open: Vec<&Address> = found.iter().copied().collect();
     while let Some(node) = open.pop() {
         open.extend(

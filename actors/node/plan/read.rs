@@ -1,0 +1,203 @@
+//! Reads the object of a record during a plan, and records what that found.
+
+use super::{Aim, PlanWork, Refreshed, ignored, shown_id, tell_warnings};
+use crate::node::ask::{Asked, Object, Proposal, kept_identity};
+use crate::plugin::Problem;
+use crate::transaction::{Back, WriteBack};
+use crate::world::World;
+use pravo_plan::Action;
+use pravo_plan::drift::{Found, ReadBack, is_put_back, note_attributes, read_back};
+use pravo_plan::ignored::differs_only_there;
+use pravo_state::{Action as Done, Data, Operation, Record, Touched};
+use pravo_store::Kept;
+use std::sync::Arc;
+
+/// The object that the plan of a resource starts from.
+#[derive(Default)]
+pub(super) struct Prior {
+    /// Its data is null if there is no object.
+    pub(super) object: Object,
+    /// The recorded values and how the object compares with them, if it was read just now.
+    read: Option<(Data, Found)>,
+}
+
+impl From<Object> for Prior {
+    fn from(object: Object) -> Self {
+        Self { object, read: None }
+    }
+}
+
+impl Prior {
+    /// Takes the object from the record, and reads it from the provider if that is due.
+    pub(super) async fn load(
+        world: &World,
+        work: &PlanWork,
+        asked: &Asked<'_>,
+    ) -> Result<Self, Problem> {
+        let Some(kept) = &work.record else {
+            return Ok(Self::default());
+        };
+        let stored = asked.stored(kept).await?;
+        if work.aim.read_cause().is_some() {
+            return Box::pin(Self::read(world, work, asked, kept, stored)).await;
+        }
+        // Nothing of a gone object, not even its private data, belongs to a new one.
+        Ok(if kept.gone {
+            Self::default()
+        } else {
+            stored.into()
+        })
+    }
+
+    async fn read(
+        world: &World,
+        work: &PlanWork,
+        asked: &Asked<'_>,
+        record: &Record,
+        stored: Object,
+    ) -> Result<Self, Problem> {
+        let about = (&work.address, Operation::Refresh);
+        let id = shown_id(&work.typed, &stored.data);
+        let call = world.observed(about, id.clone(), asked.refresh(&stored), |_| id);
+        let (mut object, warnings) = call.await?;
+        tell_warnings(world, &work.address, warnings);
+        if object.data.is_null() {
+            object = Object::default();
+        }
+        let config = match &work.aim {
+            Aim::Declared(task) => Some(&task.config),
+            Aim::Read(_) | Aim::Input(_) | Aim::Delete { .. } => None,
+        };
+        let (block, objects) = (&work.typed.schema.block, (&stored.data, &object.data));
+        let found = match Found::judge(record, &stored.data, &object.data) {
+            found if found.is_news() && work.has_other_provider_config() => Found::UnderOtherConfig,
+            Found::Differs if differs_only_there(block, objects, config, ignored(world, work)) => {
+                Found::Ignored
+            }
+            found => found,
+        };
+        Ok(Self {
+            object,
+            read: Some((stored.data, found)),
+        })
+    }
+
+    /// Returns what the read found, or `None` if the object was not read.
+    pub(super) fn found(&self) -> Option<Found> {
+        self.read.as_ref().map(|(_, found)| *found)
+    }
+
+    /// Writes what the read found to the record. `proposal` is the provider's plan for the object,
+    /// if there is one.
+    ///
+    /// Under a changed provider configuration the record is written only if the provider has
+    /// nothing to do. Otherwise it keeps the old digest, so every plan sees the change until an
+    /// apply makes it.
+    pub(super) async fn record(
+        &self,
+        world: &World,
+        work: &PlanWork,
+        proposal: Option<&Proposal>,
+        refreshed: &mut Refreshed,
+    ) -> Result<(), Problem> {
+        let (Some((recorded, found)), Some(kept)) = (&self.read, &work.record) else {
+            return Ok(());
+        };
+        let (object, mut found) = (&self.object, *found);
+        let mut provider_config = work.aim.provider().digest.as_deref();
+        if work.has_other_provider_config() {
+            let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);
+            if found == Found::Same && matches!(work.aim, Aim::Read(_)) {
+                provider_config = kept.extras.provider_config.as_deref();
+            } else if !(found == Found::Same && is_no_op) {
+                refreshed.found = Some(found);
+                refreshed.warnings.extend(self.warning(work));
+                return Ok(());
+            }
+        } else if found == Found::Same
+            && proposal.is_some_and(|plan| is_put_back(recorded, &object.data, &plan.planned))
+        {
+            found = Found::Differs;
+        }
+        refreshed.found = Some(found);
+        let read = ReadBack {
+            found,
+            object: &object.data,
+            private: &object.private,
+            provider_config,
+            identity: kept_identity(object.identity.as_ref()),
+            now: work.now,
+            txn: &work.txn,
+        };
+        let mut next = read_back(kept, &work.typed.schema, &read)
+            .map_err(|error| Problem::refused(format!("what was read can't be kept: {error}")))?;
+        if found == Found::Differs {
+            note_attributes(&mut next, recorded, &object.data);
+        }
+        world.note_read_secrets(&mut next, kept).await;
+        let done = if found.is_drift() {
+            Done::Drift
+        } else {
+            Done::Refresh
+        };
+        write(work, kept, next, done, refreshed).await
+    }
+
+    /// Warns of a resource that is not found under a changed provider configuration.
+    fn warning(&self, work: &PlanWork) -> Option<String> {
+        let is_lost = self.found() == Some(Found::UnderOtherConfig) && self.object.data.is_null();
+        is_lost.then(|| {
+            format!(
+                "{} is not found with the changed configuration of the provider {}; the recorded \
+                 object may still exist, and an apply would leave it unmanaged",
+                work.address,
+                work.aim.provider().key
+            )
+        })
+    }
+}
+
+/// Writes a record back to the state. A plan goes on if the state does not take it.
+pub(super) async fn write(
+    work: &PlanWork,
+    kept: &Kept<Record>,
+    next: Record,
+    done: Done,
+    refreshed: &mut Refreshed,
+) -> Result<(), Problem> {
+    let touched = Touched::new(work.address.clone(), done, kept.revision, next.revision);
+    let message = WriteBack {
+        read: kept.clone(),
+        next: next.clone(),
+        touched,
+    };
+    match work.transaction.send(message).await {
+        Ok(Ok(Back::Written(kept))) => refreshed.kept = Some(Arc::from(kept)),
+        Ok(Ok(Back::Held)) => refreshed.kept = Some(unwritten(kept, next)),
+        Ok(Ok(Back::Moved)) => {
+            refreshed.kept = Some(unwritten(kept, next));
+            let text = format!(
+                "{} was written by another command while the plan read it; its record is left as \
+                 it is",
+                work.address
+            );
+            refreshed.warnings.push(text);
+        }
+        Ok(Err(error)) => {
+            // A plan is as good without it: it goes on with what was read.
+            refreshed.kept = Some(unwritten(kept, next));
+            refreshed.unrecorded = Some(error.to_string());
+        }
+        Err(_) => return Err(Problem::refused("the transaction ended")),
+    }
+    Ok(())
+}
+
+/// A record that could not be written. The plan goes on with it; if the read changed its
+/// revision, the apply will find the plan stale.
+fn unwritten(kept: &Kept<Record>, next: Record) -> Arc<Kept<Record>> {
+    Arc::new(Kept {
+        value: next,
+        version: kept.version.clone(),
+    })
+}
