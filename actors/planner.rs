@@ -15,7 +15,7 @@ mod walk;
 pub(crate) use removed::instance_of;
 
 use crate::node::{apply, turn};
-use crate::provider::{Interrupt as InterruptProvider, Provider, Stop};
+use crate::provider::{Interrupt as InterruptProvider, Provider};
 use crate::run::{Applied as Outcome, RunError};
 use crate::session::{Adopted, Options, Terms};
 use crate::supervision::{Ended, Who};
@@ -128,6 +128,7 @@ impl Planner {
             let world = world.ok_or_else(|| RunError::failed("the session has not begun"))?;
             let result = run(&world, inbox, first).await;
             world.end_errands().await;
+            world.stop_temporary_providers().await;
             result
         };
         Box::pin(work.into_actor(self).map(|result, planner, _| {
@@ -229,8 +230,8 @@ impl Handler<Ended> for Planner {
         if ended.panicked {
             tracing::error!(who = ?ended.who, "an actor ended by a panic");
         }
-        if let (Who::Provider(key), Some(world)) = (&ended.who, &self.world) {
-            world.providers.borrow_mut().forget_ended(key);
+        if let (Who::Provider(_), Some(world)) = (&ended.who, &self.world) {
+            world.providers.borrow_mut().forget_ended();
         }
         self.hear(Heard::Ended(ended));
     }
@@ -261,13 +262,10 @@ impl Handler<Close> for Planner {
     type Result = ResponseFuture<()>;
 
     fn handle(&mut self, _: Close, _: &mut Self::Context) -> Self::Result {
-        let providers = self.providers();
+        let world = self.world.clone();
         Box::pin(async move {
-            let stops = providers.iter().map(|provider| provider.send(Stop));
-            for stopped in stops.collect::<Vec<_>>() {
-                if stopped.await.is_err() {
-                    tracing::debug!("a provider ended before it was stopped");
-                }
+            if let Some(world) = world {
+                world.stop_providers().await;
             }
         })
     }

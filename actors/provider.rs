@@ -1,4 +1,4 @@
-//! A provider: one instance, with its configuration and the plugin process that serves it.
+//! A provider: one configuration, and the plugin process that serves the instances which have it.
 //!
 //! Started by the planner when the first node needs it; asked by nodes. It talks to its process
 //! only. Its end means that calls in flight fail with a typed error; nodes that were applying
@@ -32,12 +32,12 @@ pub(crate) struct Stop;
 
 type Started = Result<Arc<dyn Plugin>, Problem>;
 
-/// The number of nodes after which a process is measured. Some plugins keep 20 KB of every call, so
-/// one that has grown, or that can't be measured, is replaced.
+/// The number of nodes after which the memory of a process is measured.
 pub(crate) const NODES_PER_CHECK: usize = 1000;
 
-/// The bytes by which a process may grow after it is configured.
-pub(crate) const GROWTH: u64 = 16 << 20;
+/// The number of bytes by which a process may grow after it is configured. Some plugins keep 20 KB
+/// of every call. One that can't be measured is never replaced.
+pub(crate) const MAX_GROWTH: u64 = 1 << 30;
 
 pub(crate) struct Provider {
     key: String,
@@ -162,7 +162,7 @@ impl Provider {
         }
         self.served = 0;
         let memory = self.first_memory.zip(plugin.memory());
-        memory.is_none_or(|(first, now)| now > first + GROWTH)
+        memory.is_some_and(|(first, now)| now > first + MAX_GROWTH)
     }
 
     /// Takes the retired processes that no node uses any more.

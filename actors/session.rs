@@ -6,7 +6,7 @@ use crate::evaluator::Evaluator;
 use crate::evaluator::desk::Desk;
 use crate::halt::Halt;
 use crate::planner::{AdoptObject, ApplyPlan, Close, Equip, Interrupt, MakePlan, Planner, Sweep};
-use crate::plugin::{Masking, Plugins};
+use crate::plugin::{Masking, Plugins, Pool};
 use crate::run::{Applied, RunError};
 use crate::specified::Specified;
 use crate::supervision::{EndGuard, Who};
@@ -292,7 +292,9 @@ impl Session {
         self.thread = None;
     }
 
-    fn close_plugins(&self) {
+    /// Ends every plugin process. A later apply starts and configures its providers again, so call
+    /// this before a wait during which credentials may expire.
+    pub fn close_plugins(&self) {
         if let Err(error) = self.ask(Close) {
             tracing::debug!(%error, "the engine was closed already");
         }
@@ -338,7 +340,7 @@ fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
         ends,
         state: locker.state().clone(),
         locker,
-        plugins,
+        plugins: Arc::new(Pool::new(plugins)),
         outside,
         events,
         parallelism: permits,

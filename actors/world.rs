@@ -4,21 +4,19 @@
 
 use crate::estate::Estate;
 use crate::evaluator::Evaluator;
-use crate::evaluator::desk::ProviderNow;
 use crate::halt::Halt;
 use crate::planner::Planner;
-use crate::plugin::Plugins;
-use crate::provider::Provider;
+use crate::plugin::Pool;
 use crate::run::RunError;
 use crate::session::Loaded;
 use crate::supervision::{EndGuard, Ended, Who};
-use actix::{Actor, Addr, Handler, Message, Recipient};
+use actix::{Addr, Handler, Message, Recipient};
 use crossbeam_channel::Sender;
 use errands::Errands;
-use pravo_state::{Address, Data, Event, Operation, Outside};
+use pravo_state::{Address, Event, Operation, Outside};
 use pravo_store::{Locker, State};
+use providers::Providers;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -33,7 +31,7 @@ pub(crate) struct World {
     pub(crate) ends: Arc<Recipient<Ended>>,
     pub(crate) state: State,
     pub(crate) locker: Locker,
-    pub(crate) plugins: Arc<dyn Plugins>,
+    pub(crate) plugins: Arc<Pool>,
     pub(crate) outside: Arc<dyn Outside>,
     pub(crate) events: Sender<Event>,
     /// Operations at once, and the permits for them.
@@ -47,61 +45,7 @@ pub(crate) struct World {
     pub(crate) errands: Errands,
 }
 
-/// The running providers, by the key of their instance. One that was configured before all of its
-/// configuration was known is another one than the one that applies.
-#[derive(Default)]
-pub(crate) struct Providers(BTreeMap<String, Vec<Running>>);
-
-/// A provider and what it was configured with.
-type Running = (Arc<Data>, Rc<Addr<Provider>>);
-
-impl Providers {
-    fn get_or(
-        &mut self,
-        now: &ProviderNow,
-        start: impl FnOnce() -> Addr<Provider>,
-    ) -> Rc<Addr<Provider>> {
-        if !self.0.contains_key(&now.key) {
-            self.0.insert(now.key.clone(), Vec::new());
-        }
-        let running = self.0.get_mut(&now.key).expect("it was just made");
-        if let Some((_, provider)) = running.iter().find(|(config, _)| *config == now.config) {
-            return provider.clone();
-        }
-        let provider = Rc::new(start());
-        running.push((Arc::clone(&now.config), provider.clone()));
-        provider
-    }
-
-    /// The instances that were needed.
-    pub(crate) fn keys(&self) -> impl Iterator<Item = &String> {
-        self.0.keys()
-    }
-
-    pub(crate) fn all(&self) -> impl Iterator<Item = &Addr<Provider>> {
-        self.0.values().flatten().map(|(_, provider)| &**provider)
-    }
-
-    /// Forgets those whose actors ended.
-    pub(crate) fn forget_ended(&mut self, key: &str) {
-        if let Some(running) = self.0.get_mut(key) {
-            running.retain(|(_, provider)| provider.connected());
-        }
-    }
-}
-
 impl World {
-    /// The provider of an instance; starts its actor for the first who needs it.
-    pub(crate) fn provider(&self, now: &ProviderNow, source: &str) -> Rc<Addr<Provider>> {
-        self.providers.borrow_mut().get_or(now, || {
-            let guard = self.guard(Who::Provider(now.key.clone()));
-            let version = self.estate.version(source);
-            let name = (now.key.as_str(), source, version);
-            let (config, plugins) = (Arc::clone(&now.config), Arc::clone(&self.plugins));
-            Provider::new(name, config, plugins, self.events.clone(), guard).start()
-        })
-    }
-
     /// The records that a plan starts from: those that were loaded, for the first one, else those
     /// of the state now.
     pub(crate) async fn records(&self) -> Result<Loaded, pravo_store::Error> {
@@ -199,6 +143,7 @@ fn next_beat(beat: Duration) -> Duration {
 }
 
 pub(crate) mod errands;
+pub(crate) mod providers;
 mod secrets;
 
 #[cfg(test)]

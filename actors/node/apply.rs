@@ -12,6 +12,7 @@ use crate::lock::{Confirm, Lock, NoteCreate};
 use crate::run::{Class, RunError};
 use crate::transaction::Transaction;
 use crate::world::World;
+use crate::world::providers::ApplyGuard;
 use actix::{Addr, MailboxError};
 use pravo_plan::{Action, Change, Frozen, Order, Triggers};
 use pravo_state::{Address, Diagnostic, Record, Revision, TransactionId};
@@ -169,6 +170,8 @@ struct Run<'a> {
     /// The permit to call the provider. It is given back as soon as there is only a record left to
     /// write, so that no provider waits for the disk.
     permit: Option<SemaphorePermit<'a>>,
+    /// Held from the moment the step has its plugin, and given back with the permit.
+    applying: Option<ApplyGuard>,
 }
 
 pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Report {
@@ -179,6 +182,7 @@ pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Re
         triggers: Triggers::default(),
         report: Report::new(Ended::Done),
         permit: None,
+        applying: None,
     };
     let result = run.carry_out().await;
     run.report.ended = match result {
@@ -253,6 +257,12 @@ impl Run<'_> {
                 action.as_str()
             )))),
         }
+    }
+
+    /// Lets other steps call providers.
+    fn release_permit(&mut self) {
+        self.permit = None;
+        self.applying = None;
     }
 
     fn halt(&self) -> &Halt {

@@ -2,7 +2,7 @@
 
 use super::{actions, chain, texts};
 use crate::Class;
-use crate::provider::{GROWTH, NODES_PER_CHECK};
+use crate::provider::{MAX_GROWTH, NODES_PER_CHECK};
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
@@ -265,11 +265,11 @@ fn no_more_calls_at_once_than_allowed() {
 }
 
 #[test]
-fn a_plugin_that_may_have_grown_is_replaced_and_ends_with_its_last_call() {
+fn only_a_plugin_that_is_measured_to_have_grown_is_replaced_and_ends_with_its_last_call() {
     let count = 2 * NODES_PER_CHECK + 20;
     let sketch = Sketch::new((0..count).map(|n| Sketched::thing(format!("n{n}"))));
-    let too_much = GROWTH / NODES_PER_CHECK as u64;
-    for (leak, is_replaced) in [(None, true), (Some(too_much), true), (Some(100), false)] {
+    let too_much = MAX_GROWTH / NODES_PER_CHECK as u64;
+    for (leak, is_replaced) in [(None, false), (Some(too_much), true), (Some(100), false)] {
         let world = World::new();
         world.cloud.lock().leak = leak;
         let applied = world.apply(&sketch).unwrap();

@@ -29,8 +29,6 @@ const PATIENCE: Duration = Duration::from_secs(10);
 pub(crate) struct Errands {
     /// By the place of the transient. Whoever comes second waits for the first.
     done: RefCell<BTreeMap<usize, Rc<Mutex<Option<Done>>>>>,
-    /// Plugins that only functions are asked of, by source.
-    plugins: Mutex<BTreeMap<String, Arc<dyn Plugin>>>,
     open: RefCell<Vec<Lease>>,
     /// The places of those that gave a value.
     used: RefCell<BTreeSet<usize>>,
@@ -220,9 +218,8 @@ impl World {
         function: &Function,
         config: &Data,
     ) -> Result<Data, Problem> {
-        let plugin = self.plugin_of_functions(source).await?;
         let (paths, arguments): (Vec<_>, Vec<_>) = arguments(function, config).into_iter().unzip();
-        let answer = plugin.call(name, &arguments).await;
+        let answer = self.plugins.call(source, name, &arguments).await;
         let value = answer.map_err(|error| match error {
             CallError::Function { text, argument } => {
                 let mut diagnostic = Diagnostic::error(text);
@@ -234,17 +231,6 @@ impl World {
         })?;
         self.errands.called.set(self.errands.called.get() + 1);
         Ok(Data::Map(Entries::from([("result".to_owned(), value)])))
-    }
-
-    /// A plugin without a configuration: functions need none.
-    async fn plugin_of_functions(&self, source: &str) -> Result<Arc<dyn Plugin>, Problem> {
-        let mut plugins = self.errands.plugins.lock().await;
-        if let Some(plugin) = plugins.get(source) {
-            return Ok(Arc::clone(plugin));
-        }
-        let plugin = self.plugins.launch(source).await?;
-        plugins.insert(source.to_owned(), Arc::clone(&plugin));
-        Ok(plugin)
     }
 
     /// Closes what is open and takes all values away: the next plan or apply asks anew.
@@ -260,10 +246,6 @@ impl World {
             if task.await.is_err() {
                 tracing::error!("the keeper of an ephemeral resource ended by a panic");
             }
-        }
-        let plugins = std::mem::take(&mut *self.errands.plugins.lock().await);
-        for plugin in plugins.into_values() {
-            plugin.close().await;
         }
         self.errands.done.borrow_mut().clear();
         self.errands.used.borrow_mut().clear();

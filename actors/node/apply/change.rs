@@ -222,7 +222,7 @@ impl Run<'_> {
                 });
             }
         };
-        self.permit = None;
+        self.release_permit();
         let mut made = self.judge(asked, &proposal.planned, answer);
         // A provider that was asked to stop may have left what it does not tell of.
         if made.object.data.is_null()

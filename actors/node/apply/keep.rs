@@ -129,14 +129,18 @@ impl Run<'_> {
         Ok(provider)
     }
 
-    /// The running plugin of an instance.
+    /// Returns the running plugin of an instance, once it may change objects.
     pub(super) async fn plugin(
         &mut self,
         provider: &ProviderNow,
         source: &str,
     ) -> Result<Arc<dyn crate::plugin::Plugin>, Stopped> {
+        self.applying = None;
         match self.world.provider(provider, source).send(Ready).await {
-            Ok(Ok(plugin)) => Ok(plugin),
+            Ok(Ok(plugin)) => {
+                self.applying = Some(self.world.allow_apply(&provider.key, &plugin).await);
+                Ok(plugin)
+            }
             Ok(Err(problem)) => Err(Stopped::Failed(not_ready(&provider.key, problem))),
             Err(_) => Err(self.fail("its provider ended")),
         }
@@ -186,7 +190,7 @@ impl Run<'_> {
             Write::Put(record, _) => record.at(),
             Write::Remove(..) => Revision::none(),
         };
-        self.permit = None;
+        self.release_permit();
         self.report.touched = true;
         self.report.logged |= touched.is_some();
         let next = match &write {

@@ -7,10 +7,13 @@ use pravo_state::Event;
 use pravo_store::{Ending, Error, Inherit, Purpose, Refusal};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How many locks are taken from their actors before they are given back.
 const AT_ONCE: usize = 4096;
+
+/// The wait for locks after which providers are configured again, as credentials may have expired.
+const LONG_WAIT: Duration = Duration::from_secs(60);
 
 impl Carry<'_> {
     /// Takes all locks or none, and starts their actors.
@@ -28,7 +31,11 @@ impl Carry<'_> {
             stopped: world.halt.flag(),
             marks: self.marks.clone(),
         };
+        let started = Instant::now();
         let held = world.locker.acquire_all(&addresses, &purpose).await;
+        if started.elapsed() > LONG_WAIT {
+            world.stop_providers().await;
+        }
         // After an error of the state some locks may be left.
         if let Err(Refusal::Held { .. } | Refusal::Left { .. } | Refusal::State(Error::Stopped)) =
             held

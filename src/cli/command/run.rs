@@ -214,8 +214,10 @@ impl Run {
         Ok(())
     }
 
-    /// Asks the person; nothing where there is no answer.
+    /// Asks the person, and returns `None` if there is no answer. The plugins are ended first: the
+    /// answer may take longer than their credentials last.
     pub(super) fn ask(&self, screen: Screen, question: &str) -> Option<String> {
+        self.session().close_plugins();
         self.question.ask(screen, question)
     }
 
