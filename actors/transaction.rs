@@ -307,9 +307,14 @@ async fn write_back(locker: &Locker, read: Kept<Record>, next: Record) -> Result
         Err(Refusal::State(error)) => return Err(error),
         Err(Refusal::Held { .. } | Refusal::Left { .. }) => return Ok(Back::Held),
     };
+    // Reading the recorded object says nothing about another one that was being created.
+    let is_in_doubt = match &held.previous {
+        Some(left) => locker.is_create_in_doubt(left, Some(&read)).await,
+        None => false,
+    };
     let back = write_if_same(locker.state(), &read.version, next).await;
     let ending = match back {
-        Ok(Back::Written(_)) => Ending::Written,
+        Ok(Back::Written(_)) if !is_in_doubt => Ending::Written,
         _ => Ending::Nothing,
     };
     // A lock that stayed after a failed write would refuse the apply of this very plan.
@@ -430,7 +435,9 @@ impl Handler<Close> for Transaction {
         let open = self.open.take();
         let (state, mut log, now) = (self.locker.state().clone(), self.log(), self.outside.now());
         let idle = touched.is_empty() && self.kind == TransactionKind::Plan;
+        let locker = self.locker.clone();
         let work = async move {
+            locker.remove_inherited_journals().await;
             if let Some(mut open) = open {
                 for touched in touched {
                     open.append(touched);

@@ -279,16 +279,9 @@ impl Run<'_> {
         }
     }
 
-    /// Whether an object is going to be created that no record knows of.
-    fn needs_note(&self) -> bool {
-        let subject = &self.work.subject;
-        let is_first = subject.change.action == Action::Create && subject.record.is_none();
-        is_first || subject.is_replaced()
-    }
-
-    /// Leaves a trace in the lock before such an object is created.
+    /// Leaves a trace in the lock before an object is created.
     async fn note_create(&self) -> Result<(), Stopped> {
-        if !self.needs_note() {
+        if self.work.subject.change.action == Action::Update {
             return Ok(());
         }
         self.still_held(self.work.lock.send(NoteCreate).await)

@@ -106,7 +106,6 @@ async fn clear_left_locks(
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
     let settled = announce::stopped_creates(world, findings).await;
-    let stopped = BTreeSet::from_iter(settled.iter().filter_map(|lock| lock.txn.clone()));
     for lock in settled {
         if transaction
             .send(ClearLock(lock.addr.clone(), Some(lock)))
@@ -116,7 +115,6 @@ async fn clear_left_locks(
             return Err(RunError::failed("the transaction ended"));
         }
     }
-    world.state.remove_journals(&stopped).await;
     Ok(())
 }
 

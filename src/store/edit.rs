@@ -2,7 +2,7 @@
 //! locks of their nodes, and recorded in the log.
 
 use crate::recovery::{PutBack, Recovery};
-use crate::{Ending, Error, HeldLock, Kept, Locker, OpenTransaction, Purpose, Refusal};
+use crate::{Ending, Error, HeldLock, Kept, Locker, Marks, OpenTransaction, Purpose, Refusal};
 use pravo_state::{
     Action, Address, OutputChanges, Record, Status, Touched, Transaction, TransactionId,
     TransactionKind,
@@ -22,6 +22,8 @@ struct Edit {
     held: Vec<HeldLock>,
     /// The nodes on which an apply that stopped had left its lock.
     left: BTreeSet<Address>,
+    /// Those of them where that apply began a create that no record shows. Their locks stay.
+    in_doubt: BTreeSet<Address>,
     /// The nodes whose records it wrote or removed.
     done: BTreeSet<Address>,
 }
@@ -183,7 +185,10 @@ impl Edit {
         };
         let held = locker.acquire_all(addrs, &purpose).await?;
         let left = held.iter().filter(|held| held.inherited().is_some());
+        // Taking over a lock keeps its mark only where the create is in doubt.
+        let in_doubt = held.iter().filter(|held| Marks::are_in(&held.lock));
         Ok(Self {
+            in_doubt: in_doubt.map(|held| held.lock.addr.clone()).collect(),
             locker: locker.clone(),
             txn,
             touched: Vec::new(),
@@ -331,6 +336,9 @@ impl Edit {
                 }
                 PutBack::Moved { found } => tracing::debug!(addr = %refused.addr, ?found, "moved"),
             }
+            if self.done.contains(&refused.addr) {
+                self.in_doubt.remove(&refused.addr);
+            }
             results.push((refused.addr.clone(), result));
         }
         let done = |(_, result): &&(Address, PutBack)| *result == PutBack::Done;
@@ -362,12 +370,13 @@ impl Edit {
     }
 
     async fn release(mut self) -> Result<(), Error> {
-        let done_with = &self.done;
+        let done_with = &self.done - &self.in_doubt;
         let (written, left) = std::mem::take(&mut self.held)
             .into_iter()
             .partition(|held| done_with.contains(&held.lock.addr));
         let released = self.locker.release_all(written, Ending::Written).await;
         let restored = self.locker.release_all(left, Ending::Nothing).await;
+        self.locker.remove_inherited_journals().await;
         released.and(restored)
     }
 }

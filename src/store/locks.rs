@@ -190,6 +190,7 @@ pub struct Locker {
     /// The nonces of own locks that may still be there, as the state failed when they were taken
     /// or given back. Nothing works under them, so they are stale although this process lives.
     given_up: Arc<Mutex<BTreeSet<String>>>,
+    journals: Arc<Mutex<marks::StoppedJournals>>,
 }
 
 impl Locker {
@@ -214,6 +215,7 @@ impl Locker {
             outside,
             holder: Arc::new(holder),
             given_up: Arc::default(),
+            journals: Arc::default(),
         }
     }
 

@@ -428,7 +428,7 @@ impl Run<'_> {
             (true, false) => Done::Create,
             (false, false) => Done::Update,
         };
-        if create && (replaces || self.work.subject.record.is_none()) {
+        if create {
             self.report.keep_lock = true;
             self.report.touched = true;
             let before = self.recorded().map_or(0, |record| record.revision);
@@ -437,7 +437,6 @@ impl Run<'_> {
             self.note(touched).await;
             return self.orphan_hint(stopped);
         }
-        // A create over the record of a gone object leaves a trace in that record.
         match self.mark_uncertain(done).await {
             Ok(()) => stopped,
             Err(worse) => worse,

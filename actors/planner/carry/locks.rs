@@ -83,7 +83,7 @@ impl Carry<'_> {
         if result.is_ok() && !reports.any(|report| report.keep_lock) {
             self.remove_marks().await;
         }
-        self.world.state.remove_journals(&self.plan.stopped).await;
+        self.world.locker.remove_inherited_journals().await;
         result
     }
 

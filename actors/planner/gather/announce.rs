@@ -7,7 +7,6 @@ use crate::world::World;
 use pravo_plan::drift::Found;
 use pravo_plan::{Action, Change, Order, reach};
 use pravo_state::{Address, Lock};
-use pravo_store::Marks;
 use std::collections::{HashMap, HashSet};
 
 /// Warns of creates that stopped halfway: of them the lock is the only trace. Answers the other
@@ -16,23 +15,16 @@ pub(in crate::planner) async fn stopped_creates(
     world: &World,
     findings: &mut Findings,
 ) -> Vec<Lock> {
-    let (mut settled, mut journals) = (Vec::new(), HashMap::new());
+    let mut settled = Vec::new();
     for lock in &findings.locks {
         let Some(txn) = world.locker.trace(lock) else {
             continue;
         };
-        let mut is_marked = Marks::are_in(lock);
-        if Marks::are_journaled(lock) {
-            if !journals.contains_key(txn) {
-                journals.insert(txn, world.state.begun_creates(txn).await);
-            }
-            let begun = journals[txn].as_ref();
-            is_marked &= begun.is_none_or(|begun| begun.contains(&lock.addr));
-        }
-        // The mark stays in the lock for a while after the new object is recorded.
-        if let Some(record) = findings.records.get(&lock.addr)
-            && (!is_marked || record.generation.as_ref() == Some(txn))
-        {
+        let record = findings.records.get(&lock.addr).map(|kept| &kept.value);
+        let is_marked = world.locker.is_create_in_doubt(lock, record).await;
+        // A read of this plan removes the lock if the record showed the create until then.
+        let is_removed = async || matches!(world.state.lock(&lock.addr).await, Ok(None));
+        if record.is_some() && (!is_marked || is_removed().await) {
             continue;
         }
         // A lock of which nobody knows who wrote it does not say, so the worse is taken.

@@ -47,7 +47,6 @@ pub(in crate::planner) async fn sweep(
 impl Walk<'_> {
     async fn sweep(&mut self, limit: usize) -> Result<Report, RunError> {
         self.world.evaluate(Load(self.input())).await?;
-        // A read clears the lock that is the only trace of such a create.
         gather::stopped_creates(self.world, &mut self.findings).await;
         let records = self.findings.records.clone();
         let mut due: Vec<_> = records

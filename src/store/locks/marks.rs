@@ -6,9 +6,9 @@
 //! has no journal, such as an earlier release, then takes every create for begun.
 
 use super::{HeldLock, LockLost, Locker, lock_key};
-use crate::{Error, Journal, State};
-use pravo_state::{Address, Lock, TransactionId};
-use std::collections::{BTreeSet, HashSet};
+use crate::{Error, Journal, State, mutex};
+use pravo_state::{Address, Lock, Record, TransactionId};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -28,6 +28,15 @@ const MANY: usize = 128;
 pub struct Marks {
     journal: Box<dyn Journal>,
     creates: HashSet<Address>,
+}
+
+/// What a command knows of the journals of stopped applies.
+#[derive(Default)]
+pub(super) struct StoppedJournals {
+    /// The results of [`State::begun_creates`], which can't change any more.
+    begun: BTreeMap<TransactionId, Arc<Option<HashSet<Address>>>>,
+    /// The applies whose locks the command has taken over, so that their journals may be unused.
+    pub(super) inherited: BTreeSet<TransactionId>,
 }
 
 impl fmt::Debug for Marks {
@@ -56,6 +65,13 @@ impl Marks {
     pub(super) fn announce(lock: &mut Lock) {
         let fields = [CREATING, JOURNALED].map(|name| (name.to_owned(), true.into()));
         Arc::make_mut(&mut lock.rest).extend(fields);
+    }
+
+    /// Marks a lock as that of a create that has begun, whatever a journal says.
+    pub(super) fn set_begun(lock: &mut Lock) {
+        let rest = Arc::make_mut(&mut lock.rest);
+        rest.shift_remove(JOURNALED);
+        rest.insert(CREATING.to_owned(), true.into());
     }
 
     /// Removes the journal, once no lock of its apply is left.
@@ -103,10 +119,42 @@ impl Locker {
                 return Ok(false);
             }
         }
-        let rest = Arc::make_mut(&mut held.lock.rest);
-        rest.shift_remove(JOURNALED);
-        rest.insert(CREATING.to_owned(), true.into());
+        Marks::set_begun(&mut held.lock);
         self.renew(held).await.map(|()| true)
+    }
+
+    /// Returns true if the stopped apply that left `lock` began a create whose result is not in
+    /// `record`. The lock then has to stay until an apply or a person deals with it.
+    pub async fn is_create_in_doubt(&self, lock: &Lock, record: Option<&Record>) -> bool {
+        let Some(txn) = lock.txn.as_ref().filter(|_| Marks::are_in(lock)) else {
+            return false;
+        };
+        // The mark stays for a while after the object is recorded. A create over the record of a
+        // gone object keeps the generation.
+        let is_recorded = |record: &Record| {
+            record.generation.as_ref() == Some(txn)
+                || record.txn.as_ref() == Some(txn) && record.refreshed_at.is_some()
+        };
+        if record.is_some_and(is_recorded) {
+            return false;
+        }
+        if !Marks::are_journaled(lock) {
+            return true;
+        }
+        let known = mutex::lock(&self.journals).begun.get(txn).cloned();
+        let begun = match known {
+            Some(begun) => begun,
+            None => Arc::new(self.state.begun_creates(txn).await),
+        };
+        let is_begun = (*begun).as_ref().is_none_or(|all| all.contains(&lock.addr));
+        mutex::lock(&self.journals).begun.insert(txn.clone(), begun);
+        is_begun
+    }
+
+    /// Removes the journals of the stopped applies whose last locks this command has ended.
+    pub async fn remove_inherited_journals(&self) {
+        let inherited = std::mem::take(&mut mutex::lock(&self.journals).inherited);
+        self.state.remove_journals(&inherited).await;
     }
 }
 

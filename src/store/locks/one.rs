@@ -97,6 +97,16 @@ impl Locker {
             lock.txn = found.txn.clone();
             // A plan or a reservation must not wipe out the mark of a create.
             lock.rest = found.rest.clone();
+        } else if Marks::are_in(found) {
+            // The new holder may be killed too, before it has dealt with the node.
+            let record = self.state.record(&found.addr).await?;
+            if self.is_create_in_doubt(found, record.as_deref()).await {
+                Marks::set_begun(&mut lock);
+            }
+        }
+        if Marks::are_journaled(found) {
+            let inherited = &mut mutex::lock(&self.journals).inherited;
+            inherited.extend(found.txn.clone());
         }
         let key = lock_key(&found.addr);
         let (text, lasting) = (lock.to_text(), Lasting::Always);
@@ -222,8 +232,9 @@ impl Locker {
         let previous = held.previous.as_deref()?;
         let keep = match (ending, previous.kind) {
             (Ending::Done, _) | (Ending::Written, LockKind::Lock) => false,
+            (Ending::Nothing, _) if previous.txn.is_some() => true,
             (_, LockKind::Reservation) => self.standing(previous) != Standing::Stale,
-            (Ending::Nothing, LockKind::Lock) => previous.txn.is_some(),
+            (Ending::Nothing, LockKind::Lock) => false,
         };
         keep.then(|| previous.clone())
     }
