@@ -115,6 +115,11 @@ impl Transients {
         found.map_or(&[], Vec::as_slice)
     }
 
+    /// Returns true if the configuration of some provider instance reads the transient.
+    pub(crate) fn configures_provider(&self, place: usize) -> bool {
+        self.instances.values().any(|read| read.contains(&place))
+    }
+
     /// Whether the configuration of a provider instance reads any, variables too.
     pub(crate) fn configure(&self, key: &str) -> bool {
         self.secretive.iter().any(|reader| reader == key)

@@ -24,8 +24,8 @@ pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
-pub(crate) use transients::Errand;
 use transients::Passing;
+pub(crate) use transients::{Errand, Next};
 
 /// What a walk starts from.
 #[derive(Clone)]
@@ -258,7 +258,7 @@ impl Desk {
             },
         );
         self.books[place].inputs = None;
-        self.wake_transients();
+        self.wake_transients(address);
         // An instance whose configuration reads the node may be known now.
         self.providers.retain(|_, provider| provider.is_known());
     }

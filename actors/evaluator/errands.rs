@@ -1,15 +1,14 @@
 //! What the evaluator is asked about ephemeral resources and functions.
 
 use super::Evaluator;
-use super::desk::Errand;
+use super::desk::Next;
 use actix::{Handler, Message};
 use pravo_spec::SpecErrors;
 use pravo_state::Data;
 
-/// Answers what has to be done for the value of a transient, by its place; nothing where it is
-/// there, or has to wait for an apply.
+/// Returns what has to be done for the value of a transient, by its place.
 #[derive(Message)]
-#[rtype(result = "Result<Option<Errand>, SpecErrors>")]
+#[rtype(result = "Result<Next, SpecErrors>")]
 pub(crate) struct AskErrand(pub(crate) usize);
 
 /// Puts the value of a transient in place.
@@ -26,7 +25,7 @@ pub(crate) struct Give {
 pub(crate) struct Forget;
 
 impl Handler<AskErrand> for Evaluator {
-    type Result = Result<Option<Errand>, SpecErrors>;
+    type Result = Result<Next, SpecErrors>;
 
     fn handle(&mut self, asked: AskErrand, _: &mut Self::Context) -> Self::Result {
         self.desk().errand(asked.0)

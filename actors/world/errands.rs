@@ -3,7 +3,7 @@
 
 use super::World;
 use crate::estate::transients::{Passing, Reader, What};
-use crate::evaluator::desk::Errand;
+use crate::evaluator::desk::{Errand, Next};
 use crate::evaluator::errands::{AskErrand, Forget, Give};
 use crate::node::plan::{about, name_places, not_ready, tell_warnings};
 use crate::plugin::{Plugin, Problem};
@@ -14,7 +14,7 @@ use pravo_provider::{CallError, Opened};
 use pravo_spec::arguments;
 use pravo_state::{Address, Data, Diagnostic, Entries, Event, Function, Operation, Outside};
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -30,8 +30,8 @@ pub(crate) struct Errands {
     /// By the place of the transient. Whoever comes second waits for the first.
     done: RefCell<BTreeMap<usize, Rc<Mutex<Option<Done>>>>>,
     open: RefCell<Vec<Lease>>,
-    /// The places of those that gave a value.
-    used: RefCell<BTreeSet<usize>>,
+    /// The places of those that were needed, each with whether it has to wait for an apply.
+    used: RefCell<BTreeMap<usize, bool>>,
     opened: Cell<usize>,
     called: Cell<usize>,
 }
@@ -40,6 +40,8 @@ pub(crate) struct Errands {
 struct Done {
     /// What it was done with: another configuration is another errand.
     config: Data,
+    /// See [`Errand::pending`].
+    pending: usize,
     value: Result<Data, RunError>,
 }
 
@@ -84,9 +86,10 @@ impl World {
         Ok(())
     }
 
-    /// The ephemeral resources that were opened, and the functions that were called.
+    /// Lists the ephemeral resources that were opened or deferred, and the functions that were
+    /// called.
     pub(crate) fn used_transients(&self) -> Vec<UsedTransient> {
-        let describe = |place: &usize| {
+        let describe = |(place, deferred): (&usize, &bool)| {
             let passing = &self.estate.transients.list[*place];
             let (What::Ephemeral(offered, _) | What::Call(offered, ..)) = &passing.what else {
                 return None;
@@ -94,6 +97,7 @@ impl World {
             Some(UsedTransient {
                 address: passing.address().clone(),
                 is_call: passing.is_call(),
+                deferred: *deferred,
                 type_name: offered.kind.to_string(),
                 provider: offered.provider_key.to_string(),
                 dependencies: passing.decl.dependencies.clone(),
@@ -112,20 +116,28 @@ impl World {
         let cell = self.errands.cell(place);
         let mut done = cell.lock().await;
         let errand = self.evaluator.send(AskErrand(place)).await;
-        let Some(errand) = errand.map_err(ended)?? else {
-            return Ok(());
-        };
         let passing = &self.estate.transients.list[place];
-        let value = match done.take().filter(|done| done.config == errand.config) {
+        let errand = match errand.map_err(ended)?? {
+            Next::Run(errand) => errand,
+            Next::Defer if !passing.is_call() => {
+                self.errands.used.borrow_mut().insert(place, true);
+                return Ok(());
+            }
+            Next::Defer | Next::Nothing => return Ok(()),
+        };
+        let is_current =
+            |done: &Done| done.config == errand.config && done.pending == errand.pending;
+        let value = match done.take().filter(is_current) {
             Some(done) => done.value,
             None => self.run(passing, &errand).await,
         };
         *done = Some(Done {
             config: errand.config,
+            pending: errand.pending,
             value: value.clone(),
         });
         let value = value?;
-        self.errands.used.borrow_mut().insert(place);
+        self.errands.used.borrow_mut().insert(place, false);
         let given = self.evaluator.send(Give { place, value }).await;
         Ok(given.map_err(ended)??)
     }

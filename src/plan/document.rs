@@ -154,6 +154,7 @@ fn transient(used: &UsedTransient) -> Value {
     };
     let mut fields = head(&used.address, mode, &used.type_name, action);
     fields.insert("provider".into(), json!(used.provider));
+    flag(&mut fields, "deferred", used.deferred);
     list(&mut fields, "dependencies", &used.dependencies);
     fields.into()
 }

@@ -82,13 +82,17 @@ pub struct LeftAlone {
     pub reasons: Vec<Reason>,
 }
 
-/// An ephemeral resource that the plan opened, or a function that it called. No value is kept.
+/// An ephemeral resource that the plan opened or left for the apply, or a function that it called.
+/// No value is kept.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct UsedTransient {
     /// Its path in the specification.
     pub address: Address,
     /// Whether it is a call of a function.
     pub is_call: bool,
+    /// True if it is opened only during the apply, after the changes that it depends on.
+    #[serde(default)]
+    pub deferred: bool,
     /// The provider's name of the type or function.
     pub type_name: String,
     /// The key of the provider instance.

@@ -41,7 +41,7 @@ impl Desk {
         let block = &node.typed.schema.block;
         // What is written only is no part of the hash.
         let is_known = config.is_wholly_known()
-            || self.lacks(Reader::Node(place))
+            || self.lacks_value(Reader::Node(place))
                 && without_write_only(block, config.clone())
                     .0
                     .is_wholly_known();

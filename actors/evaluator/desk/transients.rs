@@ -4,7 +4,7 @@
 use super::{Desk, ProviderNow};
 use crate::estate::transients::{Reader, What};
 use pravo_spec::SpecErrors;
-use pravo_state::{AttributePath, Block, Data, Nesting, PathStep};
+use pravo_state::{Address, AttributePath, Block, Data, Nesting, PathStep};
 use std::sync::Arc;
 
 /// What became of a transient in this run.
@@ -13,7 +13,7 @@ pub(super) enum Passing {
     /// Nobody asked for it yet.
     #[default]
     Asleep,
-    /// What it is given is not known yet, so its value is not either.
+    /// What it is given is not known yet, or it depends on a change that is not applied yet.
     Waits,
     /// Its value stands in the specification.
     Given,
@@ -26,6 +26,19 @@ pub(crate) struct Errand {
     pub(crate) config: Data,
     /// The instance that opens it; a function needs none.
     pub(crate) provider: Option<ProviderNow>,
+    /// The number of dependencies that an apply has yet to change. A value that was obtained with
+    /// another number is outdated.
+    pub(crate) pending: usize,
+}
+
+/// What has to be done for the value of an ephemeral resource or a function call.
+#[derive(Clone, Debug)]
+pub(crate) enum Next {
+    /// Nothing: the value is in place, or is already known to wait.
+    Nothing,
+    /// It has to wait for an apply.
+    Defer,
+    Run(Errand),
 }
 
 impl Desk {
@@ -33,6 +46,12 @@ impl Desk {
     pub(super) fn lacks(&self, reader: Reader<'_>) -> bool {
         let mut places = self.estate.transients.of(reader).iter();
         places.any(|place| self.passing[*place] == Passing::Asleep)
+    }
+
+    /// Returns true if the reader reads a transient that has no value now.
+    pub(super) fn lacks_value(&self, reader: Reader<'_>) -> bool {
+        let mut places = self.estate.transients.of(reader).iter();
+        places.any(|place| self.passing[*place] != Passing::Given)
     }
 
     /// Whether it reads a function that nobody called yet.
@@ -43,16 +62,15 @@ impl Desk {
         places.any(|place| asleep(place) && transients.list[*place].is_call())
     }
 
-    /// What has to be done for the value of a transient; nothing where it is in place, or has to
-    /// wait for an apply.
-    pub(crate) fn errand(&mut self, place: usize) -> Result<Option<Errand>, SpecErrors> {
+    /// Returns what has to be done for the value of a transient.
+    pub(crate) fn errand(&mut self, place: usize) -> Result<Next, SpecErrors> {
         if self.passing[place] != Passing::Asleep {
-            return Ok(None);
+            return Ok(Next::Nothing);
         }
         let estate = Arc::clone(&self.estate);
         let passing = &estate.transients.list[place];
         let (typed, key) = match &passing.what {
-            What::Variable => return Ok(None),
+            What::Variable => return Ok(Next::Nothing),
             What::Ephemeral(offered, typed) => (typed, Some(&offered.provider_key)),
             What::Call(_, typed, _) => (typed, None),
         };
@@ -62,11 +80,38 @@ impl Desk {
         self.note_transient_config(passing.address(), &typed.block, &config)?;
         let provider = key.map(|key| self.provider(key)).transpose()?;
         let is_known = provider.as_ref().is_none_or(ProviderNow::is_known);
-        if is_known && config.is_wholly_known() {
-            return Ok(Some(Errand { config, provider }));
+        let pending = self.pending_before_opening(place);
+        // A provider needs its credentials to plan at all, so they wait only for what does not
+        // exist yet. They are opened again after each change.
+        let exists = |at: &usize| self.record(*at).is_some_and(|record| !record.gone);
+        let may_open = pending.is_empty()
+            || estate.transients.configures_provider(place) && pending.iter().all(exists);
+        if is_known && config.is_wholly_known() && may_open {
+            let pending = pending.len();
+            return Ok(Next::Run(Errand {
+                config,
+                provider,
+                pending,
+            }));
         }
         self.pass(place, Passing::Waits, &Data::Unknown)?;
-        Ok(None)
+        Ok(Next::Defer)
+    }
+
+    /// Returns the dependencies of an ephemeral resource that an apply has to change first. A
+    /// function needs only its arguments.
+    fn pending_before_opening(&self, place: usize) -> Vec<usize> {
+        let transient = &self.estate.transients.list[place];
+        if transient.is_call() {
+            return Vec::new();
+        }
+        let is_pending = |at: &usize| {
+            let book = &self.books[*at];
+            book.is_pending() || book.waits || book.is_held() && self.record(*at).is_none()
+        };
+        let dependencies = transient.decl.dependencies.iter();
+        let places = dependencies.filter_map(|address| self.estate.place(address));
+        places.filter(is_pending).collect()
     }
 
     /// Puts the value of a transient at its address.
@@ -95,20 +140,27 @@ impl Desk {
     /// Takes all values away: they are closed, or what they were made of may have changed.
     pub(crate) fn forget_transients(&mut self) {
         for place in 0..self.passing.len() {
-            if self.passing[place] == Passing::Given
-                && let Err(errors) = self.pass(place, Passing::Asleep, &Data::Unknown)
-            {
-                tracing::debug!(%errors, "a value could not be taken away");
-            }
+            self.forget_transient(place);
         }
-        self.passing.fill(Passing::Asleep);
     }
 
-    /// Asks again for what waited for an apply: something was applied.
-    pub(super) fn wake_transients(&mut self) {
-        for passing in &mut self.passing {
-            if *passing == Passing::Waits {
-                *passing = Passing::Asleep;
+    fn forget_transient(&mut self, place: usize) {
+        if self.passing[place] == Passing::Given
+            && let Err(errors) = self.pass(place, Passing::Asleep, &Data::Unknown)
+        {
+            tracing::debug!(%errors, "a value could not be taken away");
+        }
+        self.passing[place] = Passing::Asleep;
+    }
+
+    /// Asks again for the values that waited for an apply or that depend on the applied node.
+    pub(super) fn wake_transients(&mut self, applied: &Address) {
+        let estate = Arc::clone(&self.estate);
+        for (place, transient) in estate.transients.list.iter().enumerate() {
+            let dependencies = &transient.decl.dependencies;
+            if self.passing[place] == Passing::Waits || dependencies.binary_search(applied).is_ok()
+            {
+                self.forget_transient(place);
             }
         }
     }

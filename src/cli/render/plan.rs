@@ -4,7 +4,7 @@ use super::diff::{Differ, Glyph, Line, Pair, Place, Shape};
 use super::paint::Paint;
 use super::text;
 use super::written::with_written;
-use pravo_plan::{Action, Change, Order, Plan, ReadKind};
+use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedTransient};
 use pravo_state::policy::{PolicyChange, Rule};
 use pravo_state::{Address, Data, Step};
 use std::collections::BTreeSet;
@@ -35,6 +35,9 @@ pub(crate) fn plan(plan: &Plan, style: Style) -> String {
         for change in &plan.changes {
             push_change(&mut out, change, plan.is_destroy(), style);
         }
+        for waiting in plan.transients.iter().filter(|used| used.deferred) {
+            push_deferred(&mut out, waiting, style.paint);
+        }
         for change in &plan.policies {
             push_policy(&mut out, change, style);
         }
@@ -59,6 +62,15 @@ pub(crate) fn policies_line(plan: &Plan) -> String {
             format!("Policies: +{new} new, ~{changed} changed, -{removed} removed.\n")
         }
     }
+}
+
+/// Says that an ephemeral resource waits for the apply.
+fn push_deferred(out: &mut String, waiting: &UsedTransient, paint: Paint) {
+    let heading = format!(
+        "# {} ({}) will be opened during the apply (it depends on pending changes)",
+        waiting.address, waiting.type_name
+    );
+    out.push_str(&format!("  {}\n\n", paint.bold(&heading)));
 }
 
 fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
