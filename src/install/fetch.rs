@@ -5,7 +5,6 @@ use crate::installer::Installer;
 use crate::web::shown;
 use crate::{Event, Offer, archive};
 use pravo_provider::lock::LOCK_FILE;
-use pravo_provider::package::checksum;
 use pravo_provider::{Source, Version};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -40,7 +39,7 @@ impl Installer<'_> {
     ) -> Result<BTreeSet<String>, String> {
         let (mut archive, offer) = match found {
             Found::Ready(folder) => {
-                let sums = BTreeSet::from([checksum(&folder).map_err(text)?]);
+                let sums = BTreeSet::from([self.checksum(&folder).map_err(text)?]);
                 return unchanged(locked, &sums).map(|()| sums);
             }
             Found::Archive(path) => {

@@ -9,7 +9,7 @@ use crate::{Event, InstallError};
 use pravo_provider::find::config::{self, Config};
 use pravo_provider::find::{bundled, find, given, on_machine};
 use pravo_provider::lock::{LOCK_FILE, Lock, Locked};
-use pravo_provider::package::{INSTALLED, checksum};
+use pravo_provider::package::{INSTALLED, cached_checksum};
 use pravo_provider::{Constraint, FindError, Origin, Source, Version};
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -231,6 +231,11 @@ impl<'a> Installer<'a> {
         result(taken, hashes)
     }
 
+    /// Returns the checksum of an unpacked package.
+    pub(crate) fn checksum(&self, package: &Path) -> std::io::Result<String> {
+        cached_checksum(package, self.options.plugins.checksums.as_deref())
+    }
+
     /// The package of a version that is on this machine and has a locked checksum: where every
     /// command finds it, or in the shared folder.
     fn at_hand(
@@ -240,7 +245,7 @@ impl<'a> Installer<'a> {
         locked: &BTreeSet<String>,
     ) -> Result<Option<(Taken, String)>, InstallError> {
         let known = |folder: &Path| {
-            let sum = checksum(folder).ok()?;
+            let sum = self.checksum(folder).ok()?;
             locked.contains(&sum).then_some(sum)
         };
         let found = find(&source.to_string(), "", &self.options.plugins).ok();
@@ -254,7 +259,7 @@ impl<'a> Installer<'a> {
         };
         let package = Shelf::place(&shared, source, version);
         let sum = match self.config.cache_without_lock && locked.is_empty() {
-            true => checksum(&package).ok(),
+            true => self.checksum(&package).ok(),
             false => known(&package),
         };
         let Some(sum) = sum else {

@@ -45,6 +45,8 @@ pub struct Options {
     pub reattach: Option<String>,
     /// The root of the specification, which holds the lock file and the installed plugins.
     pub root: PathBuf,
+    /// The directory in which the checksums of packages are cached.
+    pub checksums: Option<PathBuf>,
 }
 
 /// Where a plugin was found.
@@ -311,7 +313,8 @@ fn chosen(
         }
     }?;
     let folder = located.path.parent()?.to_owned();
-    located.package = Some(Arc::new(Package::new(folder, locked.hashes.clone())));
+    let package = Package::new(folder, locked.hashes.clone(), options.checksums.clone());
+    located.package = Some(Arc::new(package));
     Some(located)
 }
 

@@ -1,5 +1,9 @@
 //! Packages of plugins on disk: their folders, the executable in them, their checksum.
 
+mod cache;
+
+pub use cache::cached_checksum;
+
 use crate::{Source, Version};
 use aws_lc_rs::digest;
 use base64::Engine;
@@ -20,16 +24,19 @@ pub struct Package {
     pub folder: PathBuf,
     /// The checksums of the lock file.
     pub hashes: BTreeSet<String>,
+    /// The directory for [`cached_checksum`].
+    cache: Option<PathBuf>,
     /// What a first look found; nobody looks twice.
     checked: OnceLock<Result<(), String>>,
 }
 
 impl Package {
     /// A package and the checksums it may have.
-    pub fn new(folder: PathBuf, hashes: BTreeSet<String>) -> Self {
+    pub fn new(folder: PathBuf, hashes: BTreeSet<String>, cache: Option<PathBuf>) -> Self {
         Self {
             folder,
             hashes,
+            cache,
             checked: OnceLock::new(),
         }
     }
@@ -46,7 +53,7 @@ impl Package {
                 return Ok(());
             }
             let folder = self.folder.display();
-            match checksum(&self.folder) {
+            match cached_checksum(&self.folder, self.cache.as_deref()) {
                 Ok(sum) if self.hashes.contains(&sum) => Ok(()),
                 Ok(_) => Err(format!(
                     "the files in {folder} are not those whose checksum pravo.lock.hcl holds; run \
@@ -64,6 +71,15 @@ impl Package {
 /// # Errors
 /// A file that cannot be read, or a name that no checksum can hold.
 pub fn checksum(folder: &Path) -> io::Result<String> {
+    let mut sums = Vec::new();
+    for (name, path) in files(folder)? {
+        sums.push((name, sha256(fs::File::open(path)?)?));
+    }
+    checksum_of(sums)
+}
+
+/// Lists the files of a package, each with its name inside the package and its path.
+fn files(folder: &Path) -> io::Result<Vec<(String, PathBuf)>> {
     let mut files = Vec::new();
     let mut folders = vec![(folder.to_owned(), String::new())];
     while let Some((folder, prefix)) = folders.pop() {
@@ -77,11 +93,11 @@ pub fn checksum(folder: &Path) -> io::Result<String> {
             if entry.file_type()?.is_dir() {
                 folders.push((entry.path(), format!("{name}/")));
             } else {
-                files.push((name, sha256(fs::File::open(entry.path())?)?));
+                files.push((name, entry.path()));
             }
         }
     }
-    checksum_of(files)
+    Ok(files)
 }
 
 /// The checksum over names and the SHA-256 of what they hold, with its scheme `h1:`.

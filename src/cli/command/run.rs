@@ -398,6 +398,7 @@ pub(super) fn places(
         bundled: bundled.collect(),
         reattach: outside::variable("TF_REATTACH_PROVIDERS"),
         root: PathBuf::from("."),
+        checksums: outside::cache_dir().map(|dir| context.start.join(dir).join("checksums")),
     };
     let mut launch = LaunchOptions::new(".", outside::variables());
     launch.log = outside::variable("PRAVO_LOG").is_some();

@@ -246,6 +246,7 @@ fn folder(config: &str) -> (tempfile::TempDir, Options) {
             version: "3.9.0".into(),
         }],
         reattach: None,
+        checksums: None,
         root: folder.path().join("root"),
     };
     (folder, options)
