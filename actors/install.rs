@@ -6,10 +6,10 @@ use crate::estate::Installed;
 use crate::plugin::{Processes, schema_of};
 use crate::run::{Class, RunError};
 use pravo_provider::{LaunchOptions, Located, Options, find};
-use pravo_spec::generate::{read_schema, schema_path};
+use pravo_spec::generate::{read_schema, read_schema_of, schema_path};
 use pravo_spec::module_folder;
 use pravo_state::Diagnostic;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -22,6 +22,8 @@ pub struct Installer {
     pub launch: LaunchOptions,
     /// Constraints on versions, by source with host.
     pub constraints: BTreeMap<String, String>,
+    /// The types of resources and data sources whose schemas are needed, or `None` for all.
+    pub types: Option<BTreeSet<String>>,
 }
 
 /// A provider whose plugin was asked for its schema.
@@ -90,7 +92,11 @@ impl Installer {
         let kept = schema_path(source)
             .ok()
             .and_then(|path| std::fs::read(module_folder(root).join(path)).ok());
-        match kept.and_then(|bytes| read_schema(&bytes).ok()) {
+        let read = |bytes: Vec<u8>| match &self.types {
+            Some(types) => read_schema_of(&bytes, types).ok(),
+            None => read_schema(&bytes).ok(),
+        };
+        match kept.and_then(read) {
             Some(stored) if stored.version.as_deref().unwrap_or_default() == located.version => {
                 let installed = Installed {
                     version: located.version.clone(),

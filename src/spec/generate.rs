@@ -8,6 +8,7 @@
 mod body;
 mod names;
 mod package;
+mod partial;
 mod sheet;
 mod types;
 
@@ -21,6 +22,7 @@ use std::collections::HashMap;
 pub use names::{import_path, package_name, source_of_import};
 pub(crate) use package::member_of;
 pub use package::{is_part, parameter_name};
+pub use partial::read_schema_of;
 
 /// The import path of the package with pravo's own definitions.
 pub const PRAVO_IMPORT: &str = "pravo.dev/pravo";

@@ -96,8 +96,12 @@ impl Run {
             validate::check(whole)?;
         }
 
-        let (installed, plugins) = installer(context, &specification)?
-            .installed(Path::new("."), sources(&specification, &loaded.records))?;
+        let installer = Installer {
+            types: used_types(&specification, &loaded.records),
+            ..installer(context, &specification)?
+        };
+        let (installed, plugins) =
+            installer.installed(Path::new("."), sources(&specification, &loaded.records))?;
         if let Footing::Saved(plan) = footing {
             let reasons = why_stale(plan, &specification, (&found, &loaded.records), &installed);
             if !reasons.is_empty() {
@@ -331,6 +335,15 @@ fn sources(specification: &Remembered, records: &Records) -> BTreeMap<String, bo
     sources
 }
 
+/// Returns the declared and recorded types, or `None` if undecided parts may bring others.
+fn used_types(specification: &Remembered, records: &Records) -> Option<BTreeSet<String>> {
+    let declared = specification.nodes().iter().map(|node| &*node.offered.kind);
+    let recorded = records.values().map(|record| &*record.origin.kind);
+    let all: BTreeSet<&str> = declared.chain(recorded).collect();
+    let is_decided = specification.open_containers().is_empty();
+    is_decided.then(|| all.into_iter().map(str::to_owned).collect())
+}
+
 /// Where plugins come from and how they are started.
 ///
 /// # Errors
@@ -407,6 +420,7 @@ pub(super) fn places(
         options,
         launch,
         constraints,
+        types: None,
     })
 }
 
