@@ -5,7 +5,9 @@ mod drift;
 mod jobs;
 mod large;
 mod order;
+mod processes;
 mod random;
+mod reads;
 mod saved;
 mod stopped;
 

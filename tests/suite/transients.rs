@@ -169,3 +169,64 @@ fn a_function_is_called_when_its_arguments_are_known() {
         "{told}"
     );
 }
+
+/// Returns the opens and applies since the last call, in order.
+fn opens_and_applies(estate: &Estate) -> Vec<String> {
+    let describe = |line: &Value| match line["call"].as_str()? {
+        "open" => Some("open".to_owned()),
+        "apply" => Some(
+            line["planned"]["name"]
+                .as_str()
+                .unwrap_or("delete")
+                .to_owned(),
+        ),
+        _ => None,
+    };
+    let calls = estate.log().iter().filter_map(describe).collect();
+    estate.forget();
+    calls
+}
+
+#[test]
+fn an_ephemeral_resource_waits_for_the_changes_that_it_depends_on() {
+    for link in ["name: base.name", "name: \"p\", $depends_on: [base]"] {
+        let estate = Estate::new("6", "");
+        // The first round creates, the second one updates.
+        for round in 1..=2 {
+            estate.declare(&format!(
+                "base: $test.#Resource.test_thing & {{name: \"base\", size: {round}}}\n\
+                 pass: $test.#Ephemeral.test_lookup & {{{link}}}\n\
+                 a: $test.#Resource.test_thing & {{name: \"a\", size: {round}, secret: pass.answer}}"
+            ));
+            let plan = estate.plan();
+            let said = "# pass (test_lookup) will be opened during the apply";
+            assert!(plan.contains(said), "{plan}");
+            assert_eq!(estate.json("plan")["changes"][2]["deferred"], true);
+            estate.ok(&["plan", "-out", "p"]);
+            estate.ok(&["apply", "p"]);
+            assert_eq!(opens_and_applies(&estate), ["base", "open", "a"]);
+        }
+    }
+}
+
+#[test]
+fn the_credentials_of_a_provider_wait_only_for_what_does_not_exist() {
+    let estate = Estate::new("6", "");
+    let declare = |size: usize, rest: &str| {
+        estate.declare(&format!(
+            "base: $test.#Resource.test_thing & {{name: \"base\", size: {size}}}\n\
+             pass: $test.#Ephemeral.test_lookup & {{name: base.name}}\n\
+             $far: test.#Provider & {{token: pass.answer}}\n{rest}"
+        ));
+    };
+    let thing = |size| format!("a: $far.#Resource.test_thing & {{name: \"a\", size: {size}}}");
+    declare(1, &thing(1));
+    estate.apply();
+    assert_eq!(opens_and_applies(&estate), ["base", "open", "a"]);
+    declare(2, &thing(2));
+    estate.apply();
+    assert_eq!(opens_and_applies(&estate), ["open", "base", "open", "a"]);
+    declare(3, "");
+    estate.apply();
+    assert!(estate.record("a").is_none());
+}

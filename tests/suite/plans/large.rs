@@ -159,6 +159,27 @@ fn the_journal_of_a_killed_apply_goes_with_its_last_lock() {
 }
 
 #[test]
+fn the_journal_of_killed_creates_over_gone_records_is_removed_too() {
+    let mut estate = standing(&things(130, 1));
+    estate.rules = json!([
+        {"call": "read", "state": "null"},
+        {"call": "apply", "name": "t99", "until_stop": true},
+    ]);
+    estate.ends(2, "drift -quiet");
+    let apply = start(&estate);
+    let is_recorded = |n| estate.record(&format!("t{n}")).unwrap()["gone"].is_null();
+    wait_until(|| estate.asked("apply").len() == 130);
+    wait_until(|| (0..130).all(|n| n == 99 || is_recorded(n)));
+    kill(apply);
+    estate.rules = json!([]);
+    for _ in 0..2 {
+        assert_eq!(in_doubt(&estate), BTreeSet::from(["t99".to_owned()]));
+    }
+    estate.apply();
+    assert_eq!(journals(&estate), Vec::<PathBuf>::new());
+}
+
+#[test]
 fn replacements_that_did_not_begin_are_not_in_doubt() {
     let renewed = |round| {
         format!(

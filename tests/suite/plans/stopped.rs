@@ -1,6 +1,7 @@
 //! Applies that are interrupted or killed, and a state that fails them.
 
 use super::{edit, fresh, has, standing, things, wait_until};
+use crate::estate::Estate;
 use crate::world::{Dice, text};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
@@ -136,4 +137,57 @@ fn a_broken_record_is_never_taken_for_none() {
         }
     }
     assert!(estate.deeds().is_empty());
+}
+
+/// Kills an apply while the provider is asked to create `name`.
+fn kill_create(estate: &mut Estate, name: &str) {
+    estate.forget();
+    estate.rules = json!([{"call": "apply", "name": name, "delay": 600_000}]);
+    let mut apply = estate.start("apply -auto-approve -quiet -refresh=false");
+    wait_until(|| {
+        estate
+            .asked("apply")
+            .iter()
+            .any(|call| call["planned"]["name"] == name)
+    });
+    apply.kill().unwrap();
+    apply.wait().unwrap();
+    estate.rules = json!([]);
+}
+
+const IN_DOUBT: &str = "look for an object nobody manages";
+
+#[test]
+fn a_killed_create_is_warned_of_until_an_apply_or_an_unlock() {
+    for (is_gone, end) in [(false, APPLY), (true, APPLY), (false, "state unlock x")] {
+        let mut estate = standing("x: T & {$lifecycle: create_before_destroy: true}");
+        if is_gone {
+            estate.rules = json!([{"call": "read", "state": "null"}]);
+            estate.ends(2, "drift");
+        } else {
+            edit(
+                &estate,
+                "x: T & {name: \"new\", $lifecycle: create_before_destroy: true}",
+            );
+        }
+        kill_create(&mut estate, if is_gone { "x" } else { "new" });
+        for line in ["plan", "why", "drift --due", "plan -refresh=false", "plan"] {
+            let output = estate.run(&line.split(' ').collect::<Vec<_>>());
+            has(&text(&output.stderr), IN_DOUBT);
+        }
+        estate.ends(0, end);
+        assert!(!estate.ends(0, "plan").contains(IN_DOUBT));
+    }
+}
+
+#[test]
+fn a_killed_create_outlives_a_move_and_a_second_kill() {
+    let mut estate = standing("x: T & {$lifecycle: create_before_destroy: true}");
+    edit(&estate, "x: T & {name: \"new\"}");
+    kill_create(&mut estate, "new");
+    edit(&estate, "first: T; x: T & {name: \"new\", note: first.id}");
+    kill_create(&mut estate, "first");
+    has(&estate.ends(0, "plan"), "Warning: x: an apply");
+    estate.ends(0, "state mv x y");
+    has(&estate.ends(0, "plan"), "Warning: x: an apply");
 }
