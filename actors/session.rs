@@ -16,6 +16,7 @@ use actix::{Actor, Addr, Arbiter, ArbiterHandle, Handler, Message, System};
 use crossbeam_channel::{Sender, bounded};
 use pravo_state::policy::{Approval, Rule, Rules};
 
+use pravo_plan::saved::Selection;
 use pravo_plan::{Change, Plan, Refresh, drift};
 use pravo_state::{Address, Block, Data, Event, Outside, TransactionId};
 use pravo_store::{Locker, Records};
@@ -78,6 +79,8 @@ pub struct Options {
     pub full: bool,
     /// The resources that are replaced although nothing asks for it.
     pub replace: Vec<Address>,
+    /// The part of the estate that is planned.
+    pub selection: Selection,
     /// The plan lists the nodes that it skipped too, with their reasons.
     pub explain: bool,
     /// The plan is going to be saved, so it says which changes need each other.
@@ -129,6 +132,7 @@ impl Default for Options {
             drift: false,
             full: false,
             replace: Vec::new(),
+            selection: Selection::All,
             explain: false,
             save: false,
             tags: Vec::new(),

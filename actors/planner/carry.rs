@@ -524,12 +524,14 @@ impl Carry<'_> {
         self.jobs.iter().filter_map(done).collect()
     }
 
-    /// The nodes whose changes did not come to a good end, or wait for a later apply.
+    /// The nodes whose changes did not come to a good end, wait for a later apply, or were not
+    /// planned.
     fn unfinished(&self) -> impl Iterator<Item = &Address> {
         let jobs = self.jobs.iter();
         jobs.filter(|job| !job.report.as_ref().is_some_and(Report::is_done))
             .map(|job| &job.address)
             .chain(&self.later)
+            .chain(&self.plan.left_out)
     }
 }
 

@@ -37,6 +37,8 @@ pub(super) struct Findings {
     pub(super) unrecorded: Option<(usize, String)>,
     /// Nodes and records of which only an apply decides whether they are wanted.
     pub(super) held: BTreeSet<Address>,
+    /// The nodes and records that `-only` or `-except` leave out.
+    pub(super) left_out: BTreeSet<Address>,
     /// The nodes that may have a cause of their own, once a survey has looked at all.
     pub(super) suspects: Option<Vec<usize>>,
 }
@@ -61,6 +63,7 @@ impl Findings {
             warnings: BTreeMap::new(),
             unrecorded: None,
             held: BTreeSet::new(),
+            left_out: BTreeSet::new(),
             suspects: None,
         }
     }

@@ -12,6 +12,7 @@ pub(super) use announce::{stopped_creates, under_other_config, warnings};
 pub(super) use sensitive::mark;
 
 use super::findings::Findings;
+use crate::estate::transients::Reader;
 use crate::estate::{Estate, open};
 use crate::evaluator::EvaluateOutputs;
 use crate::session::Options;
@@ -71,6 +72,7 @@ pub(super) async fn gather(
     let stopped = locks.filter_map(|lock| world.locker.trace(lock));
     let open: Vec<String> = open.into_iter().map(open::announce).collect();
     let mut warnings = open.clone();
+    warnings.extend(announce::partial(findings));
     warnings.extend(announce::nothing_declared(estate, &changes, input));
     warnings.extend(renamed.into_iter().filter(|_| !input.drift));
     warnings.extend(under_other_config(findings).filter(|_| input.drift));
@@ -85,6 +87,7 @@ pub(super) async fn gather(
         transients: world.used_transients(),
         summary,
         open,
+        left_out: findings.left_out.iter().cloned().collect(),
         warnings,
         expects: expected.expects,
         reads: expected.reads,
@@ -230,14 +233,37 @@ async fn outputs(
     destroy: bool,
 ) -> Result<BTreeMap<String, pravo_plan::OutputChange>, RunError> {
     let recorded = recorded_outputs(findings.outputs.as_ref())?;
-    let mut wanted = BTreeMap::new();
-    if !destroy {
-        world.run_errands_of_outputs().await?;
-        let asked = world
-            .evaluator
-            .send(EvaluateOutputs(recorded.clone()))
-            .await;
-        for (name, value) in asked.map_err(|_| RunError::failed("the evaluator ended"))? {
+    // A partial plan changes only the outputs that follow from its part.
+    let is_partial = !findings.left_out.is_empty();
+    let mut wanted = if is_partial {
+        recorded.clone()
+    } else {
+        BTreeMap::new()
+    };
+    let outputs = &world.estate.outputs;
+    if destroy {
+        let is_gone = |address: &Address| findings.gone.contains_key(address);
+        for output in outputs
+            .iter()
+            .filter(|output| output.dependencies.iter().any(is_gone))
+        {
+            wanted.remove(output.address.as_str());
+        }
+        return Ok(output_changes(&recorded, &wanted));
+    }
+    let mut chosen = BTreeSet::new();
+    for (place, output) in outputs.iter().enumerate() {
+        if !output
+            .dependencies
+            .iter()
+            .any(|node| findings.left_out.contains(node))
+        {
+            world.run_errands(Reader::Output(place)).await?;
+            chosen.insert(output.address.as_str());
+        }
+    }
+    for (name, value) in world.evaluate(EvaluateOutputs(recorded.clone())).await? {
+        if chosen.contains(name.as_str()) {
             wanted.insert(name, value?);
         }
     }
@@ -431,6 +457,7 @@ fn left_alone(
         }
         let reasons = match findings.same.get(&place) {
             Some(reasons) if !reasons.is_empty() => reasons.clone(),
+            _ if findings.left_out.contains(address) => vec![Reason::LeftOut],
             _ if findings.held.contains(address) => vec![Reason::Held],
             _ => skipped_reasons(findings, address, &node.age),
         };

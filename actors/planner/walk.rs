@@ -3,6 +3,7 @@
 mod adopt;
 mod crew;
 mod requests;
+mod select;
 mod sweep;
 mod waves;
 
@@ -128,6 +129,7 @@ impl<'a> Walk<'a> {
     }
 
     async fn whole(&mut self) -> Result<Plan, RunError> {
+        self.select()?;
         if self.options.destroy {
             self.world.evaluate(Load(self.input())).await?;
         } else {
@@ -135,18 +137,16 @@ impl<'a> Walk<'a> {
             self.declared().await?;
         }
         self.removed().await?;
-        if self.options.refresh == Refresh::All && !self.options.destroy {
+        let is_whole = !self.options.destroy && self.findings.left_out.is_empty();
+        if self.options.refresh == Refresh::All && is_whole {
             self.start_all_providers().await?;
         }
         self.finish()?;
         self.refuse_held_replacements()?;
-        gather::gather(
-            self.world,
-            &mut self.findings,
-            &self.options,
-            &self.transaction,
-        )
-        .await
+        let findings = &mut self.findings;
+        let plan = gather::gather(self.world, findings, &self.options, &self.transaction).await?;
+        self.refuse_stranded_users(&plan)?;
+        Ok(plan)
     }
 
     /// Closes the transaction. Answers a warning if that fails: the result is as good without its
@@ -260,10 +260,11 @@ impl<'a> Walk<'a> {
     /// Plans the end of what is recorded and not declared, or of everything.
     async fn removed(&mut self) -> Result<(), RunError> {
         let (all, records) = (self.options.destroy, self.findings.records.clone());
-        let gone = match all {
+        let mut gone: Vec<Address> = match all {
             true => records.sorted().map(|kept| kept.addr.clone()).collect(),
             false => self.findings.undeclared(&self.world.estate),
         };
+        gone.retain(|address| !self.findings.left_out.contains(address));
         let left = self.left_locks();
         let mut missing = BTreeMap::<_, Vec<Address>>::new();
         for kept in gone.iter().filter_map(|address| records.get(address)) {

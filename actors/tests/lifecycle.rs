@@ -261,8 +261,11 @@ fn reached_nodes_and_their_inputs_are_read_when_old_and_others_are_not() {
     assert_eq!(
         calls,
         [
+            "plan a",
+            "plan b",
             "plan c",
             "plan c",
+            "plan watched",
             "read a",
             "read b",
             "read c",
@@ -427,7 +430,7 @@ fn a_provider_that_points_elsewhere_has_its_records_read_once() {
         plan.left_alone[0].reasons,
         [Reason::ProviderConfigChanged, Reason::Skipped]
     );
-    assert_eq!(world.cloud.calls(), ["read a"]);
+    assert_eq!(world.cloud.calls(), ["read a", "plan a"]);
     world.plan(&sketch("there")).unwrap();
     assert!(world.cloud.calls().is_empty());
 }

@@ -31,6 +31,9 @@ pub struct Summary {
     pub total: usize,
     /// Nodes left alone.
     pub skipped: usize,
+    /// Nodes that `-only` or `-except` leave out. They count neither as planned nor as skipped.
+    #[serde(default)]
+    pub left_out: usize,
     /// Records of resources.
     pub resources: usize,
     /// Of these, the ones read from their providers.
@@ -90,6 +93,7 @@ impl Summary {
     /// The sentence of a plan without changes: how much it can promise.
     pub fn no_changes_sentence(&self) -> String {
         match self.not_read {
+            _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
             _ if self.open => "No changes. Which other resources exist is known only after an \
                                apply."
                 .to_owned(),
@@ -117,6 +121,7 @@ impl Summary {
         let not_read = if self.refresh_off { 0 } else { self.not_read };
         let parts = [
             (self.skipped, "unchanged and skipped"),
+            (self.left_out, "left out"),
             (self.refreshed, "refreshed"),
             (self.drifted, "drifted"),
             (within, "within refresh age"),

@@ -36,6 +36,7 @@ pub fn document(plan: &Plan, shown: Shown) -> Value {
     );
     top.insert("mode".into(), json!(header.mode.as_str()));
     top.insert("refresh".into(), json!(header.refresh));
+    flag(&mut top, "partial", plan.summary.left_out > 0);
     let providers: Vec<Value> = plan
         .providers
         .iter()

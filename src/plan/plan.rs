@@ -155,6 +155,9 @@ pub struct Plan {
     /// Where only an apply decides which resources there are, a sentence each. What stands there is
     /// left for the plan after it.
     pub open: Vec<String>,
+    /// The nodes and records that `-only` or `-except` kept from being planned, sorted.
+    #[serde(default)]
+    pub left_out: Vec<Address>,
     /// Warnings about the plan, one line each; also what is open. Nobody has told them yet.
     pub warnings: Vec<String>,
     /// The record of every node that the plan changes.

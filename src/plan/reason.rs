@@ -87,6 +87,8 @@ pub enum Reason {
     RequiresReplace(Vec<Path>),
     /// Only an apply decides whether the node is wanted, or what it reads.
     Held,
+    /// `-only` or `-except` keeps the node from being planned.
+    LeftOut,
     /// The node is not reached.
     Skipped,
     /// The record is not looked at: its age, its refresh age as written.
@@ -174,6 +176,7 @@ impl fmt::Display for Reason {
                 "not read: the configuration of its provider {key} is known only after apply"
             ),
             Self::Held => f.write_str("left as it is: only an apply decides whether it is wanted"),
+            Self::LeftOut => f.write_str("not planned: left out by -only or -except"),
             Self::RefreshAll => f.write_str("refreshed because of -refresh=all"),
             Self::RefreshSkipped => {
                 f.write_str("refresh skipped: the record is within its refresh age")

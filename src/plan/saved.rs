@@ -4,8 +4,7 @@ pub(crate) mod forms;
 mod overview;
 mod part;
 
-pub(crate) use part::closure;
-pub use part::{Part, Selection, Unselectable};
+pub use part::{Part, Selection, Unselectable, closure, reversed};
 
 use crate::{Change, Plan};
 use pravo_state::{Address, Block, Published, Record, Revision, TransactionId};

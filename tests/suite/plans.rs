@@ -5,6 +5,7 @@ mod drift;
 mod jobs;
 mod large;
 mod order;
+mod partial;
 mod processes;
 mod random;
 mod reads;

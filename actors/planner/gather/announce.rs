@@ -109,6 +109,17 @@ fn held(findings: &Findings) -> Option<String> {
     (!held.is_empty()).then(|| format!("left as they are until that is known: {}", some_of(&held)))
 }
 
+/// Says that `-only` or `-except` left something out.
+pub(super) fn partial(findings: &Findings) -> Option<String> {
+    let names: Vec<&str> = findings.left_out.iter().map(Address::as_str).collect();
+    (!names.is_empty()).then(|| {
+        format!(
+            "this plan is partial; it leaves out these, which may have changes: {}",
+            some_of(&names)
+        )
+    })
+}
+
 /// Says that a plan takes everything down because nothing is declared any more.
 pub(super) fn nothing_declared(
     estate: &Estate,

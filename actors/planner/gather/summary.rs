@@ -6,7 +6,7 @@ use crate::session::Options;
 use pravo_plan::drift::Found;
 
 use pravo_plan::{Change, Refresh, Summary};
-use pravo_state::Mode;
+use pravo_state::{Address, Mode};
 
 pub(super) fn count(
     estate: &Estate,
@@ -51,10 +51,13 @@ pub(super) fn count(
         true => findings.records.placed().count(),
         false => estate.nodes.len() + undeclared,
     };
+    let is_counted = |address: &&Address| !input.destroy || findings.records.get(address).is_some();
+    summary.left_out = findings.left_out.iter().filter(is_counted).count();
+    let selected = summary.total.saturating_sub(summary.left_out);
     summary.planned = match input.full {
-        true => summary.total - findings.held.len(),
+        true => selected.saturating_sub(findings.held.len()),
         false => changes.len(),
     };
-    summary.skipped = summary.total.saturating_sub(summary.planned);
+    summary.skipped = selected.saturating_sub(summary.planned);
     summary
 }

@@ -45,7 +45,9 @@ impl Walk<'_> {
             let Some(record) = decl.extras.from.iter().find_map(|from| records.get(from)) else {
                 continue;
             };
-            if records.get(&decl.address).is_some() {
+            if records.get(&decl.address).is_some()
+                || self.findings.left_out.contains(&decl.address)
+            {
                 continue;
             }
             let from = &record.addr;

@@ -67,6 +67,7 @@ impl Walk<'_> {
         let mut wave = Wave::new(&estate.graph);
         let (mut places, mut changed) = (estate.sorted.clone(), Vec::new());
         loop {
+            places.retain(|place| !self.is_left_out(*place));
             let mut suspects = self.world.evaluate(Survey(self.input(), places)).await?;
             if self.options.refresh == Refresh::Expired {
                 suspects.sort_by_cached_key(|(place, _)| {
@@ -74,9 +75,15 @@ impl Walk<'_> {
                     record.and_then(|record| record.refreshed_at)
                 });
             }
-            self.findings
-                .suspects
-                .get_or_insert_with(|| suspects.iter().map(|(place, _)| *place).collect());
+            if self.findings.suspects.is_none() {
+                let unseen = self
+                    .findings
+                    .left_out
+                    .iter()
+                    .filter_map(|at| estate.place(at));
+                let all = suspects.iter().map(|(place, _)| *place).chain(unseen);
+                self.findings.suspects = Some(all.collect());
+            }
             wave.begin(&suspects, &changed);
             changed = self.run(&mut wave).await?;
             self.messages = wave.messages();
@@ -94,6 +101,12 @@ impl Walk<'_> {
                 .collect();
             self.findings.forget(estate, &places);
         }
+    }
+
+    fn is_left_out(&self, place: usize) -> bool {
+        self.findings
+            .left_out
+            .contains(self.world.estate.graph.address(place))
     }
 
     /// Runs one wave to its end. Answers the inputs that were not as recorded.
@@ -134,6 +147,7 @@ impl Walk<'_> {
             let mut unchecked = Vec::new();
             while let Some((place, turn)) = wave.next_turn() {
                 match turn {
+                    _ if self.is_left_out(place) => wave.tell(place, &Outcome::Same, |_, _| false),
                     Turn::Check => unchecked.push(place),
                     Turn::Reached | Turn::Source => queue.add_turn(place, turn == Turn::Reached),
                 }

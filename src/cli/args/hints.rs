@@ -15,8 +15,7 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
     (&["chdir"], "use -C DIR"),
     (
         &["target", "target-file", "exclude", "exclude-file"],
-        "a plan asks the providers only about what changed and what depends on it; to apply a \
-         part, save the plan with -out FILE and run \"pravo apply FILE -only ADDRESS\"",
+        "use -only ADDRESS or -except ADDRESS",
     ),
     (
         &["lock"],

@@ -34,6 +34,12 @@ pub(crate) struct Scope {
     /// Destroy these resources and create them again; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "destroy")]
     replace: Vec<Addresses>,
+    /// Take only these resources or the fields that hold them; may be repeated
+    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses)]
+    only: Vec<Addresses>,
+    /// Leave out these resources, and those that need them; may be repeated
+    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "only")]
+    except: Vec<Addresses>,
 }
 
 /// Arguments of `plan`.
@@ -158,12 +164,6 @@ pub(crate) struct Apply {
     /// The file of a saved plan or the id of a stored one, which is applied without asking
     #[arg(conflicts_with_all = ["destroy", "full", "replace", "refresh", "reserve"])]
     pub(crate) file: Option<PathBuf>,
-    /// Apply only these changes of the saved plan; may be repeated
-    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses)]
-    only: Vec<Addresses>,
-    /// Leave out these changes of the saved plan, and those that need them
-    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "only")]
-    except: Vec<Addresses>,
     /// How it is done.
     #[command(flatten)]
     pub(crate) doing: Destroy,
@@ -207,14 +207,12 @@ impl Scope {
         Options {
             full: self.full,
             replace: joined(&self.replace),
+            selection: self.selection(),
             ..planning.options(self.destroy)
         }
     }
-}
 
-impl Apply {
-    /// Which changes of the saved plan are asked for.
-    pub(crate) fn selection(&self) -> Selection {
+    fn selection(&self) -> Selection {
         match (&self.only[..], &self.except[..]) {
             ([], []) => Selection::All,
             ([], except) => Selection::Except(joined(except)),

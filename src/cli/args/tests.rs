@@ -149,10 +149,7 @@ fn habits_from_the_peers_are_told_the_way_it_is_done_here() {
     for (line, part) in [
         ("plan -var a=b", "no flag -var; give the field @tag(NAME)"),
         ("plan -var-file x", "no flag -var-file; "),
-        (
-            "plan -target=x",
-            "no flag -target; a plan asks the providers only",
-        ),
+        ("plan -target=x", "no flag -target; use -only ADDRESS"),
         ("-chdir=zones plan", "no flag -chdir; use -C DIR"),
         ("apply -lock=false", "no flag -lock; "),
         ("apply -input=false", "-auto-approve"),

@@ -16,32 +16,25 @@ use crate::render::named::runnable;
 use crate::render::{events, plan};
 use pravo_actors::{Applied, Options};
 use pravo_plan::Plan;
-use pravo_plan::saved::Selection;
 use pravo_state::policy::Approved;
 
 /// Runs `apply`.
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
     let options = arguments.scope.options(&arguments.doing.planning);
-    match (&arguments.file, arguments.selection()) {
-        (Some(path), selection) => {
-            let rules = policies::given(context, &arguments.doing.policy)?;
-            let request = saved::Request {
-                selection,
-                options,
-                rules,
-            };
-            match path
-                .to_str()
-                .filter(|word| !path.exists() && digits_of(word).is_some())
-            {
-                Some(id) => stored::run(context, id, request),
-                None => file::run(context, PlanFile(path), &request),
-            }
-        }
-        (None, Selection::All) => plan_and_apply(context, &arguments.doing, options),
-        (None, _) => Err(Failure::new(
-            "-only and -except choose from a saved plan; run \"pravo plan -out FILE\" first",
-        )),
+    let Some(path) = &arguments.file else {
+        return plan_and_apply(context, &arguments.doing, options);
+    };
+    let request = saved::Request {
+        selection: options.selection.clone(),
+        options,
+        rules: policies::given(context, &arguments.doing.policy)?,
+    };
+    match path
+        .to_str()
+        .filter(|word| !path.exists() && digits_of(word).is_some())
+    {
+        Some(id) => stored::run(context, id, request),
+        None => file::run(context, PlanFile(path), &request),
     }
 }
 

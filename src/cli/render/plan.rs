@@ -43,7 +43,7 @@ pub(crate) fn plan(plan: &Plan, style: Style) -> String {
         }
         push_outputs(&mut out, plan, style);
         out.push_str(&plan.summary.plan_line());
-    } else if plan.is_destroy() {
+    } else if plan.is_destroy() && plan.summary.left_out == 0 {
         out.push_str("No changes. The state holds nothing that could be destroyed.");
     } else {
         out.push_str(&plan.summary.no_changes_sentence());

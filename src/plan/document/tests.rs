@@ -82,6 +82,7 @@ fn plan() -> Plan {
         stopped: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),
+        left_out: Vec::new(),
         warnings: vec![],
         expects: BTreeMap::new(),
         reads: BTreeMap::new(),

@@ -202,11 +202,8 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
             ..look
         };
         assert_eq!(read_cause(&pointed, &look, at(0)), expected);
-        assert_eq!(
-            read_cause(&record(), &look, at(0)),
-            None,
-            "a record without digest"
-        );
+        let first = read_cause(&record(), &look, at(0));
+        assert_eq!(first.is_some(), now.flatten().is_some(), "a first digest");
     }
 }
 

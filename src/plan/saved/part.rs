@@ -47,11 +47,19 @@ fn counts(change: &Change) -> bool {
     change.action != Action::NoOp || change.is_change()
 }
 
-/// These nodes, and all that the edges lead to.
-pub(crate) fn closure<'a>(
-    mut found: Nodes<'a>,
-    edges: &'a BTreeMap<Address, Vec<Address>>,
-) -> Nodes<'a> {
+/// Returns the edges with their directions turned around.
+pub fn reversed(edges: &BTreeMap<Address, Vec<Address>>) -> BTreeMap<Address, Vec<Address>> {
+    let mut turned = BTreeMap::<Address, Vec<Address>>::new();
+    for (from, all) in edges {
+        for to in all {
+            turned.entry(to.clone()).or_default().push(from.clone());
+        }
+    }
+    turned
+}
+
+/// Returns these nodes and all that the edges lead to.
+pub fn closure<'a>(mut found: Nodes<'a>, edges: &'a BTreeMap<Address, Vec<Address>>) -> Nodes<'a> {
     let mut open: Vec<&Address> = found.iter().copied().collect();
     while let Some(node) = open.pop() {
         open.extend(
@@ -135,15 +143,7 @@ impl Saved {
     }
 
     fn except(&self, named: Nodes<'_>) -> Part {
-        let mut needed_by: BTreeMap<Address, Vec<Address>> = BTreeMap::new();
-        for (node, needs) in &self.plan.needs {
-            for need in needs {
-                needed_by
-                    .entry(need.clone())
-                    .or_default()
-                    .push(node.clone());
-            }
-        }
+        let needed_by = reversed(&self.plan.needs);
         let left = closure(named, &needed_by);
         self.part(|address| !left.contains(address))
     }

@@ -55,6 +55,7 @@ fn plan() -> Plan {
         stopped: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),
+        left_out: Vec::new(),
         warnings: vec![],
         expects: expects.map(|(a, r)| (address(a), r)).into(),
         reads: [(address("b"), revision(2, "T1"))].into(),

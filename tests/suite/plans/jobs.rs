@@ -28,7 +28,7 @@ fn a_wrong_command_line_does_nothing() {
         "plan --no-such-flag",
         "plan extra",
         "apply no-such-file",
-        "apply -auto-approve -only a",
+        "apply -auto-approve -only a -except a",
         "apply --json",
     ] {
         assert!(estate.ends(1, line).contains("Error: "), "{line}");

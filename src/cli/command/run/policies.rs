@@ -44,10 +44,10 @@ impl Run {
     }
 
     /// Makes a plan that also brings the recorded policies up to the declared ones. A destroy
-    /// leaves them in force.
+    /// and a partial plan leave them as they are.
     pub(crate) fn plan_with_policies(&self, context: &Context) -> Result<Plan, Failure> {
         let mut plan = self.plan()?;
-        if !plan.is_destroy() {
+        if !plan.is_destroy() && plan.left_out.is_empty() {
             plan.policies = PolicyChange::between(&self.policies(context)?, self.session().rules());
             // A policy may stand in a part that only the apply decides.
             plan.policies
