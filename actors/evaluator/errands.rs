@@ -9,7 +9,11 @@ use pravo_state::Data;
 /// Returns what has to be done for the value of a transient, by its place.
 #[derive(Message)]
 #[rtype(result = "Result<Next, SpecErrors>")]
-pub(crate) struct AskErrand(pub(crate) usize);
+pub(crate) struct AskErrand {
+    pub(crate) place: usize,
+    /// The value is needed to destroy an object.
+    pub(crate) for_delete: bool,
+}
 
 /// Puts the value of a transient in place.
 #[derive(Message)]
@@ -28,7 +32,7 @@ impl Handler<AskErrand> for Evaluator {
     type Result = Result<Next, SpecErrors>;
 
     fn handle(&mut self, asked: AskErrand, _: &mut Self::Context) -> Self::Result {
-        self.desk().errand(asked.0)
+        self.desk().errand(asked.place, asked.for_delete)
     }
 }
 

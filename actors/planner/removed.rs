@@ -1,7 +1,6 @@
 //! What is recorded and no longer wanted.
 
 use crate::estate::Typed;
-use crate::estate::transients::Reader;
 use crate::evaluator::ConfigureForRecorded;
 use crate::evaluator::desk::ProviderNow;
 use crate::node::plan::{Aim, Entry, PlanWork};
@@ -41,7 +40,7 @@ pub(crate) async fn instance_of(
     let key = record.origin.provider_key.clone();
     let declared = world.estate.instances.get(key.as_str());
     if declared.is_some_and(|instance| instance.decl.source == record.origin.provider) {
-        let ready = world.run_errands(Reader::Instance(&key)).await;
+        let ready = world.run_errands_for_delete(&key).await;
         ready.map_err(Some)?;
         let asked = world
             .evaluator

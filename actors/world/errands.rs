@@ -70,7 +70,18 @@ impl World {
     /// What keeps one from being opened or called.
     pub(crate) async fn run_errands(&self, reader: Reader<'_>) -> Result<(), RunError> {
         for place in self.estate.transients.of(reader) {
-            self.run_errand(*place).await?;
+            self.run_errand(*place, false).await?;
+        }
+        Ok(())
+    }
+
+    /// Does the same for a provider instance that has to destroy a recorded object.
+    ///
+    /// # Errors
+    /// As for [`Self::run_errands`].
+    pub(crate) async fn run_errands_for_delete(&self, key: &str) -> Result<(), RunError> {
+        for place in self.estate.transients.of(Reader::Instance(key)) {
+            self.run_errand(*place, true).await?;
         }
         Ok(())
     }
@@ -111,11 +122,11 @@ impl World {
             .collect()
     }
 
-    async fn run_errand(&self, place: usize) -> Result<(), RunError> {
+    async fn run_errand(&self, place: usize, for_delete: bool) -> Result<(), RunError> {
         let ended = |_| RunError::failed("the evaluator ended");
         let cell = self.errands.cell(place);
         let mut done = cell.lock().await;
-        let errand = self.evaluator.send(AskErrand(place)).await;
+        let errand = self.evaluator.send(AskErrand { place, for_delete }).await;
         let passing = &self.estate.transients.list[place];
         let errand = match errand.map_err(ended)?? {
             Next::Run(errand) => errand,

@@ -226,7 +226,9 @@ fn the_credentials_of_a_provider_wait_only_for_what_does_not_exist() {
     declare(2, &thing(2));
     estate.apply();
     assert_eq!(opens_and_applies(&estate), ["open", "base", "open", "a"]);
+    let replaced = estate.ends(0, "plan -replace base");
+    assert!(!replaced.contains("ephemeral opened"), "{replaced}");
     declare(3, "");
-    estate.apply();
+    estate.ends(0, "apply -auto-approve -replace base");
     assert!(estate.record("a").is_none());
 }

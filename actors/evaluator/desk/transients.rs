@@ -62,9 +62,11 @@ impl Desk {
         places.any(|place| asleep(place) && transients.list[*place].is_call())
     }
 
-    /// Returns what has to be done for the value of a transient.
-    pub(crate) fn errand(&mut self, place: usize) -> Result<Next, SpecErrors> {
-        if self.passing[place] != Passing::Asleep {
+    /// Returns what has to be done for the value of a transient. `for_delete` says that it is
+    /// needed to destroy an object, which may have to happen before its dependencies are replaced.
+    pub(crate) fn errand(&mut self, place: usize, for_delete: bool) -> Result<Next, SpecErrors> {
+        let passing = self.passing[place];
+        if passing == Passing::Given || passing == Passing::Waits && !for_delete {
             return Ok(Next::Nothing);
         }
         let estate = Arc::clone(&self.estate);
@@ -81,9 +83,12 @@ impl Desk {
         let provider = key.map(|key| self.provider(key)).transpose()?;
         let is_known = provider.as_ref().is_none_or(ProviderNow::is_known);
         let pending = self.pending_before_opening(place);
-        // A provider needs its credentials to plan at all, so they wait only for what does not
-        // exist yet. They are opened again after each change.
-        let exists = |at: &usize| self.record(*at).is_some_and(|record| !record.gone);
+        // A provider needs its credentials to plan at all, so they wait only for objects that do
+        // not exist yet. They are opened again after each change.
+        let exists = |at: &usize| {
+            self.record(*at).is_some_and(|record| !record.gone)
+                && (for_delete || self.keeps_object(*at))
+        };
         let may_open = pending.is_empty()
             || estate.transients.configures_provider(place) && pending.iter().all(exists);
         if is_known && config.is_wholly_known() && may_open {
@@ -96,6 +101,19 @@ impl Desk {
         }
         self.pass(place, Passing::Waits, &Data::Unknown)?;
         Ok(Next::Defer)
+    }
+
+    /// Returns true if the planned values of a node are those of its recorded object: the `id` is
+    /// the same or, for a type without one, nothing is unknown.
+    fn keeps_object(&self, place: usize) -> bool {
+        let (Ok(Some(planned)), Ok(Some(recorded))) = (self.value(place), self.recorded(place))
+        else {
+            return false;
+        };
+        match recorded.get("id") {
+            Some(id) => planned.get("id") == Some(id),
+            None => planned.is_wholly_known(),
+        }
     }
 
     /// Returns the dependencies of an ephemeral resource that an apply has to change first. A

@@ -287,6 +287,12 @@ impl Run<'_> {
         record.refreshed_at = old.and_then(|old| old.refreshed_at);
         if node.decl.mode == pravo_state::Mode::Data {
             record.refreshed_at = Some(self.world.outside.now());
+        } else if let Some(old) = old.filter(|old| !old.is_from_tfstate()) {
+            // A provider configuration that only this apply made known has yet to be planned.
+            let reasons = &self.work.subject.change.reasons;
+            if !reasons.contains(&Reason::ProviderConfigChanged) {
+                record.extras.provider_config = old.extras.provider_config.clone();
+            }
         }
         if old.is_some_and(|old| says_the_same(&record, old)) {
             return self.publish(&object.data).await;

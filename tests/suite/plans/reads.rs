@@ -183,3 +183,15 @@ fn drift_for_which_nothing_would_be_changed_is_listed_apart() {
     has(&told, "changed outside pravo:\n  y: no-op\n");
     has(&told, apart);
 }
+
+#[test]
+fn a_provider_configuration_that_only_an_apply_makes_known_is_planned_afterwards() {
+    let mut estate = applied_with("endpoint: \"one\"");
+    configure(
+        &estate,
+        "endpoint: base.id}\nbase: $test.#Resource.test_thing & {name: \"base\"",
+    );
+    estate.apply();
+    estate.rules = json!([{"call": "plan", "name": "x", "set": {"mode": "newer"}}]);
+    has(&estate.plan(), "# x (test_thing) will be updated in place");
+}
