@@ -3,8 +3,8 @@
 use crate::node::ask::Wanted;
 use crate::run::RunError;
 use crate::secrets::Secrets;
-use pravo_plan::Age;
 use pravo_plan::order::Graph;
+use pravo_plan::{Age, DecidingValue};
 use pravo_spec::{AttributeReads, NodeDecl, OutputDecl, ProviderDecl};
 use pravo_state::diagnostic::with_version;
 use pravo_state::{
@@ -15,6 +15,7 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+pub(crate) mod current;
 pub(crate) mod judge;
 pub(crate) mod open;
 pub(crate) mod transients;
@@ -123,6 +124,8 @@ pub(crate) struct Estate {
     pub(crate) rules: pravo_state::policy::Rules,
     /// The parts of the specification whose resources are known only after an apply.
     pub(crate) open: Open,
+    /// True if the values of nodes decided which nodes exist.
+    pub(crate) has_answers: bool,
     pub(crate) installed: BTreeMap<String, Installed>,
     /// The installed sources with their versions, for messages.
     names: BTreeMap<String, String>,
@@ -188,7 +191,7 @@ pub(crate) fn age(age: &pravo_spec::Age) -> Age {
 }
 
 impl Estate {
-    /// Takes stock of a specification; the records decide what it leaves open without them.
+    /// Takes stock of a specification.
     ///
     /// # Errors
     /// A provider that is not installed or does not have a declared type; a dependency cycle.
@@ -198,7 +201,6 @@ impl Estate {
         records: &Records,
     ) -> Result<Self, RunError> {
         let types = Types::new(&installed);
-        open::settle(spec, records, &types)?;
         let secrets = spec.open_secrets()?;
         let default_age = Arc::new(age(&spec.settings().refresh));
         let declared = spec.nodes();
@@ -245,8 +247,10 @@ impl Estate {
             };
             instances.insert(instance.decl.key.clone(), instance);
         }
+        let outputs = spec.outputs();
         Ok(Self {
-            open: Open::new(spec.open_containers(), &nodes, &graph),
+            open: Open::new(spec, &graph, &outputs),
+            has_answers: false,
             with_secrets: (0..nodes.len())
                 .filter(|at| nodes[*at].typed.has_secrets)
                 .collect(),
@@ -256,7 +260,7 @@ impl Estate {
             reads: spec.attribute_reads(),
             renewed,
             instances,
-            outputs: spec.outputs(),
+            outputs,
             rules: spec.rules(),
             names: names(&installed),
             installed,
@@ -265,6 +269,25 @@ impl Estate {
             fingerprint: spec.fingerprint(),
             secrets,
             transients,
+        })
+    }
+
+    /// As [`Estate::new`], after `planned` values, or else the records, have decided the open
+    /// containers. For commands that plan no declared node.
+    pub(crate) fn without_rounds(
+        spec: &mut dyn Specified,
+        installed: BTreeMap<String, Installed>,
+        records: &Records,
+        planned: &BTreeMap<Address, DecidingValue>,
+    ) -> Result<Self, RunError> {
+        let has_answers = !spec.open_containers().is_empty();
+        if has_answers {
+            open::decide_by_records(spec, planned, records, &Types::new(&installed))?;
+        }
+        let estate = Self::new(spec, installed, records)?;
+        Ok(Self {
+            has_answers,
+            ..estate
         })
     }
 

@@ -12,6 +12,7 @@
 
 pub(crate) mod desk;
 pub(crate) mod errands;
+pub(crate) mod rounds;
 
 use crate::secrets::Secrets;
 use crate::supervision::{EndGuard, ROOM_FOR_NODES, Who};

@@ -93,6 +93,14 @@ impl Known {
         declared.chain(self.undeclared().map(|kept| (None, kept)))
     }
 
+    /// Returns all records in a map of their own.
+    pub(crate) fn all(&self) -> Records {
+        let mut all = Records::clone(&self.undeclared);
+        let declared = self.declared.iter().flatten();
+        all.extend(declared.map(|kept| (kept.addr.clone(), Arc::clone(kept))));
+        all
+    }
+
     /// All records, by address.
     pub(crate) fn sorted(&self) -> impl Iterator<Item = &Kept<Record>> {
         let mut all: Vec<_> = self.placed().map(|(_, kept)| kept).collect();

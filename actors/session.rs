@@ -1,5 +1,6 @@
 //! A session: the actors of one command, on a thread of their own, asked from outside.
 
+use crate::estate::current::CurrentEstate;
 use crate::estate::judge::Judge;
 use crate::estate::{Estate, Installed};
 use crate::evaluator::Evaluator;
@@ -17,7 +18,7 @@ use crossbeam_channel::{Sender, bounded};
 use pravo_state::policy::{Approval, Rule, Rules};
 
 use pravo_plan::saved::Selection;
-use pravo_plan::{Change, Plan, Refresh, drift};
+use pravo_plan::{Change, DecidingValue, Plan, Refresh, drift};
 use pravo_state::{Address, Block, Data, Event, Outside, TransactionId};
 use pravo_store::{Locker, Records};
 use std::cell::RefCell;
@@ -85,6 +86,9 @@ pub struct Options {
     pub explain: bool,
     /// The plan is going to be saved, so it says which changes need each other.
     pub save: bool,
+    /// For a session that makes no plan: the values that decide which nodes exist. The records
+    /// stand in for all others, as they do in a destroy.
+    pub deciding_values: Option<BTreeMap<Address, DecidingValue>>,
     /// The tags of the specification, for the plan.
     pub tags: Vec<String>,
     /// Whether system variables were injected, for the plan.
@@ -135,6 +139,7 @@ impl Default for Options {
             selection: Selection::All,
             explain: false,
             save: false,
+            deciding_values: None,
             tags: Vec::new(),
             inject_vars: false,
         }
@@ -145,7 +150,7 @@ impl Default for Options {
 /// that listens for the wish to stop.
 pub struct Session {
     planner: Addr<Planner>,
-    estate: Arc<Estate>,
+    estate: CurrentEstate,
     arbiter: ArbiterHandle,
     options: Options,
     thread: Option<JoinHandle<()>>,
@@ -158,12 +163,14 @@ impl Session {
     /// A provider or type that is not installed, a dependency cycle, or a system that gives no
     /// thread.
     pub fn start(mut job: Job) -> Result<Self, RunError> {
-        let estate = Arc::new(Estate::new(
-            job.specification.as_mut(),
-            job.installed.clone(),
-            &job.loaded.records,
-        )?);
-        let (options, shared) = (job.options.clone(), Arc::clone(&estate));
+        let (spec, installed) = (job.specification.as_mut(), job.installed.clone());
+        let (values, records) = (job.options.deciding_values.take(), &job.loaded.records);
+        let estate = match values.or(job.options.destroy.then(BTreeMap::new)) {
+            Some(values) => Estate::without_rounds(spec, installed, records, &values)?,
+            None => Estate::new(spec, installed, records)?,
+        };
+        let estate = CurrentEstate::new(Arc::new(estate));
+        let (options, shared) = (job.options.clone(), estate.clone());
         let (ready, started) = bounded(1);
         let thread = std::thread::Builder::new()
             .name("engine".to_owned())
@@ -323,7 +330,7 @@ impl Drop for Session {
 }
 
 /// Starts planner and evaluator.
-fn cast(job: Job, estate: Arc<Estate>) -> Addr<Planner> {
+fn cast(job: Job, estate: CurrentEstate) -> Addr<Planner> {
     let planner = Planner::new().start();
     let ends = Arc::new(planner.clone().recipient());
     let guard = EndGuard::new(Who::Evaluator, Arc::clone(&ends));

@@ -2,8 +2,9 @@
 
 use pravo_spec::saved::{Configured, Proof, Remembered, Subject};
 use pravo_spec::{
-    AttributeReads, Marks, Needs, NodeDecl, OpenContainer, OutputDecl, OutputValue, Position,
-    ProviderDecl, Recorded, SensitiveInputs, Settings, SpecErrors, TransientDecl,
+    Answer, AttributeReads, FormerName, Marks, Needs, NodeDecl, OpenContainer, OutputDecl,
+    OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs, Settings,
+    SpecErrors, TransientDecl,
 };
 use pravo_state::policy::Rules;
 use pravo_state::{Address, AttributePath, Data, Schema};
@@ -24,16 +25,47 @@ pub trait Specified: Send + 'static {
     /// The outputs, in the order of the specification.
     fn outputs(&self) -> Vec<OutputDecl>;
 
-    /// Decides with recorded values what can't be decided without them: which nodes there are.
-    /// Comes before every other question. `recorded` answers the schema and the values of a node
-    /// that has a usable record.
+    /// Decides the open containers without a plan. `recorded` returns the schema and the values of
+    /// a node that has any.
     ///
     /// # Errors
     /// What is wrong with the specification once that is decided.
     fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors>;
 
-    /// The parts of which only an apply decides which nodes they hold, and those which recorded
-    /// values decided.
+    /// Finds the nodes again, with all values that were filled in.
+    ///
+    /// # Errors
+    /// Fails if the specification is wrong with these values.
+    fn discover_again(&mut self) -> Result<(), SpecErrors> {
+        Ok(())
+    }
+
+    /// Drops all values that were filled in, and the nodes that they decided.
+    ///
+    /// # Errors
+    /// Fails if the specification can't be evaluated again.
+    fn reload(&mut self) -> Result<(), SpecErrors> {
+        Ok(())
+    }
+
+    /// Returns the addresses that a `$from` in an open container may name.
+    fn former_names(&self) -> Vec<FormerName> {
+        Vec::new()
+    }
+
+    /// Evaluates the text of the specification on its own, for a second opinion. Returns `None` if
+    /// there is no text.
+    ///
+    /// # Errors
+    /// Fails if the text does not load.
+    fn plain_evaluation(
+        &self,
+        _answers: Vec<Answer>,
+    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
+        Ok(None)
+    }
+
+    /// The places whose nodes depend on values that are not filled in.
     fn open_containers(&self) -> Vec<OpenContainer>;
 
     /// The rules of its policies.
@@ -57,9 +89,6 @@ pub trait Specified: Send + 'static {
 
     /// Which attributes the edges read.
     fn attribute_reads(&self) -> AttributeReads;
-
-    /// Tells which nodes and outputs are going to be asked for. Asking for others costs more.
-    fn expect(&mut self, _addresses: Vec<Address>) {}
 
     /// The configuration object of a node, with the values filled so far of all other nodes.
     ///
@@ -218,6 +247,25 @@ impl Specified for Remembered {
 
     fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
         Self::settle(self, recorded)
+    }
+
+    fn discover_again(&mut self) -> Result<(), SpecErrors> {
+        Self::discover_again(self)
+    }
+
+    fn reload(&mut self) -> Result<(), SpecErrors> {
+        Self::reload(self)
+    }
+
+    fn former_names(&self) -> Vec<FormerName> {
+        Self::former_names(self)
+    }
+
+    fn plain_evaluation(
+        &self,
+        answers: Vec<Answer>,
+    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
+        Self::plain_evaluation(self, answers)
     }
 
     fn open_containers(&self) -> Vec<OpenContainer> {

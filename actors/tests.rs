@@ -7,6 +7,7 @@ mod ignored;
 mod imports;
 mod lifecycle;
 mod open;
+mod opinion;
 mod outages;
 mod overlap;
 mod promises;

@@ -2,7 +2,7 @@
 //!
 //! Nodes share the address of an actor behind a counted pointer, as each copy of one allocates.
 
-use crate::estate::Estate;
+use crate::estate::current::CurrentEstate;
 use crate::evaluator::Evaluator;
 use crate::halt::Halt;
 use crate::planner::Planner;
@@ -24,7 +24,7 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 
 pub(crate) struct World {
-    pub(crate) estate: Arc<Estate>,
+    pub(crate) estate: CurrentEstate,
     pub(crate) evaluator: Addr<Evaluator>,
     pub(crate) planner: Addr<Planner>,
     /// The planner, for the ends of actors.

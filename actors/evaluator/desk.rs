@@ -2,7 +2,9 @@
 
 mod judge;
 mod memory;
+mod opinion;
 mod outcome;
+mod rounds;
 mod secrets;
 mod survey;
 mod transients;
@@ -18,7 +20,9 @@ use pravo_spec::saved::Proof;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, hash};
 
+pub(crate) use opinion::{Claims, Objection, Opinion};
 use pravo_store::Records;
+pub(crate) use rounds::Discovered;
 use rustc_hash::FxHashMap;
 pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
@@ -196,26 +200,37 @@ pub(crate) struct Desk {
 
 impl Desk {
     pub(crate) fn new(spec: Box<dyn Specified>, estate: Arc<Estate>) -> Self {
-        let mut ranks = vec![0; estate.sorted.len()];
-        for (rank, place) in estate.sorted.iter().enumerate() {
-            ranks[*place] = rank;
-        }
-        let mut hidden = Secrets::default();
-        for secret in &estate.secrets {
-            hidden.all(&Data::String(secret.clone()));
-        }
-        Self {
-            hidden,
-            flow: SecretFlow::new(&estate),
-            passing: vec![Passing::Asleep; estate.transients.list.len()],
+        let mut desk = Self {
+            hidden: Secrets::default(),
+            flow: SecretFlow::default(),
+            passing: Vec::new(),
             spec,
             input: WalkInput::of(Known::new(&estate, Records::new()), Time::EPOCH),
-            estate,
-            books: vec![Book::default(); ranks.len()],
-            ranks,
+            estate: Arc::clone(&estate),
+            books: Vec::new(),
+            ranks: Vec::new(),
             providers: FxHashMap::default(),
             secrets: None,
+        };
+        desk.use_estate(estate);
+        desk
+    }
+
+    /// Takes an estate, and resets everything that is indexed by its places.
+    fn use_estate(&mut self, estate: Arc<Estate>) {
+        self.ranks = vec![0; estate.sorted.len()];
+        for (rank, place) in estate.sorted.iter().enumerate() {
+            self.ranks[*place] = rank;
         }
+        for secret in &estate.secrets {
+            self.hidden.all(&Data::String(secret.clone()));
+        }
+        self.books = vec![Book::default(); estate.nodes.len()];
+        self.passing = vec![Passing::Asleep; estate.transients.list.len()];
+        self.providers.clear();
+        self.secrets = None;
+        self.flow.add_sources(&estate);
+        self.estate = estate;
     }
 
     /// Finds the file and line that set an attribute of a node.
@@ -231,8 +246,6 @@ impl Desk {
 
     /// Takes the values that a saved plan has for its nodes.
     pub(crate) fn restore(&mut self, nodes: Vec<(usize, Settled)>) {
-        let places = nodes.iter().map(|(place, _)| *place);
-        self.expect(self.estate.graph.reachable(places));
         for (place, settled) in nodes {
             self.enter(place, settled);
         }
@@ -547,6 +560,9 @@ impl Desk {
         let mut values = BTreeMap::new();
         for decl in Arc::clone(&self.estate).outputs.iter() {
             let name = decl.address.to_string();
+            if self.estate.open.outputs.contains(&name) {
+                continue;
+            }
             let value = match recorded.get(&name).filter(|old| self.is_proved(decl, old)) {
                 Some(old) => Ok(old.clone()),
                 None => self.output(decl, &name),

@@ -103,6 +103,8 @@ pub(crate) struct Report {
     pub(crate) ended_at: Option<u64>,
     /// The revision that the last write left; nothing if there was none.
     pub(crate) written: Option<Revision>,
+    /// The hash of the configuration in the record that was written last.
+    pub(crate) config_hash: Option<String>,
     /// The log says what was done.
     pub(crate) logged: bool,
     /// The record as the first part left it, where there is a second one that needs it.
@@ -124,6 +126,7 @@ impl Report {
             settled: false,
             ended_at: None,
             written: None,
+            config_hash: None,
             logged: false,
             kept: None,
             warnings: Vec::new(),
@@ -140,6 +143,7 @@ impl Report {
             self.ended = second.ended;
         }
         self.written = second.written.or(self.written.take());
+        self.config_hash = second.config_hash.or(self.config_hash.take());
         self.added |= second.added;
         self.cleared += second.cleared;
         self.touched |= second.touched;

@@ -4,6 +4,7 @@ mod course;
 mod locks;
 mod outputs;
 mod policies;
+mod review;
 
 use super::{ApplyPlan, Heard, Inbox};
 use crate::estate::judge::Judge;
@@ -236,6 +237,9 @@ impl Carry<'_> {
         }
         if let Err(error) = self.release().await {
             fail(&mut applied, error);
+        }
+        if applied.error.is_none() && !self.plan.is_destroy() {
+            self.review(&applied).await;
         }
         Ok(applied)
     }

@@ -2,7 +2,8 @@
 
 mod by_place;
 
-use crate::estate::{Estate, open};
+use crate::estate::Estate;
+use crate::estate::open::Deciders;
 use crate::known::Known;
 use crate::node::plan::{Entry, Planned, Report};
 use crate::run::RunError;
@@ -10,7 +11,6 @@ use by_place::ByPlace;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Frozen, ReadKind, Reason};
-use pravo_spec::OpenContainer;
 use pravo_state::{Address, Data, Lock, Mode, Outputs, Rare, Time};
 use pravo_store::Kept;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -37,6 +37,8 @@ pub(super) struct Findings {
     pub(super) unrecorded: Option<(usize, String)>,
     /// Nodes and records of which only an apply decides whether they are wanted.
     pub(super) held: BTreeSet<Address>,
+    /// The containers that were open in any round, with the nodes that they waited for.
+    pub(super) deciders: Deciders,
     /// The nodes and records that `-only` or `-except` leave out.
     pub(super) left_out: BTreeSet<Address>,
     /// The nodes that may have a cause of their own, once a survey has looked at all.
@@ -63,6 +65,7 @@ impl Findings {
             warnings: BTreeMap::new(),
             unrecorded: None,
             held: BTreeSet::new(),
+            deciders: Deciders::default(),
             left_out: BTreeSet::new(),
             suspects: None,
         }
@@ -77,25 +80,41 @@ impl Findings {
         }
     }
 
-    /// The parts of the specification that this plan leaves open.
-    pub(super) fn open<'a>(&self, estate: &'a Estate) -> Vec<&'a OpenContainer> {
-        estate.open.now(|address| {
-            let entry = estate.place(address).and_then(|at| self.entries.get(at));
-            entry.is_some_and(Entry::is_pending) || self.held.contains(address)
-        })
+    /// Moves the findings to the places of the next round. `planned` has the old place of each node
+    /// whose findings stay. What was read stays read.
+    pub(super) fn renumber(&mut self, estate: &Arc<Estate>, planned: &[Option<usize>]) {
+        let mut entries: HashMap<_, _> = self.entries.take().collect();
+        let mut same = std::mem::take(&mut self.same);
+        for (place, old) in planned.iter().enumerate() {
+            if let Some(entry) = old.and_then(|old| entries.remove(&old)) {
+                self.entries.insert(place, entry);
+            }
+            let reasons = old.and_then(|old| same.remove(&old));
+            self.same.extend(reasons.map(|reasons| (place, reasons)));
+        }
+        self.records = Known::new(estate, self.records.all());
+        self.held.clear();
+        self.suspects = Some((0..planned.len()).collect());
     }
 
-    /// The records that no declaration stands for and that are to go. Those of which only an apply
-    /// decides it are held.
+    /// Returns the undeclared records that are to be deleted. Holds those that an open container
+    /// may still need, and those that a held record depends on.
     pub(super) fn undeclared(&mut self, estate: &Estate) -> Vec<Address> {
-        let open = self.open(estate);
-        let undeclared = self.records.undeclared();
-        let (held, gone): (Vec<_>, Vec<_>) =
-            undeclared.partition(|kept| open::is_in(&open, kept.addr.as_str()));
-        let gone = gone.into_iter().map(|kept| kept.addr.clone()).collect();
-        self.held
-            .extend(held.into_iter().map(|kept| kept.addr.clone()));
-        gone
+        let kept = self.records.undeclared();
+        let kept = kept.filter(|record| estate.open.keeps(record));
+        self.held.extend(kept.map(|record| record.addr.clone()));
+        let mut users: Vec<Address> = self.held.iter().cloned().collect();
+        while let Some(user) = users.pop() {
+            let record = self.records.get(&user);
+            for used in record.iter().flat_map(|record| &record.dependencies) {
+                if self.records.of(None, used).is_some() && self.held.insert(used.clone()) {
+                    users.push(used.clone());
+                }
+            }
+        }
+        let addresses = self.records.undeclared().map(|record| &record.addr);
+        let gone = addresses.filter(|address| !self.held.contains(*address));
+        gone.cloned().collect()
     }
 
     pub(super) fn is_read(&self, address: &Address) -> bool {

@@ -8,12 +8,12 @@ mod renamed;
 mod sensitive;
 mod summary;
 
-pub(super) use announce::{stopped_creates, under_other_config, warnings};
+pub(super) use announce::{some_of, stopped_creates, under_other_config, warnings};
 pub(super) use sensitive::mark;
 
 use super::findings::Findings;
+use crate::estate::Estate;
 use crate::estate::transients::Reader;
-use crate::estate::{Estate, open};
 use crate::evaluator::EvaluateOutputs;
 use crate::session::Options;
 
@@ -28,6 +28,7 @@ use pravo_plan::{
     Action, Change, ChangeExtras, Frozen, Header, LeftAlone, Order, OutputAction, OutputValue,
     Plan, PlanMode, PlanProvider, Reason, Refresh, reach,
 };
+use pravo_spec::OutputDecl;
 use pravo_state::{Address, Outputs, Record, Revision, json};
 use pravo_store::Refusal;
 use recorded::RecordedEdges;
@@ -47,11 +48,28 @@ pub(super) async fn gather(
     }
     let open = match input.destroy {
         true => Vec::new(),
-        false => findings.open(estate),
+        false => estate.open.describe(&findings.left_out),
     };
     let mut outputs = outputs(world, findings, input.destroy).await?;
-    outputs
-        .retain(|name, change| change.action != OutputAction::Delete || !open::is_in(&open, name));
+    let mut held: Vec<Address> = findings
+        .held
+        .difference(&findings.left_out)
+        .cloned()
+        .collect();
+    if !input.destroy {
+        let waiting = &estate.open.outputs;
+        outputs.retain(|name, change| {
+            change.action != OutputAction::Delete
+                || !estate.open.contains(name) && !waiting.contains(name)
+        });
+        let is_held = |output: &&OutputDecl| {
+            let mut read = output.dependencies.iter();
+            waiting.contains(output.address.as_str())
+                && !read.any(|a| findings.left_out.contains(a))
+        };
+        let declared = estate.outputs.iter().filter(is_held);
+        held.extend(declared.map(|output| output.address.clone()));
+    }
     let expected = expected::list(estate, findings, input);
     let (mut entries, blast_radius) = entries(estate, findings);
     sensitive::mark(world, &findings.records, &mut entries.changes).await?;
@@ -70,13 +88,13 @@ pub(super) async fn gather(
     };
     let locks = findings.locks.iter();
     let stopped = locks.filter_map(|lock| world.locker.trace(lock));
-    let open: Vec<String> = open.into_iter().map(open::announce).collect();
     let mut warnings = open.clone();
     warnings.extend(announce::partial(findings));
     warnings.extend(announce::nothing_declared(estate, &changes, input));
     warnings.extend(renamed.into_iter().filter(|_| !input.drift));
     warnings.extend(under_other_config(findings).filter(|_| input.drift));
     warnings.extend(announce::left_behind(&changes));
+    warnings.extend(announce::held(&held));
     warnings.extend(announce::warnings(findings));
     let mut plan = Plan {
         header: header(world, findings, input),
@@ -87,6 +105,8 @@ pub(super) async fn gather(
         transients: world.used_transients(),
         summary,
         open,
+        held,
+        deciding_values: BTreeMap::new(),
         left_out: findings.left_out.iter().cloned().collect(),
         warnings,
         expects: expected.expects,
@@ -98,7 +118,7 @@ pub(super) async fn gather(
         stopped: stopped.cloned().collect(),
     };
     if input.save {
-        plan.needs = needs::find(estate, &findings.records, &plan);
+        plan.needs = needs::find(estate, findings, &plan);
     }
     Ok(plan)
 }
@@ -469,6 +489,15 @@ fn left_alone(
             reasons,
         });
     }
+    let undeclared = findings.records.undeclared();
+    let held = undeclared.filter(|record| findings.held.contains(&record.addr));
+    left.extend(held.map(|record| LeftAlone {
+        address: record.addr.clone(),
+        mode: record.mode,
+        type_name: record.origin.kind.to_string(),
+        skipped: true,
+        reasons: vec![Reason::Held],
+    }));
     left
 }
 

@@ -1,8 +1,10 @@
 //! One plan while it is made: moves, the waves through the declared nodes, then the removed ones.
 
 mod adopt;
+mod confirm;
 mod crew;
 mod requests;
+mod rounds;
 mod select;
 mod sweep;
 mod waves;
@@ -76,6 +78,8 @@ struct Walk<'a> {
     requests: FxHashMap<Address, Vec<Reason>>,
     /// Data sources' answers: hash of the configuration and answer.
     answers: HashMap<Address, (String, Arc<Data>)>,
+    /// For each node, true if an earlier round has planned it.
+    answered: Vec<bool>,
     /// Each with the place of its node.
     errors: Vec<(usize, RunError)>,
     /// The number of nodes that got each error of a broken plugin.
@@ -108,14 +112,17 @@ impl<'a> Walk<'a> {
             (txn.clone(), kind),
             world.guard(Who::Transaction),
         );
+        let replace = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
+        let requests = options.replace.iter().map(replace).collect();
         Ok(Self {
             world,
             options,
             crew: Crew::new(world, inbox, wave),
             transaction: Rc::new(transaction.start()),
             txn,
-            requests: FxHashMap::default(),
+            requests,
             answers: HashMap::new(),
+            answered: vec![false; world.estate.nodes.len()],
             errors: Vec::new(),
             losses: HashMap::new(),
             messages: 0,
@@ -129,11 +136,10 @@ impl<'a> Walk<'a> {
     }
 
     async fn whole(&mut self) -> Result<Plan, RunError> {
-        self.select()?;
         if self.options.destroy {
+            self.select()?;
             self.world.evaluate(Load(self.input())).await?;
         } else {
-            self.take_requests().await?;
             self.declared().await?;
         }
         self.removed().await?;
@@ -143,8 +149,14 @@ impl<'a> Walk<'a> {
         }
         self.finish()?;
         self.refuse_held_replacements()?;
+        if !self.options.destroy && !self.options.drift {
+            self.confirm_destruction().await?;
+        }
+        let deciding_values = self.deciding_values();
         let findings = &mut self.findings;
-        let plan = gather::gather(self.world, findings, &self.options, &self.transaction).await?;
+        let mut plan =
+            gather::gather(self.world, findings, &self.options, &self.transaction).await?;
+        plan.deciding_values = deciding_values;
         self.refuse_stranded_users(&plan)?;
         Ok(plan)
     }

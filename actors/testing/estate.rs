@@ -5,11 +5,13 @@ use super::SOURCE;
 use crate::Specified;
 use pravo_spec::saved::{Configured, Proof, Subject};
 use pravo_spec::{
-    Age, AttributeReads, Lifecycle, NodeDecl, NodeExtras, Offered, OpenContainer, OutputDecl,
-    OutputValue, ProviderDecl, Recorded, Settings, SpecErrors,
+    Age, Answer, AttributeReads, Lifecycle, LoadOptions, NodeDecl, NodeExtras, Offered,
+    OpenContainer, OutputDecl, OutputValue, PlainEvaluation, ProviderDecl, Recorded, Settings,
+    SpecErrors,
 };
 use pravo_state::{Address, AttributeKind, Block, Data, Mode, Schema, Type};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 /// A piece of a text.
@@ -35,10 +37,9 @@ pub(crate) struct Sketched {
     /// The existing object that it is.
     import: Option<Vec<Piece>>,
     instance: &'static str,
-    hangs_on: Vec<Address>,
 }
 
-/// Nodes that are there only if an attribute of another node is the text `yes`.
+/// Nodes that are there only if an attribute of another node contains `yes`.
 #[derive(Clone, Debug)]
 pub(crate) struct Maybe {
     /// The container they stand in; nothing for the package.
@@ -53,8 +54,10 @@ pub(crate) struct Maybe {
 pub(crate) struct Sketch {
     pub(crate) nodes: Vec<Sketched>,
     pub(crate) maybe: Vec<Maybe>,
-    /// For each of `maybe`: whether recorded values decided it.
-    decided: Vec<bool>,
+    /// The indices of those of `maybe` that are decided.
+    decided: BTreeSet<usize>,
+    /// A root whose text gives the second opinion.
+    pub(crate) text: Option<PathBuf>,
     pub(crate) outputs: BTreeMap<String, Vec<Piece>>,
     pub(crate) refresh: Age,
     pub(crate) endpoint: Vec<Piece>,
@@ -99,7 +102,6 @@ impl Sketched {
             triggers: Vec::new(),
             import: None,
             instance: "cloud",
-            hangs_on: Vec::new(),
         }
     }
 
@@ -116,7 +118,6 @@ impl Sketched {
             triggers: Vec::new(),
             import: None,
             instance: "cloud",
-            hangs_on: Vec::new(),
         }
     }
 
@@ -165,7 +166,8 @@ impl Sketch {
         Self {
             nodes: nodes.into_iter().collect(),
             maybe: Vec::new(),
-            decided: Vec::new(),
+            decided: BTreeSet::new(),
+            text: None,
             outputs: BTreeMap::new(),
             refresh: Age::parse("1h").unwrap(),
             endpoint: text("here"),
@@ -245,24 +247,53 @@ fn nodes_of<'a>(pieces: impl IntoIterator<Item = &'a Piece>) -> BTreeSet<Address
 
 impl Specified for Sketch {
     fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
-        for maybe in &self.maybe {
-            let on = address(maybe.on.0);
-            let known = recorded(&on).and_then(|(_, object)| object.get(maybe.on.1).cloned());
-            self.decided.push(known.is_some());
-            if known == Some("yes".into()) {
+        for index in 0..self.maybe.len() {
+            let on = address(self.maybe[index].on.0);
+            self.filled
+                .extend(recorded(&on).map(|(_, object)| (on, object)));
+        }
+        self.discover_again()
+    }
+
+    fn discover_again(&mut self) -> Result<(), SpecErrors> {
+        for (index, maybe) in self.maybe.iter().enumerate() {
+            let value = self.value(&of(maybe.on.0, maybe.on.1));
+            let is_yes = value.as_str().is_some_and(|text| text.contains("yes"));
+            if value.is_wholly_known() && self.decided.insert(index) && is_yes {
                 let nodes = maybe.nodes.iter().cloned();
-                self.nodes.extend(nodes.map(|node| Sketched {
-                    hangs_on: vec![on.clone()],
-                    ..node
-                }));
+                self.nodes.extend(nodes.map(|node| node.after(maybe.on.0)));
             }
         }
         Ok(())
     }
 
+    fn reload(&mut self) -> Result<(), SpecErrors> {
+        let members = || self.maybe.iter().flat_map(|maybe| &maybe.nodes);
+        self.nodes
+            .retain(|node| members().all(|member| member.name != node.name));
+        self.decided.clear();
+        self.filled.clear();
+        Ok(())
+    }
+
+    fn plain_evaluation(
+        &self,
+        answers: Vec<Answer>,
+    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
+        let load = |root| {
+            let options = LoadOptions {
+                root,
+                ..LoadOptions::default()
+            };
+            PlainEvaluation::load(&Default::default(), &options, answers)
+        };
+        self.text.clone().map(load).transpose()
+    }
+
     fn open_containers(&self) -> Vec<OpenContainer> {
-        let all = self.maybe.iter().zip(&self.decided);
-        let open = all.map(|(maybe, decided)| {
+        let all = self.maybe.iter().enumerate();
+        let open = all.filter(|(index, _)| !self.decided.contains(index));
+        let open = open.map(|(_, maybe)| {
             let inside: Vec<Address> = maybe.nodes.iter().map(|n| address(&n.name)).collect();
             let reads = |node: &&Sketched| {
                 let read = nodes_of(node.attributes.values().flatten());
@@ -272,7 +303,6 @@ impl Specified for Sketch {
                 path: maybe.path.map(address),
                 waits_for: vec![address(maybe.on.0)],
                 position: None,
-                decided: *decided,
                 outputs: Vec::new(),
                 readers: self
                     .nodes
@@ -322,7 +352,6 @@ impl Specified for Sketch {
                 extras: NodeExtras {
                     refresh: node.refresh.clone(),
                     lifecycle: node.lifecycle.clone(),
-                    hangs_on: node.hangs_on.clone(),
                     ..Default::default()
                 }
                 .into(),
@@ -362,7 +391,6 @@ impl Specified for Sketch {
                 .flatten(),
         );
         all.extend(node.depends_on.iter().map(|name| address(name)));
-        all.extend(node.hangs_on.iter().cloned());
         all.extend(endpoint);
         all.remove(of);
         all.into_iter().collect()

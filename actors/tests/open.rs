@@ -16,7 +16,7 @@ fn extra(path: Option<&'static str>) -> Maybe {
     let name = path.map_or("extra".to_owned(), |path| format!("{path}.extra"));
     Maybe {
         path,
-        on: ("switch", "input"),
+        on: ("switch", "echo"),
         nodes: vec![Sketched::thing(name)],
     }
 }
@@ -48,6 +48,30 @@ fn the_rest_is_planned_and_the_next_apply_makes_what_was_open() {
     let planned = plan(&world, &sketch("yes"));
     assert!(planned.is_empty() && !planned.has_work());
     assert_eq!(world.cloud.names(), ["extra", "other", "switch"]);
+}
+
+#[test]
+fn a_planned_value_decides_in_the_same_plan() {
+    let world = World::new();
+    world.apply(&sketch("no")).unwrap();
+    let planned = plan(&world, &sketch("yes"));
+    assert_eq!(actions(&planned), ["update switch", "create extra"]);
+    assert_eq!(world.apply(&sketch("yes")).unwrap().error, None);
+    let planned = plan(&world, &sketch("no"));
+    assert_eq!(actions(&planned), ["update switch", "delete extra"]);
+    assert_eq!(planned.needs[&address("extra")], [address("switch")]);
+}
+
+#[test]
+fn the_rounds_start_over_when_a_deciding_record_has_drifted() {
+    let world = World::new();
+    world.apply(&sketch("yes")).unwrap();
+    world.cloud.lock().things.clear();
+    world.clock.advance(2 * 3600);
+    // The plan of `extra` has `switch` read, which is gone.
+    let planned = plan(&world, &sketch("yes"));
+    assert_eq!(actions(&planned), ["create switch"]);
+    assert_eq!(planned.open, [OPEN]);
 }
 
 #[test]
@@ -113,7 +137,7 @@ fn what_hangs_on_a_node_that_is_left_open_is_open_too() {
         sketch.maybe[0].nodes[0] = extra.with("input", text(input));
         sketch.maybe(Maybe {
             path: Some("hosts"),
-            on: ("extra", "input"),
+            on: ("extra", "echo"),
             nodes: vec![Sketched::thing("hosts.a")],
         })
     };

@@ -2,6 +2,7 @@
 //! and closes it at the end.
 
 use super::World;
+use crate::estate::Estate;
 use crate::estate::transients::{Passing, Reader, What};
 use crate::evaluator::desk::{Errand, Next};
 use crate::evaluator::errands::{AskErrand, Forget, Give};
@@ -120,6 +121,19 @@ impl World {
             .iter()
             .filter_map(describe)
             .collect()
+    }
+
+    /// Goes on with the estate of the next round. What was opened or called is not asked again.
+    pub(crate) fn use_estate(&self, estate: Arc<Estate>) {
+        let addresses = estate.transients.list.iter().map(Passing::address);
+        let places: BTreeMap<&Address, usize> = addresses.zip(0..).collect();
+        let before = self.estate.transients.list.iter();
+        let moved: Vec<_> = before
+            .map(|old| places.get(old.address()).copied())
+            .collect();
+        renumber(&self.errands.done, &moved);
+        renumber(&self.errands.used, &moved);
+        self.estate.replace(estate);
     }
 
     async fn run_errand(&self, place: usize, for_delete: bool) -> Result<(), RunError> {
@@ -278,6 +292,15 @@ impl World {
             tracing::debug!("the evaluator ended before ephemeral values were taken away");
         }
     }
+}
+
+/// Moves each entry to its new place, and drops those that have none.
+fn renumber<T>(entries: &RefCell<BTreeMap<usize, T>>, moved: &[Option<usize>]) {
+    let old = entries.take().into_iter();
+    entries.replace(
+        old.filter_map(|(at, entry)| Some((moved[at]?, entry)))
+            .collect(),
+    );
 }
 
 /// Keeps one ephemeral resource open.

@@ -52,3 +52,4 @@ mod openapi;
 pub mod print;
 pub mod regexp;
 pub mod syntax;
+mod written;

@@ -32,7 +32,9 @@ pub use change::{Action, Change, ChangeExtras, Order, ReadKind};
 pub use closing::Summary;
 pub use document::{Shown, document};
 pub use outputs::{OutputAction, OutputChange, OutputValue};
-pub use plan::{Frozen, Header, LeftAlone, Plan, PlanMode, PlanProvider, UsedTransient};
+pub use plan::{
+    DecidingValue, Frozen, Header, LeftAlone, Plan, PlanMode, PlanProvider, UsedTransient,
+};
 pub use pravo_state::Mode;
 pub use pravo_state::{AttributePath as Path, PathStep};
 pub use reach::{Age, Refresh};

@@ -125,6 +125,19 @@ pub struct Frozen {
     pub config_hash: Option<Box<str>>,
 }
 
+/// The planned object of a node that decided which other nodes exist.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct DecidingValue {
+    /// Resource or data source.
+    pub mode: Mode,
+    /// The address of its provider, with host.
+    pub source: String,
+    /// The provider's name of its type.
+    pub type_name: String,
+    /// The object, with unknown parts.
+    pub object: Data,
+}
+
 /// The whole plan.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
@@ -155,6 +168,13 @@ pub struct Plan {
     /// Where only an apply decides which resources there are, a sentence each. What stands there is
     /// left for the plan after it.
     pub open: Vec<String>,
+    /// The nodes, records and outputs that are left for that plan.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub held: Vec<Address>,
+    /// The values that decided which nodes exist, where they are not the recorded ones. Filled only
+    /// for a plan that is to be saved.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub deciding_values: BTreeMap<Address, DecidingValue>,
     /// The nodes and records that `-only` or `-except` kept from being planned, sorted.
     #[serde(default)]
     pub left_out: Vec<Address>,

@@ -33,7 +33,10 @@ mod view;
 
 pub use error::{Position, SpecErrors};
 pub use lifecycle::{Ignored, Lifecycle};
-pub use load::{formatted, module_folder, provider_imports, provider_versions, root_package};
+pub use load::{
+    Answer, PlainEvaluation, formatted, module_folder, provider_imports, provider_versions,
+    root_package,
+};
 pub use node::{
     AttributeReads, Counts, Needs, NodeDecl, NodeExtras, Offered, OpenContainer, OutputDecl,
     OutputValue, ProviderDecl, Transient, TransientDecl,
@@ -43,6 +46,7 @@ pub use pravo_state::Mode;
 pub use saved::{Cache, Remembered};
 pub use settings::{Age, Settings, StateLocation};
 pub use specification::{
-    Environment, Given, Judgement, LoadOptions, Marked, Marks, Recorded, SensitiveInputs, Showing,
-    Specification, arguments, export, foreign_references, function_schema, judge, load_rules,
+    Environment, FormerName, Given, Judgement, LoadOptions, Marked, Marks, NARROW_ROUNDS, Recorded,
+    SensitiveInputs, Showing, Specification, arguments, export, foreign_references,
+    function_schema, judge, load_rules,
 };

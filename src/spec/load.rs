@@ -1,7 +1,10 @@
 //! Reads the root of a specification from disk and hands it to the evaluator.
 
 mod hint;
+mod plain;
 mod tags;
+
+pub use plain::{Answer, PlainEvaluation};
 
 use crate::error::SpecErrors;
 use crate::fingerprint::Fingerprint;

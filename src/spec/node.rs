@@ -36,8 +36,6 @@ pub struct NodeExtras {
     pub lifecycle: Lifecycle,
     /// The addresses that it had before: `$from`.
     pub from: Vec<Address>,
-    /// The nodes whose recorded values decided that it exists, sorted; it depends on each of them.
-    pub hangs_on: Vec<Address>,
 }
 
 impl Usual for NodeExtras {
@@ -45,21 +43,17 @@ impl Usual for NodeExtras {
         refresh: None,
         lifecycle: Lifecycle::NONE,
         from: Vec::new(),
-        hangs_on: Vec::new(),
     };
 }
 
 /// A place of the specification where values that only an apply makes known decide which nodes
 /// there are.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenContainer {
     /// The path below which nodes may stand or not; nothing for the whole package.
     pub path: Option<Address>,
     /// The nodes whose values decide it, sorted.
     pub waits_for: Vec<Address>,
-    /// Whether recorded values of these nodes decided it for now
-    /// ([`crate::Specification::settle`]).
-    pub decided: bool,
     /// The declared nodes that read something that may stand in it, sorted.
     pub readers: Vec<Address>,
     /// The outputs that read something that may stand in it, sorted.

@@ -13,8 +13,8 @@ pub use cache::Cache;
 use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
 use crate::{
-    AttributeReads, Counts, Needs, NodeDecl, Offered, OpenContainer, OutputDecl, ProviderDecl,
-    Settings, SpecErrors, Transient, TransientDecl,
+    Answer, AttributeReads, Counts, FormerName, Needs, NodeDecl, Offered, OpenContainer,
+    OutputDecl, PlainEvaluation, ProviderDecl, Settings, SpecErrors, Transient, TransientDecl,
 };
 use pravo_load::{Disk, Seen, Snapshot};
 use pravo_state::Address;
@@ -148,6 +148,10 @@ impl Remembered {
             this.evaluate()?;
             this.proofs.nodes.resize(this.nodes().len(), None);
         }
+        if !this.open_containers().is_empty() {
+            // The nodes depend on the values of each plan.
+            this.cache = None;
+        }
         Ok(this)
     }
 
@@ -264,7 +268,7 @@ impl Remembered {
         self.either(|o| o.open.as_slice(), Specification::open_containers)
     }
 
-    /// As [`Specification::settle`]. What records decided is not saved.
+    /// As [`Specification::settle`].
     ///
     /// # Errors
     /// As for [`Specification::settle`].
@@ -272,14 +276,56 @@ impl Remembered {
         if self.open_containers().is_empty() {
             return Ok(());
         }
+        self.replace(|specification| specification.settle(recorded))
+    }
+
+    /// As [`Specification::discover_again`].
+    ///
+    /// # Errors
+    /// As for [`Specification::discover_again`].
+    pub fn discover_again(&mut self) -> Result<(), SpecErrors> {
+        self.replace(Specification::discover_again)
+    }
+
+    /// Evaluates the same files again, without any values of nodes.
+    ///
+    /// # Errors
+    /// As for [`Remembered::specification`].
+    pub fn reload(&mut self) -> Result<(), SpecErrors> {
+        self.specification = None;
+        self.replace(Ok)
+    }
+
+    /// Replaces the specification by one that may have other nodes, and so drops all proofs.
+    fn replace(
+        &mut self,
+        next: impl FnOnce(Specification) -> Result<Specification, SpecErrors>,
+    ) -> Result<(), SpecErrors> {
         self.specification()?;
         let specification = self.specification.take().expect("it was just evaluated");
-        self.specification = Some(specification.settle_and_mark(recorded)?);
-        self.outline = None;
-        self.cache = None;
+        self.specification = Some(next(specification)?);
         self.proofs = Proofs::default();
         self.proofs.nodes.resize(self.nodes().len(), None);
         Ok(())
+    }
+
+    /// As [`Specification::former_names`]. Empty if the specification is not evaluated, because it
+    /// has no open containers then.
+    pub fn former_names(&self) -> Vec<FormerName> {
+        self.either(|_| Vec::new(), Specification::former_names)
+    }
+
+    /// Starts a plain evaluation of the same files. Returns `None` for a specification that was
+    /// passed to [`Remembered::of`].
+    ///
+    /// # Errors
+    /// As for [`PlainEvaluation::load`].
+    pub fn plain_evaluation(
+        &self,
+        answers: Vec<Answer>,
+    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
+        let load = |files| PlainEvaluation::load(&Disk::of(files), &self.options, answers);
+        self.files.as_ref().map(load).transpose()
     }
 
     /// As [`Specification::outputs`].

@@ -14,11 +14,8 @@ impl Desk {
     /// Evaluates a node and compares it with its record.
     pub(crate) fn judge(&mut self, place: usize) -> Verdict {
         let estate = Arc::clone(&self.estate);
-        let upstream = estate.graph.upstream(place);
         self.books[place].inputs = self.inputs(place);
-        let held = |up: &usize| self.books[*up].is_held() && self.record(*up).is_none();
-        let may_change = |up: usize| self.books[up].is_pending() || self.books[up].is_held();
-        if upstream.iter().any(held) || estate.open.holds(place, may_change) {
+        if estate.open.holds(place) {
             return Verdict::Held;
         }
         if self.lacks_call(Reader::Node(place)) {

@@ -35,14 +35,12 @@ pub(super) struct SecretFlow {
 }
 
 impl SecretFlow {
-    pub(super) fn new(estate: &Estate) -> Self {
+    /// Looks for sensitive variables and schemas in the estate of a round.
+    pub(super) fn add_sources(&mut self, estate: &Estate) {
         let mut providers = estate.instances.values();
-        Self {
-            has_sources: !estate.with_secrets.is_empty()
-                || !estate.transients.list.is_empty()
-                || providers.any(|instance| instance.config.has_secrets),
-            ..Self::default()
-        }
+        self.has_sources |= !estate.with_secrets.is_empty()
+            || !estate.transients.list.is_empty()
+            || providers.any(|instance| instance.config.has_secrets);
     }
 }
 

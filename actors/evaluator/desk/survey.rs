@@ -2,11 +2,10 @@
 
 use super::judge::present;
 use super::{Book, Desk, Verdict, WalkInput};
-use crate::estate::transients::Reader;
 use pravo_plan::reach;
 use pravo_plan::wave::Suspicion;
 use pravo_spec::saved::Configured;
-use pravo_state::{Address, Mode, Record};
+use pravo_state::{Mode, Record};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -33,11 +32,6 @@ impl Desk {
             let suspicion = self.suspicion(place, provider.as_ref());
             suspects.extend(suspicion.map(|suspicion| (place, suspicion)));
         }
-        self.expect(
-            estate
-                .graph
-                .reachable(suspects.iter().map(|(place, _)| *place)),
-        );
         self.check_topmost(places, suspects)
     }
 
@@ -68,22 +62,6 @@ impl Desk {
             suspects.extend(suspicion.map(|suspicion| (place, suspicion)));
         }
         suspects
-    }
-
-    /// Tells the specification that these nodes, by place, and the outputs that read them may be
-    /// evaluated.
-    pub(crate) fn expect(&mut self, nodes: Vec<bool>) {
-        let estate = &self.estate;
-        let is_expected = |address: &Address| estate.place(address).is_some_and(|at| nodes[at]);
-        let outputs = estate.outputs.iter().enumerate().filter(|(place, output)| {
-            output.dependencies.is_empty()
-                || output.dependencies.iter().any(is_expected)
-                || estate.transients.is_volatile(Reader::Output(*place))
-        });
-        let places = (0..nodes.len()).filter(|place| nodes[*place]);
-        let addresses = places.map(|place| estate.graph.address(place));
-        let addresses = addresses.chain(outputs.map(|(_, output)| &output.address));
-        self.spec.expect(addresses.cloned().collect());
     }
 
     /// Evaluates a node to find out whether its record stands for it.
@@ -121,7 +99,7 @@ impl Desk {
             || self.must_plan(record, digest)
             || input.requests.contains_key(address)
             || input.answers.contains_key(address)
-            || self.estate.open.holds(place, |_| true)
+            || self.estate.open.holds(place)
             || !reach::causes(Some(record), &present, input.drifted.contains(address)).is_empty()
     }
 }

@@ -181,6 +181,7 @@ impl Run<'_> {
     ) -> Result<Option<Version>, Stopped> {
         if let Write::Put(record, _) = &mut write {
             self.world.note_secrets(record).await;
+            self.report.config_hash = Some(record.config_hash.clone());
         }
         let expects = match &write {
             Write::Put(_, None) => Revision::none(),

@@ -84,7 +84,8 @@ impl Carry<'_> {
         let is_open = |address: &Address| estate.place(address).is_some_and(|place| reached[place]);
         let outputs = estate.outputs.iter();
         let held = outputs.filter(|output| output.dependencies.iter().any(is_open));
-        held.map(|output| output.address.to_string()).collect()
+        let held = held.map(|output| output.address.to_string());
+        held.chain(estate.open.outputs.iter().cloned()).collect()
     }
 }
 

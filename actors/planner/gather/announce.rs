@@ -69,7 +69,7 @@ pub(super) fn unread(world: &World, findings: &mut Findings) {
 /// What was found along the way, each sentence once.
 pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
     let mut told = HashSet::new();
-    let mut all: Vec<String> = held(findings).into_iter().collect();
+    let mut all: Vec<String> = Vec::new();
     let about_nodes = findings.warnings.values().flatten();
     all.extend(about_nodes.filter(|text| told.insert(*text)).cloned());
     all.extend(unrecorded(findings));
@@ -104,8 +104,8 @@ fn unrecorded(findings: &Findings) -> Option<String> {
 }
 
 /// Names what is left as it is because only an apply decides whether it is wanted.
-fn held(findings: &Findings) -> Option<String> {
-    let held: Vec<&str> = findings.held.iter().map(Address::as_str).collect();
+pub(super) fn held(held: &[Address]) -> Option<String> {
+    let held: Vec<&str> = held.iter().map(Address::as_str).collect();
     (!held.is_empty()).then(|| format!("left as they are until that is known: {}", some_of(&held)))
 }
 
@@ -152,7 +152,7 @@ pub(super) fn left_behind(changes: &[Change]) -> Option<String> {
 }
 
 /// A few names, and how many more there are.
-fn some_of(names: &[&str]) -> String {
+pub(in crate::planner) fn some_of(names: &[&str]) -> String {
     const SHOWN: usize = 10;
     match names.len().checked_sub(SHOWN) {
         Some(more) if more > 1 => format!("{} and {more} more", names[..SHOWN].join(", ")),

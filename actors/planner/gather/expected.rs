@@ -29,7 +29,11 @@ pub(super) fn list(estate: &Estate, findings: &Findings, options: &Options) -> E
     let gone = gone.map(|address| (graph.place(address), address));
     let changed = staying.iter().copied().map(declared).chain(gone);
     let places = || changed.clone().filter_map(|(place, _)| place);
-    let mut named = graph.needed(staying.iter().copied());
+    // A resource that has left a container is deleted because of the nodes that decide it.
+    let left = findings.gone.keys();
+    let deciders = left.flat_map(|address| findings.deciders.around(address.as_str()).flatten());
+    let deciders = deciders.filter_map(|node| graph.place(node));
+    let mut named = graph.needed(staying.iter().copied().chain(deciders));
     places().for_each(|place| named[place] = false);
     let read = (0..named.len()).filter(|place| named[*place]);
     let reads = read.map(declared).map(revision).collect();

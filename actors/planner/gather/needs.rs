@@ -1,7 +1,7 @@
 //! Which changes a part of a saved plan has to take together.
 
 use crate::estate::Estate;
-use crate::known::Known;
+use crate::planner::findings::Findings;
 use pravo_plan::{Order, Plan};
 use pravo_state::Address;
 use std::collections::{BTreeMap, HashSet};
@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashSet};
 /// For each node that is changed or read, the nodes whose changes must not come in a later part.
 pub(super) fn find(
     estate: &Estate,
-    records: &Known,
+    findings: &Findings,
     plan: &Plan,
 ) -> BTreeMap<Address, Vec<Address>> {
     let mut needs = BTreeMap::<Address, Vec<Address>>::new();
@@ -32,12 +32,19 @@ pub(super) fn find(
         .filter(|c| c.removed || c.order == Order::CreateFirst || !c.extras.deposed.is_empty());
     let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
     for change in &plan.changes {
-        let used = records
+        let used = findings
+            .records
             .get(&change.address)
             .into_iter()
             .flat_map(|record| &record.dependencies);
         for used in used.filter(|used| ending.contains(used)) {
             add(used, &change.address);
+        }
+        if change.removed {
+            let deciders = findings.deciders.around(change.address.as_str());
+            deciders
+                .flatten()
+                .for_each(|node| add(&change.address, node));
         }
         if let Some(heir) = &change.extras.heir {
             add(heir, &change.address);

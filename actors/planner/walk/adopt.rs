@@ -11,7 +11,7 @@ use crate::session::{Adopted, Options};
 use crate::transaction::Close;
 use crate::world::World;
 use pravo_plan::Reason;
-use pravo_state::{Data, Mode, Status, TransactionKind};
+use pravo_state::{Address, Data, Mode, Status, TransactionKind};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -22,19 +22,6 @@ pub(in crate::planner) async fn adopt(
     wave: u64,
     asked: &AdoptObject,
 ) -> Result<Adopted, RunError> {
-    let address = &asked.address;
-    let declared = world.estate.place(address);
-    let Some(place) = declared else {
-        return Err(RunError::failed(format!(
-            "{address} is not declared; declare it with its type first, such as {address}: \
-             $aws.#Resource.aws_instance"
-        )));
-    };
-    if world.estate.nodes[place].decl.mode == Mode::Data {
-        return Err(RunError::failed(format!(
-            "{address} is a data source; only resources are imported"
-        )));
-    }
     let mut walk = Walk::new(
         world,
         (inbox, wave),
@@ -42,12 +29,15 @@ pub(in crate::planner) async fn adopt(
         Options::default(),
     )
     .await?;
-    if walk.findings.records.get(address).is_some() {
-        return Err(RunError::failed(format!(
-            "{address} is recorded already; if it is to be another object, run \"pravo state rm \
-             {address}\" first"
-        )));
-    }
+    let place = match walk.place_to_import(&asked.address).await {
+        Ok(place) => place,
+        Err(error) => {
+            if world.estate.has_answers {
+                walk.log(Err(&error)).await;
+            }
+            return Err(error);
+        }
+    };
     let adopted = walk.adopt(place, asked).await;
     let (status, summary, errors) = match &adopted {
         Ok(_) => (Status::Applied, "1 imported", Vec::new()),
@@ -67,8 +57,40 @@ pub(in crate::planner) async fn adopt(
 }
 
 impl Walk<'_> {
+    /// Finds the resource. If it is in an open container or reads one, plans what decides that.
+    async fn place_to_import(&mut self, address: &Address) -> Result<usize, RunError> {
+        let estate = &self.world.estate;
+        let is_open = || estate.open.contains(address.as_str());
+        if estate
+            .place(address)
+            .map_or_else(is_open, |place| estate.open.holds(place))
+        {
+            self.decide_nodes().await?;
+        }
+        let problem = match estate.place(address) {
+            None if is_open() => {
+                "may be declared only after an apply; apply the other changes first".to_owned()
+            }
+            None => format!(
+                "is not declared; declare it with its type first, such as {address}: \
+                 $aws.#Resource.aws_instance"
+            ),
+            Some(place) if estate.nodes[place].decl.mode == Mode::Data => {
+                "is a data source; only resources are imported".to_owned()
+            }
+            Some(_) if self.findings.records.get(address).is_some() => format!(
+                "is recorded already; if it is to be another object, run \"pravo state rm \
+                 {address}\" first"
+            ),
+            Some(place) => return Ok(place),
+        };
+        Err(RunError::failed(format!("{address} {problem}")))
+    }
+
     async fn adopt(&mut self, place: usize, asked: &AdoptObject) -> Result<Adopted, RunError> {
-        self.world.evaluate(Load(self.input())).await?;
+        if !self.world.estate.has_answers {
+            self.world.evaluate(Load(self.input())).await?;
+        }
         let estate = Arc::clone(&self.world.estate);
         let node = &estate.nodes[place];
         self.world.run_errands(Reader::Node(place)).await?;

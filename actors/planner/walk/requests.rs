@@ -11,14 +11,22 @@ use pravo_store::Kept;
 use std::collections::HashMap;
 
 impl Walk<'_> {
-    /// Checks all requests, then moves the records. Each request becomes a cause of its node.
+    /// Checks all requests, then moves the records.
     pub(super) async fn take_requests(&mut self) -> Result<(), RunError> {
-        let moves = self.moves()?;
+        let moves = self.moves(|_| true)?;
         for address in &self.options.replace {
             self.check_replacement(address, &moves)?;
-            self.requests
-                .insert(address.clone(), vec![Reason::ReplacementRequested]);
         }
+        self.move_records(moves).await
+    }
+
+    /// Moves the records of the nodes in one round.
+    pub(super) async fn take_requests_of(&mut self, scope: &[bool]) -> Result<(), RunError> {
+        self.move_records(self.moves(|place| scope[place])?).await
+    }
+
+    /// Moves records. Each move becomes a cause of its node.
+    async fn move_records(&mut self, moves: Vec<(Kept<Record>, Address)>) -> Result<(), RunError> {
         if moves.is_empty() {
             return Ok(());
         }
@@ -37,11 +45,14 @@ impl Walk<'_> {
     }
 
     /// The records that `$from` names, each with its new address.
-    fn moves(&self) -> Result<Vec<(Kept<Record>, Address)>, SpecErrors> {
+    fn moves(
+        &self,
+        is_wanted: impl Fn(usize) -> bool,
+    ) -> Result<Vec<(Kept<Record>, Address)>, SpecErrors> {
         let (estate, records) = (&self.world.estate, &self.findings.records);
         let mut claimed = HashMap::new();
         let (mut moves, mut errors) = (Vec::new(), SpecErrors::default());
-        for decl in estate.nodes.iter().map(|node| &node.decl) {
+        for (place, decl) in estate.nodes.iter().map(|node| &node.decl).enumerate() {
             let Some(record) = decl.extras.from.iter().find_map(|from| records.get(from)) else {
                 continue;
             };
@@ -58,7 +69,7 @@ impl Walk<'_> {
             } else if let Some(misfit) = misfit(record, decl) {
                 misfit
             } else {
-                moves.push((record.clone(), decl.address.clone()));
+                moves.extend(is_wanted(place).then(|| (record.clone(), decl.address.clone())));
                 continue;
             };
             let text = format!("{}.$from: {problem}", decl.address);
@@ -82,6 +93,8 @@ impl Walk<'_> {
             Some(Mode::Managed) if is_recorded => return Ok(()),
             Some(Mode::Managed) => "it does not exist yet, and is created without the flag",
             Some(Mode::Data) => "it is a data source; only resources are replaced",
+            // It is refused as held.
+            None if is_recorded && estate.open.contains(address.as_str()) => return Ok(()),
             None if is_recorded => "it is not in the specification any more",
             None => "there is no such resource; \"pravo state list\" names them",
         };

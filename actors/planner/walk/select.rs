@@ -4,7 +4,6 @@
 //! everything that still uses the object.
 
 use super::Walk;
-use crate::estate::open;
 use crate::run::RunError;
 use pravo_plan::saved::{Selection, closure, reversed};
 use pravo_plan::{Order, Plan};
@@ -20,40 +19,37 @@ impl Walk<'_> {
             Selection::Except(names) => ("-except", names),
         };
         let needs = self.needs();
-        let open = self.world.estate.open.now(|_| true);
         let (mut named, mut deciding) = (BTreeSet::new(), BTreeSet::new());
         for name in names {
             let below = needs.keys().filter(|node| node.is_in(name.as_str()));
-            let may_come = open::is_in(&open, name.as_str());
-            if !may_come
-                && below.clone().next().is_none()
-                && !open.iter().any(|c| is_below(c, name))
-            {
+            let containers: Vec<_> = self.findings.deciders.near(name).collect();
+            if containers.is_empty() && below.clone().next().is_none() {
                 return Err(RunError::failed(format!(
                     "{flag} {name}: there is no such resource or data source; \"pravo why\" lists \
                      them"
                 )));
             }
             named.extend(below);
-            let around = open
-                .iter()
-                .filter(|c| open::is_in(&[c], name.as_str()) || is_below(c, name));
-            deciding.extend(around.flat_map(|container| &container.waits_for));
+            deciding.extend(containers.into_iter().flatten());
         }
-        let left_out: BTreeSet<Address> = if matches!(self.options.selection, Selection::Only(_)) {
-            named.extend(deciding.into_iter().filter(|_| !self.options.destroy));
-            let chosen = closure(named, &needs);
-            needs
-                .keys()
-                .filter(|node| !chosen.contains(node))
-                .cloned()
-                .collect()
-        } else {
-            closure(named, &reversed(&needs))
-                .into_iter()
-                .cloned()
-                .collect()
-        };
+        let mut left_out: BTreeSet<Address> =
+            if matches!(self.options.selection, Selection::Only(_)) {
+                named.extend(deciding);
+                let chosen = closure(named, &needs);
+                needs
+                    .keys()
+                    .filter(|node| !chosen.contains(node))
+                    .cloned()
+                    .collect()
+            } else {
+                closure(named, &reversed(&needs))
+                    .into_iter()
+                    .cloned()
+                    .collect()
+            };
+        // What an earlier round has planned stays in the plan.
+        let estate = &self.world.estate;
+        left_out.retain(|node| estate.place(node).is_none_or(|place| !self.answered[place]));
         if let Some(address) = self
             .options
             .replace
@@ -96,17 +92,14 @@ impl Walk<'_> {
                 add(from, std::slice::from_ref(address));
             }
         }
-        let containers = estate.open.now(|_| !destroy);
         for record in records.sorted() {
             add(&record.addr, &[]);
             for used in record.dependencies.iter().filter(|used| is_deleted(used)) {
                 add(used, std::slice::from_ref(&record.addr));
             }
             if !destroy && is_deleted(&record.addr) {
-                let around = containers
-                    .iter()
-                    .filter(|c| open::is_in(&[c], record.addr.as_str()));
-                around.for_each(|container| add(&record.addr, &container.waits_for));
+                let around = self.findings.deciders.around(record.addr.as_str());
+                around.for_each(|deciders| add(&record.addr, deciders));
             }
         }
         needs
@@ -131,12 +124,4 @@ impl Walk<'_> {
         }
         Ok(())
     }
-}
-
-/// Returns true if an undecided part of the specification lies at or below `name`.
-fn is_below(container: &pravo_spec::OpenContainer, name: &Address) -> bool {
-    container
-        .path
-        .as_ref()
-        .is_some_and(|path| path.is_in(name.as_str()))
 }

@@ -17,6 +17,15 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
 
+/// How the waves of a round ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    /// Every node of the round is planned, or has failed.
+    Done,
+    /// A read changed a node of an earlier round, so other nodes may exist.
+    Outdated,
+}
+
 /// What waits for an actor in one wave.
 struct Queue {
     /// Nodes whose turn has come, and whether something that they read has changed. Those that
@@ -61,11 +70,13 @@ impl Queue {
 }
 
 impl Walk<'_> {
-    /// Plans the declared nodes.
-    pub(super) async fn declared(&mut self) -> Result<(), RunError> {
+    /// Plans the nodes of `scope` that no earlier round has planned. It includes all dependencies.
+    pub(super) async fn waves(&mut self, scope: &[bool]) -> Result<Ending, RunError> {
         let estate = &self.world.estate;
         let mut wave = Wave::new(&estate.graph);
-        let (mut places, mut changed) = (estate.sorted.clone(), Vec::new());
+        let mut places = estate.sorted.clone();
+        places.retain(|place| scope[*place] && !self.answered[*place]);
+        let (mut changed, earlier_messages) = (Vec::new(), self.messages);
         loop {
             places.retain(|place| !self.is_left_out(*place));
             let mut suspects = self.world.evaluate(Survey(self.input(), places)).await?;
@@ -85,10 +96,13 @@ impl Walk<'_> {
                 self.findings.suspects = Some(all.collect());
             }
             wave.begin(&suspects, &changed);
-            changed = self.run(&mut wave).await?;
-            self.messages = wave.messages();
+            changed = self.run(&mut wave, scope).await?;
+            self.messages = earlier_messages + wave.messages();
             if changed.is_empty() || self.world.halt.is_set() {
-                return Ok(());
+                return Ok(Ending::Done);
+            }
+            if changed.iter().any(|place| self.answered[*place]) {
+                return Ok(Ending::Outdated);
             }
             // No record is read twice, so this ends.
             let again = estate.graph.reachable(changed.iter().copied());
@@ -97,24 +111,24 @@ impl Walk<'_> {
                 .sorted
                 .iter()
                 .copied()
-                .filter(|place| again[*place])
+                .filter(|place| again[*place] && scope[*place])
                 .collect();
             self.findings.forget(estate, &places);
         }
     }
 
-    fn is_left_out(&self, place: usize) -> bool {
+    pub(super) fn is_left_out(&self, place: usize) -> bool {
         self.findings
             .left_out
             .contains(self.world.estate.graph.address(place))
     }
 
     /// Runs one wave to its end. Answers the inputs that were not as recorded.
-    async fn run(&mut self, wave: &mut Wave<'_>) -> Result<Vec<usize>, RunError> {
+    async fn run(&mut self, wave: &mut Wave<'_>, scope: &[bool]) -> Result<Vec<usize>, RunError> {
         let estate = &self.world.estate;
         let (mut queue, mut changed) = (Queue::new(estate.nodes.len()), Vec::new());
         loop {
-            self.deliver(wave, &mut queue).await?;
+            self.deliver(wave, scope, &mut queue).await?;
             self.start_waiting(&mut queue).await;
             if self.crew.is_idle() {
                 return Ok(changed);
@@ -142,11 +156,17 @@ impl Walk<'_> {
     }
 
     /// Lets the messages travel as far as they get without an actor.
-    async fn deliver(&self, wave: &mut Wave<'_>, queue: &mut Queue) -> Result<(), RunError> {
+    async fn deliver(
+        &self,
+        wave: &mut Wave<'_>,
+        scope: &[bool],
+        queue: &mut Queue,
+    ) -> Result<(), RunError> {
         loop {
             let mut unchecked = Vec::new();
             while let Some((place, turn)) = wave.next_turn() {
                 match turn {
+                    _ if !scope[place] => {}
                     _ if self.is_left_out(place) => wave.tell(place, &Outcome::Same, |_, _| false),
                     Turn::Check => unchecked.push(place),
                     Turn::Reached | Turn::Source => queue.add_turn(place, turn == Turn::Reached),

@@ -14,6 +14,7 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
         context,
         Options {
             drift: true,
+            deciding_values: arguments.due.then(Default::default),
             save: true,
             ..Options::default()
         },

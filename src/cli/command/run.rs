@@ -75,7 +75,7 @@ impl Run {
     pub(super) fn with(
         context: &Context,
         mut specification: Remembered,
-        options: Options,
+        mut options: Options,
         footing: Footing<'_>,
     ) -> Result<Self, Failure> {
         let outside = context.outside();
@@ -107,6 +107,7 @@ impl Run {
             if !reasons.is_empty() {
                 return Err(RunError::stale(true, &reasons).into());
             }
+            options.deciding_values = Some(plan.deciding_values.clone());
         }
         let locker = context.writer(found)?;
         let (inputs, lock_timeout) = (context.inputs(&specification), options.lock_timeout);
@@ -326,6 +327,11 @@ fn sources(specification: &Remembered, records: &Records) -> BTreeMap<String, bo
         .into_iter()
         .map(|source| (source.to_string(), false));
     let mut sources: BTreeMap<String, bool> = recorded.collect();
+    if !specification.open_containers().is_empty() {
+        // An open container may declare the only instance of a provider.
+        let imported = pravo_spec::provider_imports(Path::new(".")).into_keys();
+        sources.extend(imported.map(|source| (source, false)));
+    }
     sources.extend(
         specification
             .providers()

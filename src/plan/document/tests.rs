@@ -82,6 +82,8 @@ fn plan() -> Plan {
         stopped: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),
+        held: Vec::new(),
+        deciding_values: Default::default(),
         left_out: Vec::new(),
         warnings: vec![],
         expects: BTreeMap::new(),

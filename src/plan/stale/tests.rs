@@ -55,6 +55,8 @@ fn plan() -> Plan {
         stopped: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),
+        held: Vec::new(),
+        deciding_values: Default::default(),
         left_out: Vec::new(),
         warnings: vec![],
         expects: expects.map(|(a, r)| (address(a), r)).into(),

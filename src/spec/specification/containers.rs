@@ -26,18 +26,6 @@ impl Containers {
         }
     }
 
-    /// Those that an address lies in.
-    pub(super) fn around(&self, address: &Address) -> Vec<&OpenContainer> {
-        if self.list.is_empty() {
-            return Vec::new();
-        }
-        let steps = address.steps();
-        let above = (1..=steps.len()).map(|length| Some(Address::from_steps(&steps[..length])));
-        let found = std::iter::once(None).chain(above);
-        let places = found.filter_map(|path| self.places.get(&path));
-        places.map(|place| &self.list[*place]).collect()
-    }
-
     /// All of them, in the order in which they came.
     pub(super) fn into_list(self) -> Vec<OpenContainer> {
         self.list
@@ -45,7 +33,7 @@ impl Containers {
 }
 
 /// Adds addresses to a sorted list.
-pub(super) fn merge(into: &mut Vec<Address>, from: Vec<Address>) {
+fn merge(into: &mut Vec<Address>, from: Vec<Address>) {
     into.extend(from);
     into.sort();
     into.dedup();

@@ -297,7 +297,6 @@ impl Edges {
                 readers: self.sorted(waiting.readers.iter().copied()),
                 outputs: waiting.outputs.iter().cloned().collect(),
                 position: waiting.gap.position.clone(),
-                ..OpenContainer::default()
             });
         }
         open.into_list()

@@ -1,15 +1,14 @@
 //! Finds the nodes again once the nodes that open containers wait for have values.
 
-use super::containers::{Containers, merge};
 use super::{Recorded, Specification};
+use crate::SpecErrors;
 use crate::view::Path;
-use crate::{OpenContainer, SpecErrors};
 use pravo_state::Address;
 use std::collections::HashSet;
 
 /// The number of rounds that answer only the nodes that containers wait for. Later rounds answer
 /// all nodes, because a container may name the many nodes that it waits for one at a time.
-const NARROW_ROUNDS: usize = 3;
+pub const NARROW_ROUNDS: usize = 3;
 
 impl Specification {
     /// Decides the open containers by recorded values: fills in the nodes that they wait for, with
@@ -17,27 +16,9 @@ impl Specification {
     ///
     /// # Errors
     /// Fails if the specification is wrong with these values in place.
-    pub fn settle(self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
-        self.settle_noting(recorded, &mut Containers::default())
-    }
-
-    /// As [`Specification::settle`], and keeps the decided containers in the list.
-    pub(crate) fn settle_and_mark(self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
-        let before: HashSet<Address> = self.numbers.keys().cloned().collect();
-        let mut once = Containers::default();
-        let mut this = self.settle_noting(recorded, &mut once)?;
-        this.mark(once, &before);
-        Ok(this)
-    }
-
-    fn settle_noting(
-        mut self,
-        recorded: &mut Recorded<'_>,
-        once: &mut Containers,
-    ) -> Result<Self, SpecErrors> {
+    pub fn settle(mut self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
         let mut asked = HashSet::new();
         for round in 0.. {
-            self.open.iter().for_each(|open| once.add(open.clone()));
             let mut wanted = self.waited_for();
             wanted.retain(|number| !asked.contains(&self.nodes[*number].address));
             if round >= NARROW_ROUNDS && !wanted.is_empty() {
@@ -143,31 +124,5 @@ impl Specification {
         let mut found = Self::find(made, (self.fingerprint, given), &known)?;
         found.schemas = schemas;
         Ok(found)
-    }
-
-    /// Says of containers that were open, and of the nodes in them, what decided them.
-    fn mark(&mut self, once: Containers, before: &HashSet<Address>) {
-        let open: HashSet<Option<Address>> = self.open.iter().map(|o| o.path.clone()).collect();
-        for node in self
-            .nodes
-            .iter_mut()
-            .filter(|n| !before.contains(&n.address))
-        {
-            for container in once.around(&node.address) {
-                merge(
-                    &mut std::sync::Arc::make_mut(node).extras.hangs_on,
-                    container.waits_for.clone(),
-                );
-            }
-        }
-        let decided = once
-            .into_list()
-            .into_iter()
-            .filter(|o| !open.contains(&o.path));
-        self.open.extend(decided.map(|container| OpenContainer {
-            decided: true,
-            readers: Vec::new(),
-            ..container
-        }));
     }
 }

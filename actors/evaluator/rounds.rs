@@ -1,0 +1,45 @@
+//! The messages that have the evaluator work on the specification as a whole.
+
+use super::Evaluator;
+use super::desk::{Claims, Discovered, Opinion};
+use crate::run::RunError;
+use actix::{AtomicResponse, Handler, Message};
+
+/// Finds the nodes again, with the values of those that are marked here as planned.
+#[derive(Message)]
+#[rtype(result = "Result<Discovered, RunError>")]
+pub(crate) struct Discover(pub(crate) Vec<bool>);
+
+/// Finds the nodes again, without any values.
+#[derive(Message)]
+#[rtype(result = "Result<Discovered, RunError>")]
+pub(crate) struct StartOver;
+
+/// Checks claims against a plain evaluation.
+#[derive(Message)]
+#[rtype(result = "Result<Opinion, RunError>")]
+pub(crate) struct AskSecondOpinion(pub(crate) Claims);
+
+impl Handler<Discover> for Evaluator {
+    type Result = AtomicResponse<Self, Result<Discovered, RunError>>;
+
+    fn handle(&mut self, Discover(planned): Discover, _: &mut Self::Context) -> Self::Result {
+        self.lend(move |desk| desk.discover(&planned))
+    }
+}
+
+impl Handler<StartOver> for Evaluator {
+    type Result = AtomicResponse<Self, Result<Discovered, RunError>>;
+
+    fn handle(&mut self, _: StartOver, _: &mut Self::Context) -> Self::Result {
+        self.lend(|desk| desk.start_over())
+    }
+}
+
+impl Handler<AskSecondOpinion> for Evaluator {
+    type Result = AtomicResponse<Self, Result<Opinion, RunError>>;
+
+    fn handle(&mut self, asked: AskSecondOpinion, _: &mut Self::Context) -> Self::Result {
+        self.lend(move |desk| desk.second_opinion(&asked.0))
+    }
+}

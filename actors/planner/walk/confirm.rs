@@ -1,0 +1,57 @@
+//! Asks for a second opinion before a plan deletes or replaces a resource.
+
+use super::Walk;
+use crate::evaluator::desk::{Claims, Objection};
+use crate::evaluator::rounds::AskSecondOpinion;
+use crate::run::{Class, RunError};
+use pravo_plan::Action;
+use pravo_state::{Address, Diagnostic, Mode};
+
+impl Walk<'_> {
+    /// Fails unless a plain evaluation agrees with each delete of an undeclared resource, and with
+    /// the configuration of each replacement.
+    pub(super) async fn confirm_destruction(&self) -> Result<(), RunError> {
+        let findings = &self.findings;
+        let is_resource = |address: &&Address| {
+            let record = findings.records.get(address);
+            record.is_some_and(|record| record.mode == Mode::Managed)
+        };
+        let replaced = |place: usize| {
+            let entry = findings.entries.get(place)?;
+            let hash = entry.frozen.config_hash.as_deref();
+            let hash = hash.filter(|_| entry.action == Action::Replace)?;
+            Some((place, Some(hash.to_owned())))
+        };
+        let claims = Claims {
+            absent: findings.gone.keys().filter(is_resource).cloned().collect(),
+            hashes: findings.entries.places().filter_map(replaced).collect(),
+            ..Claims::default()
+        };
+        if claims.absent.is_empty() && claims.hashes.is_empty() {
+            return Ok(());
+        }
+        let opinion = self.world.evaluate(AskSecondOpinion(claims)).await??;
+        if opinion.objections.is_empty() {
+            return Ok(());
+        }
+        let mut error = Diagnostic::error(
+            "the second opinion disagrees with this plan, so nothing will be changed",
+        );
+        error.detail = opinion.objections.iter().map(line).collect();
+        error.detail.push_str(
+            "  This is a bug in pravo; please report it. To go on, write the values that these \
+             resources depend on into the specification.",
+        );
+        Err(RunError::of(Class::Failed, error))
+    }
+}
+
+fn line((address, objection): &(Address, Objection)) -> String {
+    let text = match objection {
+        Objection::Declared => "destroyed, but a plain evaluation declares it",
+        Objection::MayBeDeclared => "destroyed, but an undecided condition may declare it",
+        Objection::NotDeclared => "replaced, but a plain evaluation does not declare it",
+        Objection::Differs => "replaced, but a plain evaluation gives it another configuration",
+    };
+    format!("  {address} would be {text}\n")
+}
