@@ -51,8 +51,8 @@ fn create(example: &Example) {
     assert_eq!(output.trim(), kubectl(example, address));
     let kind = "state query resources[\"web.budget\"].attributes.object.kind";
     assert_eq!(example.pravo(0, kind), "\"PodDisruptionBudget\"\n");
-    let plan = example.pravo(0, "plan -t wait=false -detailed-exitcode");
-    has(&plan, "No changes.");
+    // The data source now finds the new namespace, which is not a change.
+    example.pravo(0, "plan -t wait=false -detailed-exitcode");
 }
 
 /// Changes inputs of the module, and what the loop's data source finds.
