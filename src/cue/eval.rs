@@ -51,6 +51,7 @@ mod tasks;
 mod text;
 mod unify;
 pub mod units;
+pub mod unknown;
 pub mod validate;
 pub mod value;
 mod values;

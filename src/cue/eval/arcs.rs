@@ -156,6 +156,7 @@ impl Evaluator {
         }
         let a = self.new_vertex(a);
         self.push_arc(v, a);
+        self.inherit_writes(a);
         (a, true)
     }
 
@@ -267,7 +268,9 @@ impl Evaluator {
         let saved = std::mem::replace(&mut self.reg.vertex, a);
         let r = self.insert_into(v, a, arc, c, info, check);
         self.reg.vertex = saved;
-        r.map(|()| a)
+        r?;
+        self.note_field(v, a, &c)?;
+        Ok(a)
     }
 
     fn insert_into(

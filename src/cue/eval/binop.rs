@@ -101,7 +101,10 @@ impl Evaluator {
             required: true,
             ..Default::default()
         };
-        self.validate_inner(x, config)
+        match self.unknown_data_inner(x, None)? {
+            Some(unknown) => Ok(unknown),
+            None => self.validate_inner(x, config),
+        }
     }
 
     /// The value of a binary operator on evaluated operands.
@@ -109,6 +112,9 @@ impl Evaluator {
         let (lk, rk) = (self.kind(left), self.kind(right));
         for (side, v) in [(true, left), (false, right)] {
             let e = self.check_operand(v)?;
+            if self.is_unknown(e) {
+                return Ok(Val::bare(Data::Err(e)));
+            }
             if e.is_some() {
                 let code = self.code(e);
                 let args = vec![Arg::Op(op), Arg::Kind(lk), Arg::Err(e)];
@@ -399,12 +405,7 @@ impl Evaluator {
         self.reg.errs = outer;
         self.reg.src = src;
         match r {
-            Ok(b) => {
-                // What is there for good and what is not is for others to tell: here a field that a
-                // clause brought looks like any other.
-                self.note_tested();
-                Ok(self.checked(|e| e.new_bool(b)))
-            }
+            Ok(b) => Ok(self.checked(|e| e.new_bool(b))),
             Err(e) => {
                 self.add_error(e);
                 Ok(Val::UNSET)
@@ -435,9 +436,11 @@ impl Evaluator {
                     return Ok(Ok(is_error));
                 }
                 self.finalize_inner(w)?;
-                let w = self.deref(w);
                 let plain = self.unwrap(Val::bare(Data::Vertex(w)));
                 let fatal = plain.err().is_some_and(|e| !self.incomplete(e));
+                if !fatal && let Some(unknown) = self.unknown_test(w) {
+                    return Ok(Err(unknown));
+                }
                 Ok(Ok(fatal == is_error))
             }
             _ => {
@@ -461,6 +464,7 @@ impl Evaluator {
     ) -> R<Result<bool, ErrId>> {
         match self.code(e) {
             Code::Cycle => return Ok(Err(e)),
+            Code::Incomplete if self.is_unknown(e) => return Ok(Err(e)),
             Code::Incomplete => {
                 let node = self.errors[e.i()].node;
                 if node.is_some() && self.has_state(node) {
@@ -503,7 +507,6 @@ impl Evaluator {
     /// Notes that a result depends on something that is not settled, if that is asked for.
     pub(crate) fn note_unsettled(&mut self, source: VId, pos: Pos) {
         self.came_back = true;
-        self.note_tested();
         if self.unsettled.is_none() {
             return;
         }

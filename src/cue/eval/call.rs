@@ -56,6 +56,7 @@ impl Evaluator {
                 }
                 self.call_func(x, func, args, flags)
             }
+            Data::Err(e) if self.is_unknown(e) => Ok(f),
             _ => {
                 let kind = self.kind(f);
                 let args = vec![Arg::Expr(fun), Arg::Kind(kind)];
@@ -176,7 +177,28 @@ impl Evaluator {
     }
 
     /// Checks the arguments and runs a function. A value that is an error is the function's own.
+    /// If an argument holds an unknown, that is the result, whatever the function made of it.
     pub(crate) fn run_func(
+        &mut self,
+        x: XId,
+        f: &'static Func,
+        args: Vec<Val>,
+        is_validator: bool,
+    ) -> R<Val> {
+        if !self.expects_answers() {
+            return self.check_and_call(x, f, args, is_validator);
+        }
+        // The function goes first, so that it evaluates its arguments in the usual order.
+        let errors_before = self.reg.errs;
+        let result = self.check_and_call(x, f, args.clone(), is_validator)?;
+        let Some(unknown) = self.unknown_arguments(f, &args)? else {
+            return Ok(result);
+        };
+        self.reg.errs = errors_before;
+        Ok(Val::bare(Data::Err(unknown)))
+    }
+
+    fn check_and_call(
         &mut self,
         x: XId,
         f: &'static Func,
@@ -289,6 +311,13 @@ impl Evaluator {
         let cause = match r.data {
             // What the function recorded stays recorded.
             Data::Bool(true) | Data::Unset => return Ok(ErrId::NONE),
+            Data::Err(e) if self.is_unknown(e) => {
+                let Data::Vertex(v) = val.data else {
+                    return Ok(e);
+                };
+                self.note_waiting_check(v, e);
+                return Ok(ErrId::NONE);
+            }
             Data::Err(e) => e,
             _ => ErrId::NONE,
         };

@@ -169,7 +169,7 @@ impl Evaluator {
     pub(crate) fn finish_leaf(&mut self, a: VId) -> bool {
         let x = self.vx(a);
         let fresh = x.status == Status::Unprocessed && x.base.is_unset() && !x.state.is_some();
-        if !fresh || x.arc > ArcType::Required || x.label.is_let() {
+        if !fresh || x.arc > ArcType::Required || x.label.is_let() || x.may_change() {
             return false;
         }
         let from_def = x.conjuncts.iter().any(|c| c.info.from_def);
@@ -244,7 +244,12 @@ impl Evaluator {
     /// told with the place it was written at, which is not always that of the field.
     fn settled_leaf(&self, x: XId, env: EnvId) -> Option<Val> {
         let v = self.vx(self.settled_vertex(x, env)?);
-        let known = v.is_leaf() && !matches!(v.base.data, Data::Kind(_));
+        let known = match v.base.data {
+            Data::Kind(_) => false,
+            // An answer may still decide the choice.
+            Data::Disj(_) => v.is_leaf() && !self.expects_answers(),
+            _ => v.is_leaf(),
+        };
         known.then_some(v.base)
     }
 

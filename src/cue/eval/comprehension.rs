@@ -142,6 +142,10 @@ impl Evaluator {
         if skip {
             return Ok(());
         }
+        if let Some(unknown) = self.waiting_check(v) {
+            self.add_error(unknown);
+            return Ok(());
+        }
         if value.is_some() {
             self.reg.env = self.binding(label, value, r.run);
         }
@@ -166,6 +170,8 @@ impl Evaluator {
         let literal = matches!(self.program.expr(source), Expr::List(_));
         let mut leaves = literal;
         let mut at = 0;
+        // The rounds after one that is unknown only show what else the loop waits for.
+        let (mut unknown, mut known_rounds) = (ErrId::NONE, r.out.len());
         while let Some(a) = self.vx(n).arcs.get(at).copied() {
             at += 1;
             if !self.vx(a).label.is_regular() {
@@ -185,11 +191,19 @@ impl Evaluator {
                 _ => continue,
             }
             self.reg.env = self.loop_frame(env, a, key, value, r.run);
-            let more = self.clause(r, i + 1)?;
+            self.clause(r, i + 1)?;
             self.reg.env = env;
-            if !more {
+            if !unknown.is_some() {
+                known_rounds = r.out.len();
+            }
+            self.set_unknown_aside(&mut unknown);
+            if self.has_err() {
                 break;
             }
+        }
+        if unknown.is_some() {
+            r.out.truncate(known_rounds);
+            self.add_error(unknown);
         }
         if leaves {
             self.finalize_inner(n)?;

@@ -157,6 +157,12 @@ impl Evaluator {
 
     fn schedule_value(&mut self, v: VId, c: Conjunct, val: Val, info: CloseInfo) -> R<()> {
         let Data::Vertex(x) = val.data else {
+            // A literal unknown stands in an answer, for what the provider does not know yet.
+            if let Some(unknown) = val.err().filter(|e| self.is_unknown(*e)) {
+                self.unshare(v)?;
+                self.note_unknown_value(v, unknown);
+                return Ok(());
+            }
             return self.insert_value(v, c.env, val, info);
         };
         if self.is_data(x) {
@@ -396,6 +402,9 @@ impl Evaluator {
             return Ok(());
         }
         self.nm(v).arc_map.push(arc);
+        if self.expects_answers() && self.copy_unknowns(v, arc, info)? {
+            return Ok(());
+        }
         let parent = self.vx(arc).parent;
         let x = self.vx(v);
         if parent.is_some() && (!x.non_rooted() || x.dynamic()) {

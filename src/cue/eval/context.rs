@@ -138,6 +138,8 @@ pub struct Evaluator {
     /// Whether fields can be read that stand in a struct of which a clause is undecided. Else they
     /// are as undecided as the struct, where it was evaluated first.
     pub partial: bool,
+    /// What is known about values that are still to come, where answers are expected.
+    pub(crate) unknowns: Option<Box<super::unknown::Unknowns>>,
     pub(crate) unsettled: Option<Vec<Unsettled>>,
     pub(crate) needed: Option<super::need::Needed>,
     /// Whether an evaluation came back to something that it was in the midst of, or read what was

@@ -6,6 +6,7 @@ use super::kind::{ArcType, Code};
 use super::library::R;
 use super::limit::TEXT_LOOKS;
 use super::node::{Cond, DefaultMode, Flags, Mode, PendingDisjunction, Run, TaskState};
+use super::unknown::WaitId;
 use super::value::{Data, Disjunction, Val};
 use super::vertex::{Conjunct, Item, Status, VId};
 use crate::syntax::source::Pos;
@@ -34,7 +35,7 @@ impl Evaluator {
                 continue;
             }
             let state = self.state(a)?;
-            if state && self.n(a).errs.is_some() {
+            if state && self.n(a).errs.is_some() && !self.is_unknown(self.n(a).errs) {
                 if self.vx(a).arc == ArcType::Member {
                     return Ok(false);
                 }
@@ -90,7 +91,8 @@ impl Evaluator {
             // They were taken by what is being evaluated further up.
             return Ok(ErrId::NONE);
         }
-        if self.cheap_disjunctions(v, &list)? {
+        let is_unknown_leaf = self.is_unknown(self.n(v).errs) && self.vx(v).structs.is_empty();
+        if is_unknown_leaf || self.cheap_disjunctions(v, &list)? {
             return Ok(ErrId::NONE);
         }
         if !self.init_arcs(v)? {
@@ -333,7 +335,7 @@ impl Evaluator {
             return Ok(Err(ErrId::NONE));
         }
         let err = self.all_errors(d)?;
-        if err.is_some() && err != ErrId::CYCLE {
+        if err.is_some() && err != ErrId::CYCLE && !self.is_unknown(err) {
             self.free_copy(d);
             return Ok(Err(err));
         }
@@ -398,7 +400,7 @@ impl Evaluator {
             if y == x || self.is_over() {
                 return Ok(());
             }
-            if !self.same_disjunct(x, y, flags)? {
+            if !self.same_disjunct(x, y, flags)? || self.may_differ_later(x, y) {
                 continue;
             }
             let (dx, dy) = (self.deref(x), self.deref(y));
@@ -527,9 +529,12 @@ impl Evaluator {
             self.vm(v).status = Status::Finalized;
             return;
         }
+        let unknown = self.unknown_choice(v, &list);
         let d = self.defaults_first(list);
         let attempt = self.n(v).default_attempt;
-        self.vm(v).base = if !attempt.is_some() || d.defaults == 1 {
+        self.vm(v).base = if let Some(unknown) = unknown {
+            Val::bare(Data::Err(unknown))
+        } else if !attempt.is_some() || d.defaults == 1 {
             self.new_disj(d, Pos::NONE)
         } else {
             let template = "cycle across unresolved disjunction referenced by {}";
@@ -629,6 +634,7 @@ impl Evaluator {
             child_error: false,
             close_check: false,
             list: false,
+            wait: WaitId::NONE,
         })
     }
 

@@ -35,6 +35,7 @@ impl Evaluator {
             if e.is_some() && !self.incomplete(e) {
                 val = Val::bare(Data::Err(e));
             }
+            val = self.or_unknown(val);
         }
         if let Some(e) = val.err() {
             let e = self.place_cycle(e);
@@ -267,6 +268,9 @@ impl Evaluator {
     }
 
     fn pending_value(&mut self, v: VId, x: XId) -> Val {
+        if self.wait_for_field(self.vx(v).parent, self.vx(v).label) {
+            return Val::UNSET;
+        }
         if self.vx(v).status == Status::Evaluating {
             let mut p = v;
             while self.vx(p).parent.is_some() && self.vx(p).arc == super::kind::ArcType::Pending {
@@ -442,6 +446,9 @@ impl Evaluator {
                 return Ok(None);
             }
         }
+        if self.is_unknown(self.reg.errs) {
+            return Ok(None);
+        }
         if from > to {
             let args = vec![Arg::Int(from as i64), Arg::Int(to as i64)];
             let e = self.errf("invalid slice index: {} > {}", args);
@@ -488,12 +495,13 @@ impl Evaluator {
     fn slice_list(&mut self, list: VId, elems: &[VId]) -> Val {
         let n = self.inline_vertex(Vec::new());
         self.vm(n).base = Val::bare(Data::List(false));
+        let is_in_node = self.is_in_node(list);
         for (i, a) in elems.iter().enumerate() {
             let mut arc = self.vx(*a).clone();
             arc.parent = n;
             arc.label = Label::index_of(i);
-            if self.has_state(*a) {
-                // The element is still under evaluation: the copy stands for it.
+            if self.has_state(*a) || is_in_node {
+                // The element is still under evaluation or may get an answer: the copy stands for it.
                 arc.state = super::vertex::NId::NONE;
                 arc.arcs.clear();
                 arc.set_index(None);
@@ -504,14 +512,15 @@ impl Evaluator {
             let arc = self.new_vertex(arc);
             self.push_arc(n, arc);
         }
-        let _ = list;
         self.vm(n).status = Status::Finalized;
         Val::bare(Data::Vertex(n))
     }
 
     fn eval_interpolation(&mut self, x: XId, bytes: bool, parts: std::ops::Range<usize>) -> R<Val> {
         let mut out = Vec::with_capacity(32);
+        let mut unknown = ErrId::NONE;
         for i in parts {
+            self.set_unknown_aside(&mut unknown);
             let part = self.program.args[i];
             if !bytes && self.push_settled(part, self.reg.env, &mut out).is_some() {
                 continue;
@@ -526,7 +535,11 @@ impl Evaluator {
             }
         }
         let pos = self.program.pos(x);
+        self.add_error(unknown);
         let e = self.take_err();
+        if self.is_unknown(e) {
+            return Ok(Val::bare(Data::Err(e)));
+        }
         if e.is_some() {
             let m = self.message_at(pos, "invalid interpolation", vec![]);
             let e = self.wrap_error(e, m);

@@ -93,6 +93,13 @@ pub(crate) struct Spent {
     over: ErrId,
 }
 
+impl Spent {
+    /// Counts steps from 0 again, for an evaluation that starts from nothing.
+    pub(crate) fn start_again(&mut self) {
+        (self.steps, self.measure_at, self.lists) = (0, 0, 0);
+    }
+}
+
 impl Evaluator {
     /// Sets other limits than the default ones.
     pub fn set_limits(&mut self, limits: Limits) {

@@ -53,6 +53,7 @@ impl Evaluator {
                 let a = self.new_vertex(Vertex::new(v, label, ArcType::Pending));
                 if !matches!(flags.mode, Mode::Finalize | Mode::Ignore) {
                     self.push_arc(v, a);
+                    self.inherit_writes(a);
                 }
                 self.state(a)?;
                 a
@@ -158,8 +159,10 @@ impl Evaluator {
     }
 
     fn answer(&mut self, v: VId, arc: VId, result: VId, pos: Pos, label: Label) -> R<VId> {
-        match self.vx(arc).arc {
+        let kind = self.vx(arc).arc;
+        match kind {
             ArcType::Member => return Ok(result),
+            _ if self.wait_for_field(v, label) => return Ok(VId::NONE),
             ArcType::Required => {
                 self.arc_error(
                     v,
@@ -221,6 +224,9 @@ impl Evaluator {
 
     /// Records that a vertex has no such field.
     pub(crate) fn field_error(&mut self, v: VId, pos: Pos, label: Label) {
+        if self.wait_for_field(v, label) {
+            return;
+        }
         let code = self.field_error_code(v, label);
         let m = if label.is_int() {
             let len = self.elements(v).count();

@@ -117,6 +117,8 @@ pub(crate) enum Run {
     Comprehension,
     List,
     ListVertex,
+    /// Writes the answer of a node into it.
+    Answer,
     Disjunctions,
 }
 

@@ -12,6 +12,7 @@ use super::library::{Item as LibItem, Library};
 use super::lower::Surroundings;
 use super::node::Node;
 use super::program::{Expr, Program, XId};
+use super::unknown::WaitId;
 use super::value::{Data, Val};
 use super::vertex::{CloseInfo, Conjunct, Env, EnvId, Item, RefId, RefNode, Status, VId, Vertex};
 use crate::syntax::names::Names;
@@ -107,6 +108,7 @@ impl Evaluator {
             empty: VId::NONE,
             fills: Vec::new(),
             spent: super::limit::Spent::default(),
+            unknowns: None,
             unsettled: None,
             needed: None,
             came_back: false,
@@ -130,6 +132,7 @@ impl Evaluator {
             child_error: false,
             close_check: false,
             list: false,
+            wait: WaitId::NONE,
         };
         let first = self.message_at(Pos::NONE, "no error", vec![]);
         debug_assert_eq!(first.i(), 0);

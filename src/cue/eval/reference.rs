@@ -8,6 +8,7 @@ mod walk;
 use rustc_hash::FxHashSet;
 
 use super::context::Evaluator;
+use super::kind::ArcType;
 use super::label::Label;
 use super::vertex::VId;
 use crate::syntax::source::Pos;
@@ -87,6 +88,27 @@ impl Evaluator {
         once(walk.out)
     }
 
+    /// Returns what the comprehensions around a path refer to that could write to it: their
+    /// conditions and, if they are not decided yet, what they would write there. It is empty for a
+    /// plain scalar, which they can't change, and unless answers are expected.
+    pub fn clause_references(
+        &mut self,
+        guards: &Guards,
+        root: VId,
+        path: &[Label],
+    ) -> Vec<Reference> {
+        let target = self.vertex_at(root, path);
+        let is_there = |v: &VId| self.vx(*v).arc == ArcType::Member;
+        let base = target.filter(is_there).map(|v| self.vx(self.deref(v)).base);
+        if base.is_some_and(|base| self.is_plain_scalar(base)) {
+            return Vec::new();
+        }
+        let mut walk = walk::Walk::new(root, guards);
+        walk.by_round = true;
+        walk.clauses_around(self, path);
+        once(walk.out)
+    }
+
     /// What decides an undecided part of a value, as far as it has a path: its conditions, the
     /// sources of its loops, its label; a value as a whole.
     pub fn deciding(
@@ -145,7 +167,7 @@ impl Evaluator {
     fn nearest(&self, root: VId, path: &[Label]) -> VId {
         let mut v = root;
         for label in path {
-            match self.arc_raw(self.deref(v), *label) {
+            match self.arc_raw(self.chosen(v), *label) {
                 Some(arc) => v = arc,
                 None => break,
             }

@@ -6,6 +6,7 @@ use super::kind::{Code, Kind};
 use super::label::Label;
 use super::limit::FAR_LOOKS;
 use super::node::Source;
+use super::unknown::WaitId;
 use super::value::{Data, Val};
 use super::vertex::{Item, VId};
 use crate::syntax::source::Pos;
@@ -172,6 +173,7 @@ impl Evaluator {
             child_error: false,
             close_check: false,
             list: false,
+            wait: WaitId::NONE,
         })
     }
 
@@ -256,13 +258,15 @@ impl Evaluator {
                 }
             }
         }
+        let (code, close_check) = (x.code, x.close_check || y.close_check);
         let joined = Bottom {
-            code: x.code,
+            wait: self.join_waits(x.wait, y.wait),
+            code,
             messages,
             node: VId::NONE,
             has_recursive: false,
             child_error: false,
-            close_check: x.close_check || y.close_check,
+            close_check,
             list: true,
         };
         self.looked(self.reg.vertex, have + 4 * more);
@@ -300,6 +304,7 @@ impl Evaluator {
         let (mut messages, mut close_check) = (Vec::new(), false);
         // What the errors so far came to: an error itself, or whether it became a list.
         let (mut single, mut is_list) = (None, false);
+        let mut wait = WaitId::NONE;
         for e in &list {
             let b = &self.errors[e.i()];
             if b.code != worst && b.code.is_incomplete() {
@@ -314,6 +319,7 @@ impl Evaluator {
             };
             single = first.then_some(*e);
             messages.extend(b.messages.iter().copied().filter(|m| seen.insert(*m)));
+            wait = self.join_waits(wait, b.wait);
         }
         self.push_error(Bottom {
             code: worst,
@@ -323,6 +329,7 @@ impl Evaluator {
             child_error: false,
             close_check,
             list: is_list,
+            wait,
         })
     }
 
@@ -359,8 +366,11 @@ impl Evaluator {
         self.push_error(b)
     }
 
-    /// Wraps each message of an error in a message: `outer: inner`.
+    /// Wraps each message of an error in a message: `outer: inner`. An unknown stays as it is.
     pub(crate) fn wrap_error(&mut self, e: ErrId, message: MsgId) -> ErrId {
+        if self.is_unknown(e) {
+            return e;
+        }
         let (code, causes) = (self.code(e), self.errors[e.i()].messages.clone());
         let list = self.errors[e.i()].list;
         let own = self.messages[message.i()].clone();

@@ -15,6 +15,13 @@ use crate::syntax::tree;
 impl Evaluator {
     /// The vertex a reference means; 0 if there is none, maybe with an error recorded.
     pub(crate) fn resolve(&mut self, x: XId, flags: Flags) -> R<VId> {
+        let v = self.resolve_reference(x, flags)?;
+        self.note_read(v);
+        Ok(v)
+    }
+
+    #[inline]
+    fn resolve_reference(&mut self, x: XId, flags: Flags) -> R<VId> {
         match self.program.expr(x) {
             Expr::Field {
                 up,
@@ -98,7 +105,11 @@ impl Evaluator {
         while v.is_some() {
             if self.has_state(v) && self.n(v).try_body.is_some() {
                 let body = self.n(v).try_body;
-                self.nm(body).try_failed = true;
+                if self.is_unknown(self.reg.errs) {
+                    self.note_waiting_check(body, self.reg.errs);
+                } else {
+                    self.nm(body).try_failed = true;
+                }
                 break;
             }
             v = self.vx(v).parent;
@@ -115,6 +126,9 @@ impl Evaluator {
         self.reg.env = saved.env;
         self.reg.errs = saved.errs;
         self.reg.src = saved.src;
+        if let Some(unknown) = v.err().filter(|e| self.is_unknown(*e)) {
+            self.add_error(unknown);
+        }
         let f = self.label_of(label, v);
         let pos = self.program.pos(x);
         let owner = self.envs[env.i()].vertex;
@@ -290,6 +304,7 @@ impl Evaluator {
             if e.is_some() && !self.incomplete(e) {
                 val = Val::bare(Data::Err(e));
             }
+            val = self.or_unknown(val);
         }
         if let Some(e) = val.err() {
             let e = self.place_cycle(e);
@@ -345,6 +360,12 @@ impl Evaluator {
         let v = v?;
         if let Data::Vertex(n) = v.data {
             self.unify(n, Flags::new(needs, Mode::Finalize).typos())?;
+            let chosen = self.chosen(n);
+            let unknown = self.unknown_value(n, None);
+            if let Some(unknown) = unknown.or_else(|| self.unknown_shape(chosen, None)) {
+                self.add_error(unknown);
+                return Ok(self.empty);
+            }
         }
         let pos = self.program.pos(x);
         let Some((mut val, node)) = self.look_into(v, true)? else {

@@ -617,6 +617,7 @@ impl Evaluator {
             Run::Comprehension => self.task_comprehension(t),
             Run::List => self.task_list(t, mode),
             Run::ListVertex => self.task_list_vertex(t),
+            Run::Answer => self.task_answer(t),
             Run::Disjunctions => self.task_disjunctions(t),
         }
     }
@@ -650,10 +651,8 @@ impl Evaluator {
             };
             let completes = std::mem::take(&mut task.completes);
             let task = *task;
-            if self.incomplete(err)
-                && matches!(task.run, Run::Comprehension | Run::Dynamic | Run::Resolver)
-            {
-                self.note_undecided(&task, err);
+            if self.partial {
+                self.note_outcome(&task, err);
             }
             self.add_bottom(v, err);
             self.decrement(v, completes);

@@ -17,7 +17,7 @@ impl Evaluator {
     /// settled as it takes. Nothing is evaluated for it, and nothing is recorded.
     pub(super) fn settled_vertex(&self, x: XId, env: EnvId) -> Option<VId> {
         let v = self.deref(self.settled_path(x, env)?);
-        (self.vx(v).status == Status::Finalized).then_some(v)
+        (self.vx(v).status == Status::Finalized && !self.vx(v).may_change()).then_some(v)
     }
 
     fn settled_path(&self, mut x: XId, env: EnvId) -> Option<VId> {

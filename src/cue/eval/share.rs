@@ -118,6 +118,7 @@ impl Evaluator {
             || a.label.is_let()
             // What a definition says of its own fields is meant of those of the value.
             || self.partial && !a.label.is_regular()
+            || !self.may_share(v, arc)
         {
             return false;
         }

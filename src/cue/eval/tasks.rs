@@ -5,7 +5,7 @@ use super::error::Arg;
 use super::kind::{ArcType, Code, Kind};
 use super::label::Label;
 use super::library::R;
-use super::node::{Cond, Flags, Mode, Source, Subject, TaskState};
+use super::node::{Cond, Flags, Mode, Source, Subject, Task, TaskState};
 use super::program::{Decl, Elem, Expr, Op, XId};
 use super::reference::undecided::Part;
 use super::value::{Concreteness, Data, Val};
@@ -70,6 +70,12 @@ impl Evaluator {
         self.schedule_vertex_conjuncts(task.node, c, arc, info)
     }
 
+    pub(crate) fn task_answer(&mut self, t: TId) -> R<()> {
+        let Task { node, env, info, .. } = self.tasks[t.i()];
+        let item = Item::Expr(self.subject_expr(t));
+        self.schedule_conjunct(node, Conjunct { item, env, info }, info)
+    }
+
     pub(crate) fn task_dynamic(&mut self, t: TId, mode: Mode) -> R<()> {
         let task = self.tasks[t.i()];
         let Subject::Decl(d) = task.subject else {
@@ -83,7 +89,7 @@ impl Evaluator {
         };
         let v = task.node;
         let val = self.eval_value(key, Flags::new(Cond::SCALAR_VALUE, mode))?;
-        if val.is_unset() {
+        if val.is_unset() || self.is_unknown(self.reg.errs) {
             return Ok(());
         }
         let pos = self.program.pos(key);
@@ -143,7 +149,7 @@ impl Evaluator {
             return Ok(());
         };
         let val = self.eval(filter, Flags::new(Cond::SCALAR_VALUE, Mode::Yield))?;
-        if val.is_unset() {
+        if val.is_unset() || self.is_unknown(self.reg.errs) {
             return Ok(());
         }
         let c = Conjunct {

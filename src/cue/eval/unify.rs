@@ -536,7 +536,8 @@ impl Evaluator {
                 .eval(c.expr, flags)
                 .and_then(|val| self.default_of(val));
             let val = self.unwrap(r.map(|(val, _)| val)?);
-            if val.err().is_some() != c.expect_error {
+            let is_unknown = val.err().is_some_and(|e| self.is_unknown(e));
+            if val.err().is_some() != c.expect_error && !is_unknown {
                 let e = self.errf_at(
                     Code::Cycle,
                     pos,

@@ -228,6 +228,11 @@ impl Evaluator {
         !matches!(v.data, Data::Vertex(_)) && self.is_concrete(v) && v.err().is_none()
     }
 
+    /// Returns true if the base of a vertex is a string, a number or the like.
+    pub(crate) fn is_plain_scalar(&self, base: Val) -> bool {
+        self.is_scalar(base) && !matches!(base.data, Data::Struct | Data::List(_))
+    }
+
     pub(crate) fn is_concrete(&self, v: Val) -> bool {
         !v.is_unset() && self.concreteness(v) <= Concreteness::Concrete
     }

@@ -10,6 +10,7 @@ use super::kind::ArcType;
 use super::label::Label;
 use super::program::{DId, SId, XId, ids};
 use super::reference::undecided::Undecided;
+use super::unknown::Notes;
 use super::value::Val;
 
 ids! {
@@ -154,6 +155,7 @@ struct Rare {
     index: Option<Box<Index>>,
     child_errors: ErrId,
     undecided: Vec<Undecided>,
+    notes: Option<Box<Notes>>,
 }
 
 /// The arcs of a vertex by label.
@@ -312,6 +314,34 @@ impl Vertex {
         if known.last() != Some(&note) {
             known.push(note);
         }
+    }
+
+    /// Returns what is noted about values that are still to come.
+    #[inline]
+    pub(crate) fn notes(&self) -> Option<&Notes> {
+        self.rare.as_ref()?.notes.as_deref()
+    }
+
+    pub(crate) fn notes_mut(&mut self) -> &mut Notes {
+        self.rare_mut().notes.get_or_insert_default()
+    }
+
+    /// Returns true if an answer may still change what is written at this vertex.
+    #[inline]
+    pub(crate) fn may_change(&self) -> bool {
+        self.notes().is_some_and(Notes::may_change)
+    }
+
+    /// Takes the conjuncts, and returns the vertex as it was before its evaluation.
+    pub(crate) fn take_unevaluated(&mut self) -> Vertex {
+        let mut fresh = Vertex::new(self.parent, self.label, self.arc);
+        fresh.conjuncts = std::mem::take(&mut self.conjuncts);
+        fresh.underlying = self.underlying;
+        fresh.set_multi_let(self.multi_let());
+        fresh.set_dynamic(self.dynamic());
+        fresh.set_non_rooted(self.non_rooted());
+        fresh.set_anonymous(self.anonymous());
+        fresh
     }
 
     /// The errors of what is below it.

@@ -15,7 +15,8 @@ impl Evaluator {
     /// Reports the fields of a complete vertex that a closed struct does not allow.
     pub(crate) fn check_typos(&mut self, v0: VId) -> R<()> {
         let v = self.deref(v0);
-        if self.vx(v).arcs.is_empty() || self.is_over() {
+        // A clause that waits may be what allows a field.
+        if self.vx(v).arcs.is_empty() || self.vx(v).may_change() || self.is_over() {
             return Ok(());
         }
         if let Some(e) = self.vx(v).base.err()
@@ -102,7 +103,7 @@ impl Evaluator {
     }
 
     fn sets_of_typos(&mut self, v: VId) -> ReqSets {
-        if self.vx(v).arcs.is_empty() {
+        if self.vx(v).arcs.is_empty() || self.vx(v).may_change() {
             return ReqSets::new();
         }
         let mut sets = self.req_sets(v);

@@ -20,13 +20,12 @@ pub struct Undecided {
     pub part: Part,
     /// The frame its names are looked up in.
     pub env: EnvId,
-    /// Why it was left open. None where it was decided, but on something that was not settled,
-    /// such as a test whether a field is there.
+    /// Why it was left open. None for a comprehension that is decided with the answers so far.
     pub error: Option<ErrId>,
 }
 
 /// What an undecided part is.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Part {
     /// A comprehension.
     Comprehension(CId),
@@ -265,11 +264,23 @@ impl Evaluator {
         Ok(field.is_some_and(|field| self.vx(field).arc == ArcType::Member))
     }
 
-    /// Notes that the running task decided something by a look at what is not settled.
-    pub(crate) fn note_tested(&mut self) {
-        if let Some(t) = self.current() {
-            let task = self.tasks[t.i()];
-            self.note_undecided(&task, ErrId::NONE);
+    /// Notes what a task that ended with this error, or with none, decided or left open.
+    pub(crate) fn note_outcome(&mut self, task: &Task, error: ErrId) {
+        match (task.run, task.subject) {
+            (_, Subject::Comp(c)) if !error.is_some() => {
+                self.note_decided_part(task.node, Part::Comprehension(c), task.env);
+            }
+            _ if !self.incomplete(error) => {}
+            (Run::Comprehension | Run::Dynamic | Run::Resolver, _) => {
+                self.note_undecided(task, error);
+            }
+            (Run::Expr, Subject::Expr(x)) => {
+                self.note_pending_part(task.node, Part::Value(x), task.env, error);
+            }
+            (Run::Pattern, Subject::Decl(d)) => {
+                self.note_pending_part(task.node, Part::Label(d), task.env, error);
+            }
+            _ => {}
         }
     }
 
@@ -285,13 +296,13 @@ impl Evaluator {
         self.note_part(task.node, part, task.env, error);
     }
 
-    /// Notes that a part of a vertex was left open, or decided on something that is not settled.
+    /// Notes that a part of a vertex was left open.
     pub(crate) fn note_part(&mut self, v: VId, part: Part, env: EnvId, error: ErrId) {
         if !self.partial {
             return;
         }
-        let error = error.is_some().then_some(error);
-        let note = Undecided { part, env, error };
-        self.vm(v).add_undecided(note);
+        self.note_pending_part(v, part, env, error);
+        let error = Some(error);
+        self.vm(v).add_undecided(Undecided { part, env, error });
     }
 }

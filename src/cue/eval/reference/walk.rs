@@ -1,5 +1,8 @@
 //! The walk over the expressions of conjuncts, without recursion.
 
+mod around;
+mod names;
+
 use std::collections::HashSet;
 
 use super::guard::{Guards, opens_frame};
@@ -7,11 +10,10 @@ use super::undecided::{Part, Undecided};
 use super::{Extent, Reference};
 use crate::eval::context::Evaluator;
 use crate::eval::kind::ArcType;
-use crate::eval::label::Label;
-use crate::eval::node::{Cond, Flags, Mode};
 use crate::eval::program::{CId, Clause, DId, Decl, Elem, Expr, Op, SId, XId};
-use crate::eval::value::{Data, Val};
 use crate::eval::vertex::{Conjunct, EnvId, Item, VId};
+
+pub(super) use names::evaluate;
 
 /// Where names are looked up.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -52,6 +54,8 @@ pub(super) struct Walk<'a> {
     pub(super) pathless: Pathless,
     /// Whether fields and elements count as what a value is built from.
     deep: bool,
+    /// True below a definition or hidden field, where a value that uses it may set optional fields.
+    is_template: bool,
     /// Whether loops count by what their rounds read, not by all that they range over.
     pub(super) by_round: bool,
 }
@@ -67,12 +71,6 @@ pub struct Pathless {
     pub part: bool,
 }
 
-/// One step of a reference: a label, or one that is not known.
-type Tail = Vec<Option<Label>>;
-
-/// How many lets in a row are looked through.
-const MAX_LETS: usize = 100;
-
 impl<'a> Walk<'a> {
     pub(super) fn new(root: VId, guards: &'a Guards) -> Walk<'a> {
         Walk {
@@ -84,12 +82,20 @@ impl<'a> Walk<'a> {
             out: Vec::new(),
             pathless: Pathless::default(),
             deep: false,
+            is_template: false,
             by_round: false,
         }
     }
 
     /// Walks the conjuncts of a vertex, and those of its arcs, as far as asked.
     pub(super) fn vertex(&mut self, ev: &mut Evaluator, top: VId, extent: Extent) {
+        let mut above = std::iter::successors(Some(top), |v| ev.parent(*v));
+        self.is_template = above.any(|v| ev.parent(v).is_some() && !ev.label(v).is_regular());
+        let last_kind = if self.is_template {
+            ArcType::Optional
+        } else {
+            ArcType::Required
+        };
         let mut stack = vec![top];
         while let Some(v) = stack.pop() {
             let conjuncts = ev.vx(v).conjuncts.clone();
@@ -108,8 +114,7 @@ impl<'a> Walk<'a> {
             let arcs = ev.vx(holder).arcs.iter().rev().copied();
             let below = arcs.filter(|a| {
                 let arc = ev.vx(*a);
-                (extent == Extent::All || arc.label.is_regular())
-                    && matches!(arc.arc, ArcType::Member | ArcType::Required)
+                (extent == Extent::All || arc.label.is_regular()) && arc.arc <= last_kind
             });
             stack.extend(below);
         }
@@ -340,8 +345,7 @@ impl<'a> Walk<'a> {
                 Decl::Let { value, .. } if !work.at.is_some() => self.push(value, scope),
                 Decl::Let { .. } | Decl::Ellipsis => {}
                 Decl::Pattern { filter, value, .. } => {
-                    let local = self.local(scope, None);
-                    self.push(value, local);
+                    self.push(value, scope);
                     self.push(filter, scope);
                 }
                 Decl::Dynamic { key, value, .. } => {
@@ -372,7 +376,7 @@ impl<'a> Walk<'a> {
         match decl {
             Decl::Field { label, arc, .. } => {
                 !label.is_regular()
-                    || arc == ArcType::Optional
+                    || arc == ArcType::Optional && !self.is_template
                     || ev
                         .arc_raw(holder, label)
                         .is_some_and(|a| !ev.vx(a).conjuncts.is_empty())
@@ -448,253 +452,4 @@ impl<'a> Walk<'a> {
             }
         }
     }
-
-    /// A reference: the paths it has, and what its indices refer to.
-    fn reference(&mut self, ev: &mut Evaluator, work: Work) {
-        let pos = ev.program.pos(work.x);
-        let mut tail = Tail::new();
-        let Some(base) = self.base(ev, work, &mut tail) else {
-            return;
-        };
-        let mut refer = |path: Vec<Label>, shape| {
-            if !path.is_empty() {
-                self.out.push(Reference {
-                    path,
-                    pos,
-                    own: work.own,
-                    shape,
-                });
-            }
-        };
-        let mut paths = vec![base];
-        while let Some(label) = tail.pop() {
-            if let Some(label) = label {
-                paths.iter_mut().for_each(|path| path.push(label));
-                continue;
-            }
-            for path in std::mem::take(&mut paths) {
-                match self.by_round.then(|| fields(ev, self.root, &path)) {
-                    Some(labels) if !labels.is_empty() => {
-                        let below = labels.into_iter().map(|label| {
-                            let mut path = path.clone();
-                            path.push(label);
-                            path
-                        });
-                        paths.extend(below);
-                        refer(path, true);
-                    }
-                    _ => refer(path, work.shape && tail.is_empty()),
-                }
-            }
-        }
-        for path in paths {
-            refer(path, work.shape);
-        }
-    }
-
-    /// The path that a chain of selectors and indices starts from; the steps after it go to
-    /// `tail`, last first.
-    fn base(&mut self, ev: &mut Evaluator, work: Work, tail: &mut Tail) -> Option<Vec<Label>> {
-        let Work {
-            mut x, mut scope, ..
-        } = work;
-        let mut lets = 0;
-        loop {
-            match ev.program.expr(x) {
-                Expr::Selector { x: y, sel, .. } => {
-                    tail.push(Some(sel));
-                    x = y;
-                }
-                Expr::Index { x: y, index, .. } => {
-                    self.push(index, scope);
-                    tail.push(index_label(ev, index, scope));
-                    x = y;
-                }
-                Expr::Field { up, label, .. } | Expr::Let { up, label } => {
-                    let Some(frame) = self.frame(ev, scope, up) else {
-                        self.pathless.variable |= work.own && tail.is_empty();
-                        self.pathless.part |= work.own && !tail.is_empty();
-                        (x, scope) = self.variable(scope, (up, label), tail)?;
-                        continue;
-                    };
-                    match self.named(ev, frame, label) {
-                        Named::Path(path) => return Some(path),
-                        Named::Nothing => return None,
-                        Named::Bound(bound, env) => {
-                            lets += 1;
-                            if lets > MAX_LETS {
-                                return None;
-                            }
-                            (x, scope) = (bound, Scope::Frame(env));
-                        }
-                    }
-                }
-                Expr::ValueRef { up, .. } => {
-                    let frame = self.frame(ev, scope, up.checked_sub(1)?)?;
-                    return self.path(ev, frame);
-                }
-                Expr::DynamicRef { up, label, .. } => {
-                    let frame = self.frame(ev, scope, up)?;
-                    self.push(label, scope);
-                    tail.push(None);
-                    return self.path(ev, frame);
-                }
-                Expr::Import(..) => {
-                    self.pathless.import |= work.own;
-                    return None;
-                }
-                Expr::LabelRef { .. } => return None,
-                _ => {
-                    self.work.push(Work {
-                        x,
-                        scope,
-                        at: VId::NONE,
-                        ..work
-                    });
-                    return None;
-                }
-            }
-        }
-    }
-
-    /// The vertex of a frame, counted outwards; none for literals that were not evaluated.
-    fn frame(&self, ev: &Evaluator, mut scope: Scope, up: u32) -> Option<VId> {
-        let mut left = up;
-        loop {
-            match scope {
-                Scope::Frame(env) => {
-                    let env = ev.env_up(env, left);
-                    return env.is_some().then(|| ev.envs[env.i()].vertex);
-                }
-                Scope::Local(_) if left == 0 => return None,
-                Scope::Local(local) => {
-                    scope = self.locals[local as usize].outer;
-                    left -= 1;
-                }
-            }
-        }
-    }
-
-    /// What the name of a clause stands for that was not evaluated by itself: the value of a loop
-    /// is some part of what it ranges over.
-    fn variable(
-        &self,
-        mut scope: Scope,
-        (up, label): (u32, Label),
-        tail: &mut Tail,
-    ) -> Option<(XId, Scope)> {
-        for _ in 0..up {
-            let Scope::Local(local) = scope else {
-                return None;
-            };
-            scope = self.locals[local as usize].outer;
-        }
-        let Scope::Local(local) = scope else {
-            return None;
-        };
-        let Local { outer, clause } = &self.locals[local as usize];
-        match clause.filter(|_| self.by_round)? {
-            Clause::For { value, source, .. } if value == label => {
-                tail.push(None);
-                Some((source, *outer))
-            }
-            Clause::Let { value, .. } => Some((value, *outer)),
-            _ => None,
-        }
-    }
-
-    fn named(&self, ev: &Evaluator, frame: VId, label: Label) -> Named {
-        let arc = ev.arc_raw(ev.deref(frame), label);
-        let bound = |arc: VId| {
-            let c = ev.vx(arc).conjuncts.first()?;
-            let x = ev.conjunct_expr(c);
-            x.is_some().then_some(Named::Bound(x, c.env))
-        };
-        if label.is_let() {
-            return arc.and_then(bound).unwrap_or(Named::Nothing);
-        }
-        if let Some(arc) = arc
-            && ev.vx(arc).anonymous()
-        {
-            if let Data::Vertex(target) = ev.vx(arc).base.data {
-                return match self.path(ev, target) {
-                    Some(path) => Named::Path(path),
-                    None => bound(target)
-                        .or_else(|| bound(arc))
-                        .unwrap_or(Named::Nothing),
-                };
-            }
-            return bound(arc).unwrap_or(Named::Nothing);
-        }
-        match self.path(ev, frame) {
-            Some(mut path) => {
-                path.push(label);
-                Named::Path(path)
-            }
-            None => Named::Nothing,
-        }
-    }
-
-    /// The path of a vertex of the package itself.
-    fn path(&self, ev: &Evaluator, v: VId) -> Option<Vec<Label>> {
-        let mut at = v;
-        while ev.vx(at).parent.is_some() {
-            if ev.vx(at).anonymous() {
-                return None;
-            }
-            at = ev.vx(at).parent;
-        }
-        (at == self.root).then(|| ev.path(v))
-    }
-}
-
-/// The names of the regular fields and elements at a path.
-fn fields(ev: &Evaluator, root: VId, path: &[Label]) -> Vec<Label> {
-    let mut v = root;
-    for label in path {
-        match ev.arc_raw(ev.deref(v), *label) {
-            Some(arc) => v = arc,
-            None => return Vec::new(),
-        }
-    }
-    let arcs = ev.vx(ev.deref(v)).arcs.iter().map(|arc| ev.vx(*arc));
-    let there = arcs.filter(|arc| arc.label.is_regular() && arc.arc == ArcType::Member);
-    there.map(|arc| arc.label).collect()
-}
-
-/// What a name stands for.
-enum Named {
-    /// A field.
-    Path(Vec<Label>),
-    /// An expression that a let or loop clause binds, in its frame.
-    Bound(XId, EnvId),
-    /// Something without path.
-    Nothing,
-}
-
-/// The label an index stands for, if it is a constant or its frame is one of the evaluation.
-fn index_label(ev: &mut Evaluator, index: XId, scope: Scope) -> Option<Label> {
-    let val = match (ev.program.expr(index), scope) {
-        (Expr::Val(val), _) => val,
-        (_, Scope::Frame(env)) => evaluate(ev, index, env)?,
-        _ => return None,
-    };
-    match val.data {
-        Data::Str(name) => Some(Label::string(name)),
-        Data::Int(i) => Some(Label::index_of(usize::try_from(i).ok()?)),
-        _ => None,
-    }
-}
-
-/// The value of an expression in a frame; none if it has an error or has to wait.
-pub(super) fn evaluate(ev: &mut Evaluator, x: XId, env: EnvId) -> Option<Val> {
-    let saved = ev.reg;
-    ev.reg = super::super::context::Registers {
-        env,
-        ..Default::default()
-    };
-    let val = ev.eval_value(x, Flags::new(Cond::SCALAR, Mode::Finalize));
-    let clean = !ev.has_err();
-    ev.reg = saved;
-    val.ok().filter(|_| clean)
 }

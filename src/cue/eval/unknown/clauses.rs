@@ -1,0 +1,396 @@
+//! What a clause that is not decided could write.
+//!
+//! A comprehension, computed label, pattern or embedding that waits leaves a [`PendingWrite`] at its
+//! struct and at each field that it could write. A plain scalar stays as it is, because the clause
+//! can only agree with it. A default, the set of fields and an absent field become unknown.
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::Cause;
+use crate::eval::context::Evaluator;
+use crate::eval::error::ErrId;
+use crate::eval::kind::ArcType;
+use crate::eval::label::Label;
+use crate::eval::program::{Decl, Expr, Op, XId, ids};
+use crate::eval::reference::{Part, Undecided};
+use crate::eval::vertex::{EnvId, VId};
+
+ids! {
+    /// What a clause could write at one place; 0 is anything at all.
+    WritesId,
+}
+
+/// What the text of a clause writes at one place.
+#[derive(Default)]
+struct Writes {
+    /// The fields with a fixed label.
+    fields: FxHashMap<Label, FieldWrites>,
+    /// What it writes to fields with a computed label.
+    computed: Option<WritesId>,
+    /// What its patterns write.
+    patterns: Option<WritesId>,
+}
+
+#[derive(Clone, Copy)]
+struct FieldWrites {
+    writes: WritesId,
+    /// False if the clause only constrains the field, with `?` or `!`.
+    adds: bool,
+}
+
+/// Says that a clause which waits could write to a vertex.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) struct PendingWrite {
+    /// What the clause waits for.
+    pub(super) unknown: ErrId,
+    writes: WritesId,
+    /// The clause, where it is one with fields.
+    part: Option<Part>,
+    /// Above 0 if the write comes through a computed label: the number of vertices from this one up
+    /// to the one that the label would have to name.
+    label_depth: u32,
+    /// True if the parent of the vertex handed it down.
+    pub(super) is_inherited: bool,
+}
+
+/// The writes of the clauses that were looked at so far.
+#[derive(Default)]
+pub(super) struct Clauses {
+    /// Entry `n` belongs to the id `n + 1`.
+    table: Vec<Writes>,
+    of_part: FxHashMap<Part, WritesId>,
+    /// The clauses whose computed labels could name a field that exists without them.
+    overlapping: FxHashSet<Part>,
+    /// The clauses whose computed labels are assumed to name only new fields.
+    adding: FxHashSet<Part>,
+    /// For structs that were asked about, their clauses by the label that each could write.
+    pub(super) by_label: FxHashMap<VId, ClauseIndex>,
+}
+
+/// The clauses of one struct; those under [`Label::NONE`] could write any field.
+pub(super) type ClauseIndex = FxHashMap<Label, Vec<Undecided>>;
+
+impl Clauses {
+    /// Returns `None` for anything at all.
+    fn get(&self, id: WritesId) -> Option<&Writes> {
+        self.table.get(id.i().checked_sub(1)?)
+    }
+}
+
+/// The expressions that a clause writes at one place, sorted by where they go.
+#[derive(Default)]
+struct Written {
+    fields: FxHashMap<Label, (Vec<XId>, bool)>,
+    computed: Vec<XId>,
+    patterns: Vec<XId>,
+}
+
+impl Evaluator {
+    /// Assumes from the next whole evaluation on that the computed labels of a clause name only new
+    /// fields. Returns true if that makes a difference.
+    pub fn assume_new_labels(&mut self, part: Part) -> bool {
+        let clauses = &mut self.unknowns_mut().clauses;
+        clauses.overlapping.contains(&part) && clauses.adding.insert(part)
+    }
+
+    /// Notes that a part of a vertex failed with an incomplete error, and so is not decided.
+    pub(crate) fn note_pending_part(&mut self, v: VId, part: Part, env: EnvId, error: ErrId) {
+        if !self.expects_answers() {
+            return;
+        }
+        let unknown = if self.is_unknown(error) {
+            error
+        } else {
+            let error = Some(error);
+            self.unknown(Cause::Clause(Undecided { part, env, error }))
+        };
+        let write = PendingWrite {
+            unknown,
+            writes: self.writes_of_part(part),
+            part: Some(part),
+            label_depth: 0,
+            is_inherited: false,
+        };
+        self.add_write(v, write);
+    }
+
+    /// Notes that a comprehension of a struct was decided.
+    pub(crate) fn note_decided_part(&mut self, v: VId, part: Part, env: EnvId) {
+        if self.expects_answers() {
+            let error = None;
+            let decided = &mut self.vm(v).notes_mut().decided;
+            decided.push(Undecided { part, env, error });
+        }
+    }
+
+    /// Notes that a vertex is unified with an unknown, which could say anything about its fields.
+    pub(crate) fn note_unknown_value(&mut self, v: VId, unknown: ErrId) {
+        let known = self.vm(v).notes_mut().value;
+        if known == unknown {
+            return;
+        }
+        self.vm(v).notes_mut().value = self.combine(known, unknown);
+        let write = PendingWrite {
+            unknown,
+            writes: WritesId::NONE,
+            part: None,
+            label_depth: 0,
+            is_inherited: false,
+        };
+        self.add_write(v, write);
+    }
+
+    /// Adds a write to a vertex, to the fields that it reaches, and to the vertices that copy these.
+    fn add_write(&mut self, v: VId, write: PendingWrite) {
+        self.vm(v).notes_mut().writes.push(write);
+        let mut next = 0;
+        while let Some(field) = self.vx(v).arcs.get(next).copied() {
+            next += 1;
+            self.nested(|e| e.hand_down(field, write));
+        }
+    }
+
+    fn hand_down(&mut self, field: VId, write: PendingWrite) {
+        for below in self.writes_below(write, self.vx(field).label) {
+            self.receive_write(field, below);
+            for receiver in self.n(field).notify.clone() {
+                self.copy_write(receiver.vertex, below);
+            }
+        }
+    }
+
+    fn copy_write(&mut self, v: VId, write: PendingWrite) {
+        let is_inherited = false;
+        let copy = PendingWrite {
+            is_inherited,
+            ..write
+        };
+        self.receive_write(v, copy);
+    }
+
+    fn receive_write(&mut self, v: VId, write: PendingWrite) {
+        if self.vx(v).notes().is_some_and(|n| n.writes.contains(&write)) {
+            return;
+        }
+        if self.n(v).shared {
+            // What unsharing copies runs later; nothing of it can wait here.
+            let _ = self.unshare(v);
+        }
+        self.add_write(v, write);
+    }
+
+    /// Gives a new field the writes that its struct has for it.
+    #[inline]
+    pub(crate) fn inherit_writes(&mut self, field: VId) {
+        let parent = self.vx(field).parent;
+        let Some(notes) = self.vx(parent).notes().filter(|n| !n.writes.is_empty()) else {
+            return;
+        };
+        for write in notes.writes.clone() {
+            self.hand_down(field, write);
+        }
+    }
+
+    /// Gives a vertex the writes that clauses around another have for that one.
+    pub(super) fn copy_writes(&mut self, v: VId, from: VId) {
+        let mut writes: Vec<PendingWrite> = self.pending_writes(from).collect();
+        writes.retain(|write| write.is_inherited);
+        for write in writes {
+            let label_depth = 0;
+            let write = PendingWrite {
+                label_depth,
+                ..write
+            };
+            self.copy_write(v, write);
+        }
+    }
+
+    /// Returns what a write to a struct could write to one of its fields.
+    fn writes_below(&mut self, write: PendingWrite, label: Label) -> Vec<PendingWrite> {
+        let deeper = write.label_depth + u32::from(write.label_depth > 0);
+        let below = |writes: WritesId, label_depth: u32| PendingWrite {
+            writes,
+            label_depth,
+            is_inherited: true,
+            ..write
+        };
+        let clauses = &mut self.unknowns_mut().clauses;
+        let Some(writes) = clauses.get(write.writes) else {
+            let anything = below(WritesId::NONE, deeper);
+            return (!label.is_let()).then_some(anything).into_iter().collect();
+        };
+        let fixed = writes.fields.get(&label).map(|field| field.writes);
+        let pattern = writes.patterns.filter(|_| label.is_regular());
+        let computed = writes.computed.filter(|_| label.is_string());
+        let mut found: Vec<_> = (fixed.into_iter().chain(pattern))
+            .map(|writes| below(writes, deeper))
+            .collect();
+        if let (Some(writes), Some(part)) = (computed, write.part)
+            && !clauses.adding.contains(&part)
+        {
+            clauses.overlapping.insert(part);
+            found.push(below(writes, deeper.max(1)));
+        }
+        found
+    }
+
+    /// Returns the writes that may still reach a vertex. A computed label is assumed not to name a
+    /// node that exists without it: else a loop at the top of a package would block its own source.
+    pub(super) fn pending_writes(&self, v: VId) -> impl Iterator<Item = PendingWrite> + '_ {
+        let writes = self.vx(v).notes().map_or(&[][..], |notes| &notes.writes);
+        writes.iter().copied().filter(move |write| {
+            let above = std::iter::successors(Some(v), |v| self.parent(*v));
+            !(above.take(write.label_depth as usize)).any(|v| self.has_kind_field(v))
+        })
+    }
+
+    /// Returns true if a write could add a field with that label.
+    pub(super) fn may_add(&self, write: PendingWrite, label: Label) -> bool {
+        let Some(writes) = self.unknowns().clauses.get(write.writes) else {
+            return !label.is_let();
+        };
+        writes.fields.get(&label).is_some_and(|field| field.adds)
+            || writes.computed.is_some() && label.is_string()
+    }
+
+    /// Returns the regular fields that a write could add to a struct, or `None` if it could add any.
+    pub(super) fn added_fields(&self, v: VId, write: PendingWrite) -> Option<Vec<Label>> {
+        let writes = self.unknowns().clauses.get(write.writes);
+        let fields = writes.filter(|writes| writes.computed.is_none())?.fields.iter();
+        let is_there = |label: Label| {
+            let field = self.arc_raw(v, label);
+            field.is_some_and(|field| self.vx(field).arc == ArcType::Member)
+        };
+        let added = fields.filter(|(label, field)| field.adds && label.is_regular());
+        let mut added: Vec<Label> = added.map(|(label, _)| *label).collect();
+        added.retain(|label| !is_there(*label));
+        added.sort();
+        Some(added)
+    }
+
+    /// Returns the comprehensions of a struct, decided or not, that could write at a path below it
+    /// or add a field there.
+    pub(crate) fn clauses_writing(&mut self, v: VId, below: &[Label]) -> Vec<Undecided> {
+        let x = self.vx(v);
+        let has_clauses = x.notes().is_some_and(|notes| !notes.decided.is_empty());
+        let Some(first) = below.first() else {
+            return Vec::new();
+        };
+        if !self.expects_answers() || !has_clauses && x.undecided().is_empty() {
+            return Vec::new();
+        }
+        if !self.unknowns().clauses.by_label.contains_key(&v) {
+            let index = self.index_clauses(v);
+            self.unknowns_mut().clauses.by_label.insert(v, index);
+        }
+        let clauses = &self.unknowns().clauses;
+        let lists = [*first, Label::NONE].map(|label| clauses.by_label[&v].get(&label));
+        let found = lists.into_iter().flatten().flatten().copied();
+        let reaches = |clause: &Undecided| {
+            let mut at = clauses.of_part[&clause.part];
+            for label in below {
+                let Some(writes) = clauses.get(at) else {
+                    return true;
+                };
+                let fixed = writes.fields.get(label).map(|field| field.writes);
+                match fixed.or(writes.patterns) {
+                    Some(writes) => at = writes,
+                    None => return false,
+                }
+            }
+            true
+        };
+        found.filter(reaches).collect()
+    }
+
+    fn index_clauses(&mut self, v: VId) -> ClauseIndex {
+        let x = self.vx(v);
+        let decided = x.notes().map_or(&[][..], |notes| &notes.decided);
+        let mut all: Vec<Undecided> = [decided, x.undecided()].concat();
+        all.retain(|clause| matches!(clause.part, Part::Comprehension(_)));
+        let mut index = ClauseIndex::default();
+        for clause in all {
+            let id = self.writes_of_part(clause.part);
+            let writes = self.unknowns().clauses.get(id);
+            let labels = match writes.filter(|writes| writes.patterns.is_none()) {
+                Some(writes) => writes.fields.keys().copied().collect(),
+                None => vec![Label::NONE],
+            };
+            for label in labels {
+                index.entry(label).or_default().push(clause);
+            }
+        }
+        index
+    }
+
+    fn writes_of_part(&mut self, part: Part) -> WritesId {
+        let mut written = Written::default();
+        let bodies = match part {
+            Part::Value(_) | Part::Elements(_) => return WritesId::NONE,
+            Part::Comprehension(c) => {
+                let comprehension = self.program.comprehension(c);
+                vec![comprehension.body, comprehension.orelse]
+            }
+            Part::Label(d) => {
+                self.sort_declaration(self.program.decl(d), &mut written, &mut Vec::new());
+                Vec::new()
+            }
+        };
+        if let Some(id) = self.unknowns().clauses.of_part.get(&part) {
+            return *id;
+        }
+        let id = self.writes_of(bodies, written);
+        self.unknowns_mut().clauses.of_part.insert(part, id);
+        id
+    }
+
+    /// Returns what some expressions write, together with what is in `written` already.
+    fn writes_of(&mut self, mut open: Vec<XId>, mut written: Written) -> WritesId {
+        while let Some(x) = open.pop() {
+            match self.program.expr(x) {
+                _ if !x.is_some() => {}
+                Expr::Binary(Op::And, a, b) => open.extend([a, b]),
+                Expr::Struct(s) => {
+                    for d in self.program.struct_decls(s) {
+                        self.sort_declaration(self.program.decl(*d), &mut written, &mut open);
+                    }
+                }
+                _ => return WritesId::NONE,
+            }
+        }
+        let mut of = |values: Vec<XId>| self.nested(|e| e.writes_of(values, Written::default()));
+        let mut writes = Writes {
+            computed: (!written.computed.is_empty()).then(|| of(written.computed)),
+            patterns: (!written.patterns.is_empty()).then(|| of(written.patterns)),
+            ..Writes::default()
+        };
+        for (label, (values, adds)) in written.fields {
+            let field = FieldWrites {
+                writes: of(values),
+                adds,
+            };
+            writes.fields.insert(label, field);
+        }
+        let table = &mut self.unknowns_mut().clauses.table;
+        table.push(writes);
+        WritesId(table.len() as u32)
+    }
+
+    fn sort_declaration(&self, decl: Decl, written: &mut Written, embedded: &mut Vec<XId>) {
+        match decl {
+            Decl::Field { label, arc, value } => {
+                let (values, adds) = written.fields.entry(label).or_default();
+                values.push(value);
+                *adds |= arc == ArcType::Member;
+            }
+            Decl::Dynamic { value, .. } => written.computed.push(value),
+            Decl::Pattern { value, .. } => written.patterns.push(value),
+            Decl::Comprehension(c) => {
+                let comprehension = self.program.comprehension(c);
+                embedded.extend([comprehension.body, comprehension.orelse]);
+            }
+            Decl::Embed(x) => embedded.push(x),
+            Decl::Let { .. } | Decl::Ellipsis => {}
+        }
+    }
+}
