@@ -95,7 +95,7 @@ pub(crate) struct Found {
 }
 
 /// The field that says what a struct is.
-const KIND: &str = "$kind";
+pub(crate) const KIND: &str = "$kind";
 
 /// The top-level field that is not searched.
 const SETTINGS: &str = "$settings";

@@ -2,14 +2,13 @@
 
 use crate::SpecErrors;
 use crate::body::{Body, Entry, Item, Open};
-use crate::discover::Gap;
 use crate::graph::{Graph, Hit, Reference, References};
 use crate::reason::{Reasons, errors};
 use crate::view::{Path, Shape, View};
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
-use pravo_cue::eval::reference::Undecided;
+use pravo_cue::eval::unknown::{AddressId, Cause, FieldsToCome};
 use pravo_cue::eval::vertex::VId;
 use pravo_state::Number;
 use rustc_hash::FxHashSet;
@@ -20,19 +19,37 @@ const MAX_DEPTH: usize = 256;
 
 /// Takes bodies out of a specification.
 pub(crate) struct Extract<'a> {
-    pub view: &'a mut View,
-    pub graph: &'a mut Graph<Label>,
+    view: &'a mut View,
+    graph: &'a mut Graph<Label>,
     /// The node that is looked at: references to itself are none.
-    pub this: Option<usize>,
-    /// Whether all values of a node are known to its readers.
-    pub known: &'a dyn Fn(usize) -> bool,
-    /// Whether something that is read is not known, so that what is concrete may rest on it.
-    pub wary: bool,
-    /// What undecided clauses around the node may say about it.
-    pub outer: &'a [Gap],
+    this: Option<usize>,
+    /// Its address: what it leaves open is not unknown to itself.
+    own: Option<AddressId>,
+    /// What was met on the way.
+    pub met: Met,
 }
 
-impl Extract<'_> {
+/// What an extraction met that another evaluation may remove.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Met {
+    /// An unknown that waits for the node itself.
+    pub own_answer: bool,
+    /// A value that is not concrete although it waits for no answer.
+    pub failure: bool,
+}
+
+impl<'a> Extract<'a> {
+    /// Prepares to take values out of a node, by its number, or out of something that is none.
+    pub(crate) fn new(view: &'a mut View, graph: &'a mut Graph<Label>, this: Option<usize>) -> Self {
+        Self {
+            own: this.map(|node| view.ev.address(graph.node(node))),
+            view,
+            graph,
+            this,
+            met: Met::default(),
+        }
+    }
+
     /// The body of a struct with `$kind`, without pravo's own fields.
     pub(crate) fn body(&mut self, path: &[Label], v: VId) -> Result<Body, SpecErrors> {
         let mut path = path.to_vec();
@@ -68,12 +85,17 @@ impl Extract<'_> {
         if depth > MAX_DEPTH {
             return Ok(Body::Foreign("a value nested too deeply"));
         }
-        let shape = self.view.shape(v);
-        if self.wary && self.is_unsettled(path, &shape) {
-            return Ok(Body::Open(Open::Node));
+        let shape = self.view.shape_so_far(v);
+        if shape == Shape::Null
+            && let Some(unfit) = self.unfit(path, v)
+        {
+            return Ok(unfit);
+        }
+        if let Some(unknown) = self.view.ev.unknown_value(v, self.own) {
+            return Ok(Body::Open(self.waiting(unknown)));
         }
         Ok(match shape {
-            Shape::Null => self.unfit(path, v).unwrap_or(Body::Null),
+            Shape::Null => Body::Null,
             Shape::Bool(value) => Body::Bool(value),
             Shape::Number(text) => match Number::parse(&text) {
                 Some(number) => Body::Number(number),
@@ -121,23 +143,49 @@ impl Extract<'_> {
                 position: self.view.position(arc),
             });
         }
-        let mut parts: Vec<(Undecided, Path)> = Vec::new();
-        for part in self.view.ev.undecided(v) {
-            let fields = self.view.ev.undecided_fields(part).into_iter();
-            parts.extend(fields.map(|below| (*part, below)));
-        }
-        if top {
-            let outer = self.outer.iter();
-            let own = |gap: &Gap| Some((gap.part?, gap.path[path.len()..].to_vec()));
-            parts.extend(outer.filter_map(own));
-        }
-        let Some(open) = self.undecided((v, parts), &mut entries) else {
+        let Some(open) = self.add_fields_to_come(v, top, &mut entries) else {
             return Ok(Body::Struct(entries));
         };
         if !top {
             return Ok(Body::Open(open));
         }
         Err(self.shapeless(path, &open))
+    }
+
+    /// Adds the attributes that a struct may still get, as open values. Returns why the struct is
+    /// open as a whole if it may get other fields, as the keys of a map: a key that is absent in the
+    /// end is not the same as one that is null.
+    fn add_fields_to_come(&mut self, v: VId, top: bool, entries: &mut Vec<Entry>) -> Option<Open> {
+        let FieldsToCome { named, any } = self.view.ev.fields_to_come(v, self.own);
+        if let Some(unknown) = any {
+            return Some(self.waiting(unknown));
+        }
+        for (label, unknown) in named {
+            let name = self.view.label(label);
+            if top && name.starts_with('$') {
+                continue;
+            }
+            let open = self.waiting(unknown);
+            let is_attribute = top || self.this.is_some() && self.view.ev.field(v, label).is_some();
+            if !is_attribute {
+                return Some(open);
+            }
+            let body = Some(Body::Open(open));
+            match entries.iter_mut().find(|entry| entry.label == name) {
+                // A clause that no answer decides matters more than one that waits.
+                Some(Entry {
+                    body: Some(Body::Open(Open::Depends { .. } | Open::Fails(_))),
+                    ..
+                }) => {}
+                Some(entry) => entry.body = body,
+                None => entries.push(Entry {
+                    label: name,
+                    body,
+                    position: None,
+                }),
+            }
+        }
+        None
     }
 
     fn elements(&mut self, path: &mut Path, v: VId, depth: usize) -> Result<Body, SpecErrors> {
@@ -176,17 +224,54 @@ impl Extract<'_> {
         None
     }
 
-    /// Whether a concrete value may come out differently once everything that it reads is known.
-    fn is_unsettled(&mut self, path: &[Label], shape: &Shape) -> bool {
-        match shape {
-            Shape::Struct(_) | Shape::List(_) => self.reasons().is_given(path),
-            Shape::Open | Shape::Error(_) => false,
-            _ => self.reasons().may_differ(path),
-        }
+    /// Returns why a value that reads as an unknown is not known.
+    fn waiting(&mut self, unknown: ErrId) -> Open {
+        let ev = &self.view.ev;
+        self.met.failure |= ev.is_outdated(unknown);
+        let own = ev.causes(unknown).into_iter().find_map(|cause| match cause {
+            Cause::Attribute {
+                node, attribute, ..
+            } if Some(node) == self.own => Some((node, attribute)),
+            _ => None,
+        });
+        let Some((node, attribute)) = own else {
+            let open = self.reasons().of_unknown(unknown);
+            self.met.failure |= matches!(open, Open::Fails(_));
+            return open;
+        };
+        // The node gets no answer before its configuration is known.
+        self.met.own_answer = true;
+        let mut path = ev.address_path(node);
+        path.extend(Some(attribute).filter(|label| *label != Label::NONE));
+        let on = self.view.text(&path);
+        Open::Depends { on, tag: false }
     }
 
     /// Why the value at a path is not concrete.
     fn open(&mut self, path: &[Label], v: VId) -> Open {
+        let open = match self.view.ev.stored_unknown(v) {
+            Some(unknown) => match self.beside_unknown(path, v, unknown) {
+                Some(open) => open,
+                None => return self.waiting(unknown),
+            },
+            None => self.not_concrete(path, v),
+        };
+        self.met.failure |= matches!(open, Open::Depends { .. } | Open::Fails(_));
+        open
+    }
+
+    /// Returns what is wrong with the other parts of an expression in which one part is unknown.
+    fn beside_unknown(&mut self, path: &[Label], v: VId, unknown: ErrId) -> Option<Open> {
+        let error = self.view.ev.errors_beside_unknown(unknown)?;
+        if self.view.ev.is_missing(error) {
+            return Some(Open::Fails(self.view.errors_of(v, error)));
+        }
+        let references = self.view.references(path);
+        self.reasons().plain(references)
+    }
+
+    /// Returns why a value that waits for no answer is not concrete.
+    fn not_concrete(&mut self, path: &[Label], v: VId) -> Open {
         let references = self.view.references(path);
         let direct = references.len() == 1 && references[0].own;
         if let Some(errors) = self.undefined(&references, v) {
@@ -194,15 +279,11 @@ impl Extract<'_> {
         }
         let hits = self.through_own(references.clone());
         let this = self.this;
-        let mut reasons = self.reasons();
-        if let Some(open) = reasons.plain(references) {
+        if let Some(open) = self.reasons().plain(references) {
             return open;
         }
         let others: Vec<_> = hits.iter().filter(|h| Some(h.node) != this).collect();
         if let Some(first) = others.first() {
-            if !others.iter().all(|hit| (reasons.known)(hit.node)) {
-                return Open::Node;
-            }
             // All that it reads is known: what is left open is null there.
             return match direct {
                 true => Open::Null,
@@ -271,7 +352,6 @@ impl Extract<'_> {
         Reasons {
             view: self.view,
             graph: self.graph,
-            known: self.known,
         }
     }
 
@@ -284,59 +364,5 @@ impl Extract<'_> {
         let mut path = self.graph.node(hit.node).to_vec();
         path.extend_from_slice(&hit.rest);
         self.view.text(&path)
-    }
-
-    /// Leaves open what the undecided parts of a struct may add or change. Nothing is answered when
-    /// that can be any field; then it is why.
-    fn undecided(
-        &mut self,
-        (v, parts): (VId, Vec<(Undecided, Path)>),
-        entries: &mut Vec<Entry>,
-    ) -> Option<Open> {
-        let mut whole = None;
-        for (part, below) in parts {
-            let Some(open) = self.reasons().of_part(&part) else {
-                continue;
-            };
-            match below.split_first() {
-                Some((label, rest)) => {
-                    // What is said for good stays, as a clause that comes can only agree with it;
-                    // but it may be what a clause said that goes.
-                    let firm = part.error.is_some();
-                    self.leave_open((v, entries), (*label, rest), (&open, firm));
-                }
-                None => whole = Some(open),
-            }
-        }
-        whole
-    }
-
-    fn leave_open(
-        &self,
-        (v, entries): (VId, &mut Vec<Entry>),
-        (label, rest): (Label, &[Label]),
-        (open, firm): (&Open, bool),
-    ) {
-        let field = self.view.ev.field(self.view.ev.deref(v), label);
-        let text = self.view.label(label);
-        let entry = match entries.iter_mut().position(|e| e.label == text) {
-            Some(at) => &mut entries[at],
-            None => {
-                entries.push(Entry {
-                    label: text,
-                    body: None,
-                    position: None,
-                });
-                entries.last_mut().expect("one was just added")
-            }
-        };
-        match (&mut entry.body, rest.split_first(), field) {
-            (Some(Body::Struct(inner)), Some((label, rest)), Some(field)) => {
-                self.leave_open((field, inner), (*label, rest), (open, firm));
-            }
-            (Some(body), _, Some(field))
-                if firm && body.is_plain() && !self.view.is_default(field) => {}
-            (body, ..) => *body = Some(Body::Open(open.clone())),
-        }
     }
 }

@@ -10,6 +10,8 @@ use pravo_state::{
 pub(crate) enum Filling {
     /// Nothing known: the place stays as it is.
     Open,
+    /// The provider does not know it yet.
+    Unknown,
     /// `null`.
     Null,
     /// `true` or `false`.
@@ -82,6 +84,7 @@ fn repeated(
     element: &dyn Fn(Option<&Body>, &Data) -> Filling,
 ) -> Filling {
     match nesting {
+        _ if *data == Data::Unknown => Filling::Unknown,
         Nesting::Single | Nesting::Group => element(body, data),
         Nesting::List | Nesting::Set => list(nesting == Nesting::Set, body, data, element),
         Nesting::Map => map(body, data, element),
@@ -98,6 +101,7 @@ fn value(kind: &Type, body: Option<&Body>, data: &Data) -> Filling {
             None | Some(Body::Open(_)) => known(data),
             Some(_) => Filling::Open,
         },
+        _ if *data == Data::Unknown => Filling::Unknown,
         Type::List(inner) => list(false, body, data, &|b, d| value(inner, b, d)),
         Type::Set(inner) => list(true, body, data, &|b, d| value(inner, b, d)),
         Type::Map(inner) => map(body, data, &|b, d| value(inner, b, d)),
@@ -181,7 +185,7 @@ fn map(
 /// A value with nothing of the specification beside it.
 pub(crate) fn known(data: &Data) -> Filling {
     match data {
-        Data::Unknown => Filling::Open,
+        Data::Unknown => Filling::Unknown,
         Data::Null => Filling::Null,
         Data::Bool(value) => Filling::Bool(*value),
         Data::Number(value) => Filling::Number(value.clone()),

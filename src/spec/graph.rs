@@ -28,15 +28,26 @@ pub(crate) struct Reference<S> {
     pub shape: bool,
 }
 
+impl<S> Reference<S> {
+    /// Returns a reference for a read that no place in the text shows.
+    pub(crate) fn reading(path: Vec<S>) -> Self {
+        Self {
+            path,
+            position: Pos::NONE,
+            own: false,
+            shape: false,
+        }
+    }
+}
+
 /// Who knows what the value at a path refers to.
 pub(crate) trait References<S> {
     /// Every reference in what contributes to the value at a path, in what is written below it
     /// too.
     fn references(&mut self, path: &[S]) -> Vec<Reference<S>>;
 
-    /// Evaluates a path again if a fill has reset it. Until then the struct around it answers for
-    /// it, with the references of all its fields.
-    fn refresh(&mut self, _path: &[S]) {}
+    /// The paths of the regular fields or elements at a path.
+    fn fields(&self, path: &[S]) -> Vec<Vec<S>>;
 
     /// Every reference in what decides which fields or elements there are at a path.
     fn shape_references(&mut self, path: &[S]) -> Vec<Reference<S>>;
@@ -92,6 +103,8 @@ pub(crate) struct Graph<S> {
     /// How many of them are nodes.
     count: usize,
     providers: Vec<Vec<S>>,
+    /// For each provider, the paths that its configuration reads without a reference that shows it.
+    provider_reads: FxHashMap<usize, Vec<Vec<S>>>,
     plain: Known<S>,
     /// The same for what values flow from.
     flowing: Known<S>,
@@ -105,7 +118,6 @@ struct Flowing<'a, S>(&'a mut dyn References<S>);
 
 impl<S> References<S> for Flowing<'_, S> {
     fn references(&mut self, path: &[S]) -> Vec<Reference<S>> {
-        self.0.refresh(path);
         let mut found = self.0.references(path);
         found.retain(|reference| !reference.shape);
         found
@@ -113,6 +125,10 @@ impl<S> References<S> for Flowing<'_, S> {
 
     fn shape_references(&mut self, _: &[S]) -> Vec<Reference<S>> {
         Vec::new()
+    }
+
+    fn fields(&self, path: &[S]) -> Vec<Vec<S>> {
+        self.0.fields(path)
     }
 
     fn inherited(&mut self, path: &[S], skipped: usize) -> Vec<Reference<S>> {
@@ -154,6 +170,7 @@ impl<S: Step> Graph<S> {
             count: nodes.len(),
             nodes: by_number(nodes),
             providers: by_number(providers),
+            provider_reads: FxHashMap::default(),
             plain: FxHashMap::default(),
             flowing: FxHashMap::default(),
         }
@@ -166,6 +183,14 @@ impl<S: Step> Graph<S> {
         self.index.insert(path, Target::Gap(number));
         self.nodes.push(path.to_vec());
         self.plain.clear();
+    }
+
+    /// Adds paths that the configuration of a provider reads, beside those that it refers to.
+    pub(crate) fn add_provider_reads(&mut self, provider: usize, paths: Vec<Vec<S>>) {
+        if !paths.is_empty() {
+            self.provider_reads.insert(provider, paths);
+            self.plain.clear();
+        }
     }
 
     /// The node or gap that a path leads into, by its number.
@@ -207,7 +232,6 @@ impl<S: Step> Graph<S> {
 
     /// What values flow to a path from, sorted.
     pub(crate) fn sources(&mut self, path: &[S], source: &mut dyn References<S>) -> Vec<Hit<S>> {
-        source.refresh(path);
         let references = source.references(path);
         self.sources_of(references, source)
     }
@@ -253,6 +277,40 @@ impl<S: Step> Graph<S> {
         let mut hits: Vec<Hit<S>> = hits.into_iter().collect();
         hits.sort();
         (hits, positions)
+    }
+
+    /// Replaces references to containers by references to the nodes and gaps in them, for whoever
+    /// does not read the data beside these.
+    pub(crate) fn members(&self, references: Vec<Reference<S>>) -> Vec<Reference<S>> {
+        let mut found = Vec::new();
+        for reference in references {
+            let (Place::Container(at), false) = (self.index.place(&reference.path), reference.shape)
+            else {
+                found.push(reference);
+                continue;
+            };
+            let held = self.index.below(at).into_iter();
+            found.extend(held.map(|held| match held {
+                Held::Node(node) => Reference {
+                    path: self.nodes[node].clone(),
+                    ..reference
+                },
+                Held::Gap(_) => Reference {
+                    path: reference.path.clone(),
+                    shape: true,
+                    ..reference
+                },
+            }));
+        }
+        found
+    }
+
+    /// Returns the number of the provider instance at a path, or of those that it is a copy of.
+    pub(crate) fn instances_at(&self, path: &[S], source: &mut dyn References<S>) -> Vec<usize> {
+        match self.index.place(path) {
+            Place::Provider(number) => vec![number],
+            _ => self.instances(path, source).0,
+        }
     }
 
     /// The provider instances that the value at a path is built through, sorted, and whether it is
@@ -301,7 +359,8 @@ impl<S: Step> Graph<S> {
         let mut order = Vec::new();
         let mut queue = VecDeque::from([references]);
         while let Some(references) = queue.pop_front() {
-            for reference in references {
+            // Of what a loop ranges over only the names count, and these are known.
+            for reference in references.into_iter().filter(|r| !r.shape) {
                 let plain = matches!(self.place(&reference.path, source), Place::Plain);
                 let helper = self.helper(&reference.path, source);
                 if (plain || helper.is_some()) && seen.insert(reference.path.clone()) {
@@ -394,7 +453,7 @@ impl<S: Step> Graph<S> {
             }
             let (path, shape) = read;
             let place = self.place(&path, source);
-            if let Some(hit) = self.hit(place.clone(), &path, by_provider) {
+            if let Some(hit) = self.hit(place, &path, by_provider) {
                 hits.insert(hit);
                 if self.helper(&path, source).is_none() {
                     continue;
@@ -402,13 +461,19 @@ impl<S: Step> Graph<S> {
             }
             let mut references = Vec::new();
             let (next, by_provider) = match place {
-                Place::Container(held) => {
+                Place::Container(at) => {
                     let counts = |held: &Held| !shape || matches!(held, Held::Gap(_));
-                    hits.extend(held.into_iter().filter(counts).map(|held| Hit {
+                    let held = self.index.below(at).into_iter().filter(counts);
+                    hits.extend(held.map(|held| Hit {
                         node: self.number(held),
                         rest: Vec::new(),
                         by_provider,
                     }));
+                    for read in self.beside_nodes(&path, shape, source) {
+                        if seen.insert(read.clone()) {
+                            stack.push((read, by_provider));
+                        }
+                    }
                     continue;
                 }
                 Place::Provider(number) => {
@@ -417,6 +482,8 @@ impl<S: Step> Graph<S> {
                     if hidden && built_through(&path, source).is_none() {
                         references = self.behind(&path, shape, source);
                     }
+                    let seen = self.provider_reads.get(&number).into_iter().flatten();
+                    references.extend(seen.map(|path| Reference::reading(path.clone())));
                     (self.providers[number].clone(), true)
                 }
                 _ => match built_through(&path, source) {
@@ -437,6 +504,25 @@ impl<S: Step> Graph<S> {
         let hits: Arc<[Hit<S>]> = hits.into();
         self.plain.insert(read.clone(), Arc::clone(&hits));
         hits
+    }
+
+    /// Returns what a container reads beside its nodes: what decides its fields and, unless only
+    /// its shape counts, the data among them.
+    fn beside_nodes(
+        &self,
+        path: &[S],
+        shape: bool,
+        source: &mut dyn References<S>,
+    ) -> Vec<(Vec<S>, bool)> {
+        let deciding = self.behind(path, true, source).into_iter();
+        let mut reads: Vec<_> = deciding.map(|r| (r.path, r.shape)).collect();
+        if !shape {
+            let is_data =
+                |path: &Vec<S>| matches!(self.index.place(path), Place::Plain | Place::Container(_));
+            let data = source.fields(path).into_iter().filter(is_data);
+            reads.extend(data.map(|path| (path, false)));
+        }
+        reads
     }
 
     /// What a plain value, or only its shape, comes from.

@@ -23,13 +23,13 @@ mod lifecycle;
 mod load;
 pub mod node;
 mod reason;
-mod refill;
 pub mod saved;
 pub mod settings;
 pub mod specification;
 #[cfg(test)]
 mod testing;
 mod view;
+mod waits;
 
 pub use error::{Position, SpecErrors};
 pub use lifecycle::{Ignored, Lifecycle};

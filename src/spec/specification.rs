@@ -33,10 +33,8 @@ pub(crate) use transient::secrets;
 pub use transient::{arguments, function_schema};
 
 use crate::body::Body;
-use crate::discover::Gap;
 use crate::fingerprint::Fingerprint;
 use crate::graph::Graph;
-use crate::refill::Refill;
 use crate::saved::Outline;
 use crate::view::{Path, View};
 use crate::{
@@ -76,7 +74,6 @@ pub type Recorded<'a> = dyn FnMut(&Address) -> Option<(Schema, Data)> + 'a;
 pub struct Specification {
     pub(crate) view: View,
     graph: Graph<Label>,
-    refill: Refill,
     settings: Settings,
     providers: Vec<ProviderDecl>,
     provider_paths: Vec<Path>,
@@ -111,12 +108,8 @@ pub struct Specification {
 struct Links {
     path: Path,
     dependencies: Vec<Address>,
-    /// What undecided clauses around it may say about it.
-    outer: Vec<Gap>,
     /// It is built from another node, so it may hold what the provider computed for that one.
     copy: bool,
-    /// All its values are known to its readers.
-    known: bool,
 }
 
 impl Specification {

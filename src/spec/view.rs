@@ -1,13 +1,15 @@
 //! What this room asks the evaluator: one package, its values by path, their places and references.
 
 mod advice;
+mod answers;
 mod causes;
+mod references;
 
 pub(crate) use advice::meant;
 pub(crate) use causes::evaluating;
 
-use crate::graph::{Graph, Reference, References};
-use crate::lifecycle::TRIGGERS;
+use crate::fill::Filling;
+use crate::waits::SeenReads;
 use crate::{Position, SpecErrors};
 use advice::explained;
 use pravo_cue::eval::Evaluator;
@@ -15,11 +17,10 @@ use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::kind::{ArcType, Kind};
 use pravo_cue::eval::label::{Label, LabelKind, text as label_text};
 use pravo_cue::eval::package::PackageId;
-use pravo_cue::eval::reference::{Guards, Pathless};
-use pravo_cue::eval::reference::{Part, Undecided};
+use pravo_cue::eval::reference::{Guards, Part, Undecided};
 use pravo_cue::eval::validate::Config;
 use pravo_cue::eval::value::{Data, Val};
-use pravo_cue::eval::vertex::{Item, VId};
+use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{ReportStyle, position_text};
 use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_state::address::push_step;
@@ -58,6 +59,12 @@ pub(crate) struct View {
     files: RefCell<FxHashMap<FileId, Option<File>>>,
     /// Whether resources may lack required fields.
     pub(crate) unfinished: bool,
+    /// The answers that stand in the package, by the path of their node.
+    answers: FxHashMap<Path, Filling>,
+    /// For structs that were asked about, what they are built from.
+    built_from: FxHashMap<Path, references::BuiltFrom>,
+    /// What nodes, outputs and providers were seen to wait for that no reference shows.
+    pub(crate) seen_reads: SeenReads,
 }
 
 /// A file as messages name it.
@@ -68,16 +75,6 @@ struct File {
 
 /// The definitions of a provider's package that nodes are built from.
 const BUILDERS: [&str; 4] = ["#Resource", "#Data", "#Ephemeral", "#Function"];
-
-/// How many steps the path of a value has at most that is looked for elsewhere: values that lead
-/// back to themselves make it ever longer.
-const MAX_INHERITED: usize = 24;
-
-/// The field of a node that names what it depends on without reading it.
-const DEPENDS_ON: &str = "$depends_on";
-
-/// The field of a node that says how it is to be treated.
-const LIFECYCLE: &str = "$lifecycle";
 
 /// Where generated packages lie, as positions name files.
 const GENERATED: &str = "cue.mod/gen/";
@@ -99,6 +96,9 @@ impl View {
             directory,
             files: RefCell::default(),
             unfinished: false,
+            answers: FxHashMap::default(),
+            built_from: FxHashMap::default(),
+            seen_reads: SeenReads::default(),
         }
     }
 
@@ -107,38 +107,15 @@ impl View {
         self.ev.root(self.package)
     }
 
-    /// Evaluates everything; fatal errors are errors.
+    /// Evaluates everything, with all answers; fatal errors are errors.
     pub(crate) fn evaluate(&mut self) -> Result<(), SpecErrors> {
         let root = self.root();
-        self.ev.finalize(root);
-        self.check(root)
-    }
-
-    /// Evaluates the value at a path and what it needs; fatal errors at it or below are errors.
-    pub(crate) fn evaluate_path(&mut self, path: &[Label]) -> Result<(), SpecErrors> {
-        let root = self.root();
-        match self.ev.eval_path(root, path) {
-            Ok(v) => self.check(v),
-            Err(error) => Err(self.errors(error)),
+        if self.ev.is_fresh() {
+            self.ev.finalize(root);
+        } else {
+            self.ev.evaluate_from_start();
         }
-    }
-
-    /// Evaluates what was reset since, wherever it lies; fatal errors are errors.
-    pub(crate) fn evaluate_all(&mut self, graph: &Graph<Label>) -> Result<(), SpecErrors> {
-        let root = self.root();
-        self.ev.finalize(root);
-        let mut stack = vec![(Path::new(), root)];
-        while let Some((path, v)) = stack.pop() {
-            if !graph.is_container(&path) {
-                continue;
-            }
-            for arc in self.ev.arcs(v).to_vec() {
-                self.ev.finalize(arc);
-                let mut below = path.clone();
-                below.push(self.ev.label(arc));
-                stack.push((below, arc));
-            }
-        }
+        self.built_from.clear();
         self.check(root)
     }
 
@@ -176,15 +153,10 @@ impl View {
 
     /// The vertex at a path.
     pub(crate) fn vertex(&self, path: &[Label]) -> Option<VId> {
-        let mut v = self.root();
-        for label in path {
-            v = self.ev.field(v, *label)?;
-        }
-        Some(v)
+        self.ev.vertex_at(self.root(), path)
     }
 
-    /// The vertex at a path, evaluated where it was not: after a fill only what somebody asked for
-    /// is, and an operand may have failed before the next was looked at.
+    /// The vertex at a path, evaluated where it was not, as an optional field or a let may be.
     pub(crate) fn evaluated(&mut self, path: &[Label]) -> Option<VId> {
         let found = self.vertex(path);
         if found.is_some_and(|v| self.ev.is_final(v)) {
@@ -194,21 +166,6 @@ impl View {
         self.ev.eval_path(root, path).ok().or(found)
     }
 
-    /// Whether a value is built from a type that its provider does not have.
-    pub(crate) fn lacks_type(&mut self, path: &[Label]) -> bool {
-        self.references(path).iter().any(|reference| {
-            let at = reference
-                .path
-                .iter()
-                .position(|label| self.builders.contains(label));
-            let types = at.and_then(|at| Some((at, self.vertex(&reference.path[..=at])?)));
-            types.is_some_and(|(at, types)| {
-                let wanted = reference.path.get(at + 1);
-                wanted.is_some_and(|label| self.ev.field(self.ev.deref(types), *label).is_none())
-            })
-        })
-    }
-
     /// The vertex of a field, by its name.
     pub(crate) fn named(&mut self, v: VId, name: &str) -> Option<VId> {
         let label = self.ev.string_label(name);
@@ -216,8 +173,17 @@ impl View {
         (self.ev.arc_type(field) == ArcType::Member).then_some(field)
     }
 
-    /// What the value of a vertex is, defaults taken.
+    /// What the value of a vertex is, defaults taken. It is open while an answer may change it.
     pub(crate) fn shape(&self, v: VId) -> Shape {
+        match self.shape_so_far(v) {
+            Shape::Error(error) => Shape::Error(error),
+            _ if self.ev.noted_unknown(v).is_some() => Shape::Open,
+            shape => shape,
+        }
+    }
+
+    /// What the value of a vertex is without the answers that are still to come.
+    pub(crate) fn shape_so_far(&self, v: VId) -> Shape {
         let v = self.ev.deref(v);
         self.shape_of(v, self.ev.base(v))
     }
@@ -260,6 +226,7 @@ impl View {
     pub(crate) fn unmade(&self, v: VId) -> Option<ErrId> {
         match self.ev.base(self.ev.deref(v)).data {
             Data::Err(error) if self.ev.error_code(error).is_incomplete() => Some(error),
+            Data::Struct | Data::List(false) => self.ev.noted_unknown(v),
             _ => None,
         }
     }
@@ -273,15 +240,6 @@ impl View {
         !self.ev.structs(inner).is_empty() && self.ev.undecided(inner).iter().any(clause)
     }
 
-    /// Whether a list or struct is written by the specification, or filled in.
-    pub(crate) fn is_settled(&self, path: &[Label]) -> bool {
-        let Some(v) = self.vertex(path) else {
-            return false;
-        };
-        let written = self.position(v).is_some() || self.is_filled(v);
-        written && self.ev.arc_type(v) == ArcType::Member
-    }
-
     /// The paths of the regular fields or elements below a value.
     pub(crate) fn below(&self, path: &[Label], v: VId) -> Vec<Path> {
         let with_path = |child: VId| {
@@ -290,12 +248,6 @@ impl View {
             path
         };
         self.children(v).into_iter().map(with_path).collect()
-    }
-
-    /// Whether a value was filled in from outside.
-    pub(crate) fn is_filled(&self, v: VId) -> bool {
-        let mut items = self.ev.conjuncts(v).iter().map(|c| c.item);
-        items.any(|i| matches!(i, Item::Decl(d) if self.ev.program.decl_origin(d).is_none()))
     }
 
     /// The alternatives of a value that are structs or lists, where no single one is chosen.
@@ -414,156 +366,6 @@ impl View {
         .ok()
     }
 
-    /// What everything at and below a path refers to, definitions and hidden fields too.
-    pub(crate) fn all_references(&mut self, path: &[Label]) -> Vec<Path> {
-        let root = self.root();
-        let found = self.ev.all_references(&self.guards, root, path);
-        found.into_iter().map(|r| r.path).collect()
-    }
-
-    /// What decides which fields the value at a path has, and whether it is shared.
-    pub(crate) fn own_references(&mut self, path: &[Label]) -> Vec<Path> {
-        let root = self.root();
-        let found = self.ev.own_references(&self.guards, root, path);
-        found.into_iter().map(|r| r.path).collect()
-    }
-
-    /// What a value itself refers to, without its fields, and where.
-    pub(crate) fn own_places(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
-        let root = self.root();
-        let found = self.ev.own_references(&self.guards, root, path);
-        found.into_iter().map(|r| (r.path, r.pos)).collect()
-    }
-
-    /// What a value is as a whole, or has as a part of it, and where that is written.
-    pub(crate) fn taken_from(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
-        let root = self.root();
-        let mut found = self.ev.own_references(&self.guards, root, path);
-        found.retain(|reference| reference.own);
-        found.into_iter().map(|r| (r.path, r.pos)).collect()
-    }
-
-    /// What a node refers to. Of what `$depends_on` and `replace_triggered_by` list the names alone
-    /// count, not what the resources there refer to themselves.
-    pub(crate) fn node_references(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
-        let Some(v) = self.vertex(path) else {
-            return self.references(path);
-        };
-        let lifecycle = self.named(v, LIFECYCLE);
-        let lifecycle = lifecycle.and_then(|v| self.composite(v));
-        let triggers = lifecycle.and_then(|v| self.named(v, TRIGGERS));
-        if self.named(v, DEPENDS_ON).is_none() && triggers.is_none() {
-            return self.references(path);
-        }
-        let mut found = self.shape_references(path);
-        for below in self.below(path, v) {
-            let last = below.last().map(|label| self.label(*label));
-            match (last.as_deref(), lifecycle) {
-                (Some(DEPENDS_ON), _) => found.extend(self.listed(&below)),
-                (Some(LIFECYCLE), Some(lifecycle)) if triggers.is_some() => {
-                    found.extend(self.shape_references(&below));
-                    for field in self.below(&below, lifecycle) {
-                        let last = field.last().map(|label| self.label(*label));
-                        found.extend(match last.as_deref() {
-                            Some(TRIGGERS) => self.listed(&field),
-                            _ => self.references(&field),
-                        });
-                    }
-                }
-                _ => found.extend(self.references(&below)),
-            }
-        }
-        found
-    }
-
-    /// What the elements of a list at a path refer to: one that is a name, that name alone.
-    fn listed(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
-        let Some(list) = self.vertex(path) else {
-            return Vec::new();
-        };
-        let elements = self.below(path, list);
-        let mut found = Vec::new();
-        if elements.is_empty() || !self.ev.undecided(list).is_empty() {
-            found.extend(self.references(path));
-        }
-        for element in elements {
-            let own = self.shape_references(&element);
-            found.extend(match own.is_empty() {
-                true => self.references(&element),
-                false => own,
-            });
-        }
-        found
-    }
-
-    /// Whether something on the way to a path, below the first steps of it, is there only because
-    /// an undecided part put it there.
-    pub(crate) fn comes_with(&self, path: &[Label], first: usize, part: &Undecided) -> bool {
-        let lengths = first.max(1)..=path.len();
-        let mut vertices = lengths.filter_map(|length| self.vertex(&path[..length]));
-        vertices.any(|v| self.ev.comes_with(&self.guards, v, part))
-    }
-
-    /// The undecided clauses of a body that are written in it, and not in a definition it takes.
-    pub(crate) fn clauses_inside(&self, body: VId, part: &Undecided) -> Vec<Undecided> {
-        let all = self.ev.undecided(body).iter().copied();
-        let inside = |inner: &Undecided| {
-            inner.error.is_some() && self.ev.is_inside(&self.guards, inner, part)
-        };
-        all.filter(inside).collect()
-    }
-
-    /// The clauses, decided by a test, that brought a value: those of the structs on the way to it,
-    /// below the first steps of it.
-    pub(crate) fn brought_by(&self, path: &[Label], first: usize) -> Vec<Undecided> {
-        let mut found = Vec::new();
-        for length in first..path.len() {
-            let Some(v) = self.vertex(&path[..length]) else {
-                break;
-            };
-            let parts = self.ev.undecided(v).iter().filter(|p| p.error.is_none());
-            found.extend(parts.filter(|p| self.comes_with(path, length + 1, p)));
-        }
-        found
-    }
-
-    /// What the last step of a path is computed from, and the steps that are not decided there.
-    pub(crate) fn labels_from(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
-        let Some(v) = self.evaluated(path) else {
-            return Vec::new();
-        };
-        let root = self.root();
-        let mut found = self.ev.label_references(&self.guards, root, path);
-        for part in self.ev.undecided(v).to_vec() {
-            if matches!(part.part, Part::Label(_)) {
-                found.extend(self.ev.deciding(&self.guards, root, &part));
-            }
-        }
-        found.into_iter().map(converted).collect()
-    }
-
-    /// What decides an undecided part of a value.
-    pub(crate) fn deciding(&mut self, part: &Undecided) -> Vec<Reference<Label>> {
-        let root = self.root();
-        let found = self.ev.deciding(&self.guards, root, part);
-        found.into_iter().map(converted).collect()
-    }
-
-    /// What an undecided part is made of once it is decided, and what of that has no path.
-    pub(crate) fn bringing(&mut self, part: &Undecided) -> (Vec<Reference<Label>>, Pathless) {
-        let root = self.root();
-        let (found, pathless) = self.ev.bringing(&self.guards, root, part);
-        (found.into_iter().map(converted).collect(), pathless)
-    }
-
-    /// What the value at a path and everything below it is built from, and what of that has no
-    /// path.
-    pub(crate) fn made_of(&mut self, path: &[Label]) -> (Vec<Reference<Label>>, Pathless) {
-        let root = self.root();
-        let (found, pathless) = self.ev.made_of(&self.guards, root, path);
-        (found.into_iter().map(converted).collect(), pathless)
-    }
-
     /// The step of a path below another that names a field which the type there does not have.
     pub(crate) fn lacking(&self, path: &[Label], below: &[Label]) -> Option<Label> {
         let mut v = self.vertex(path)?;
@@ -621,56 +423,3 @@ impl View {
     }
 }
 
-impl References<Label> for View {
-    fn refresh(&mut self, path: &[Label]) {
-        self.evaluated(path);
-    }
-
-    fn references(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
-        let root = self.root();
-        let found = self.ev.references(&self.guards, root, path);
-        found.into_iter().map(converted).collect()
-    }
-
-    fn shape_references(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
-        let root = self.root();
-        let found = self.ev.shape_references(&self.guards, root, path);
-        found.into_iter().map(converted).collect()
-    }
-
-    fn hides(&self, step: &Label) -> bool {
-        !step.is_regular()
-    }
-
-    fn inherited(&mut self, path: &[Label], skipped: usize) -> Vec<Reference<Label>> {
-        let root = self.root();
-        let mut found = Vec::new();
-        for length in skipped + 1..path.len().min(MAX_INHERITED) {
-            let (above, below) = path.split_at(length);
-            let own = self.ev.own_references(&self.guards, root, above);
-            for mut reference in own.into_iter().filter(|r| r.own) {
-                reference.path.extend_from_slice(below);
-                reference.own = false;
-                found.push(converted(reference));
-            }
-        }
-        found
-    }
-
-    fn may_come(&self, path: &[Label]) -> bool {
-        path.iter().all(|label| label.is_regular()) && !self.exists(path)
-    }
-
-    fn builds(&self, step: &Label) -> bool {
-        self.builders.contains(step)
-    }
-}
-
-fn converted(r: pravo_cue::eval::reference::Reference) -> Reference<Label> {
-    Reference {
-        path: r.path,
-        position: r.pos,
-        own: r.own,
-        shape: r.shape,
-    }
-}

@@ -109,6 +109,32 @@ impl Evaluator {
         once(walk.out)
     }
 
+    /// Returns what chooses the value that the one at a path is built from: the indices of its
+    /// references, and the conditions in a list that one selects from.
+    pub fn choosing_references(
+        &mut self,
+        guards: &Guards,
+        root: VId,
+        path: &[Label],
+    ) -> Vec<Reference> {
+        let v = self.nearest(root, path);
+        let mut walk = walk::Walk::new(root, guards);
+        walk.by_round = true;
+        walk.choosing(self, v);
+        once(walk.out)
+    }
+
+    /// Returns the paths of the structs of a package in which the conjuncts of a vertex are written.
+    pub fn written_in(&self, root: VId, v: VId) -> Vec<Vec<Label>> {
+        let frames = self.vx(v).conjuncts.iter();
+        let structs = frames.map(|c| self.envs[c.env.i()].vertex);
+        let is_in_package = |v: &VId| {
+            let above = std::iter::successors(Some(*v), |v| self.parent(*v));
+            above.last() == Some(root)
+        };
+        structs.filter(is_in_package).map(|v| self.path(v)).collect()
+    }
+
     /// What decides an undecided part of a value, as far as it has a path: its conditions, the
     /// sources of its loops, its label; a value as a whole.
     pub fn deciding(

@@ -19,8 +19,6 @@ pub(crate) struct Gap {
     pub part: Option<Undecided>,
     /// Where that stands.
     pub position: Option<Position>,
-    /// Whether something that was found there is left out because of it.
-    pub empties: bool,
     /// What is known of a value that could not be made as a whole; nothing for other gaps.
     pub whole: Option<Whole>,
 }
@@ -42,7 +40,7 @@ pub(super) fn gaps(view: &View, path: &[Label], v: VId) -> Vec<Gap> {
     let unmade = view.unmade(v).is_some();
     for part in view.ev.undecided(v) {
         // `whole` answers for these.
-        if unmade && part.error.is_some() && matches!(part.part, Part::Value(_)) {
+        if unmade && matches!(part.part, Part::Value(_)) {
             continue;
         }
         let position = view.place(view.ev.undecided_pos(part));
@@ -53,7 +51,6 @@ pub(super) fn gaps(view: &View, path: &[Label], v: VId) -> Vec<Gap> {
                 path,
                 part: Some(*part),
                 position: position.clone(),
-                empties: false,
                 whole: None,
             });
         }
@@ -67,7 +64,6 @@ pub(super) fn gaps(view: &View, path: &[Label], v: VId) -> Vec<Gap> {
             path: path.to_vec(),
             part: None,
             position: view.position(v),
-            empties: false,
             whole: None,
         });
     }
@@ -80,8 +76,7 @@ pub(super) fn whole(view: &View, path: &[Label], v: VId, kind: Option<Kind>) -> 
     let Some(error) = view.unmade(v) else {
         return Vec::new();
     };
-    let open = view.ev.undecided(v).iter().filter(|p| p.error.is_some());
-    let open: Vec<Undecided> = open.copied().collect();
+    let open = view.ev.undecided(v);
     let whole = Whole {
         error,
         holds: kind.is_some() || holds_nodes(view, v),
@@ -93,16 +88,13 @@ pub(super) fn whole(view: &View, path: &[Label], v: VId, kind: Option<Kind>) -> 
         position: part
             .and_then(|part| view.place(view.ev.undecided_pos(&part)))
             .or_else(|| view.position(v)),
-        empties: false,
         whole: Some(whole),
     };
     if open.is_empty() && !path.is_empty() {
         return vec![gap(None)];
     }
-    let values = open
-        .into_iter()
-        .filter(|p| matches!(p.part, Part::Value(_)));
-    values.map(|part| gap(Some(part))).collect()
+    let values = open.iter().filter(|p| matches!(p.part, Part::Value(_)));
+    values.map(|part| gap(Some(*part))).collect()
 }
 
 /// Whether a struct with `$kind` is somewhere in a value.
@@ -128,9 +120,10 @@ impl Gap {
         }
     }
 
-    /// Whether it was decided, but by a look at something that is not settled.
-    pub(crate) fn is_tested(&self) -> bool {
-        self.part.is_some_and(|part| part.error.is_none())
+    /// Returns the error that left it undecided; none where several alternatives fit.
+    pub(crate) fn error(&self) -> Option<ErrId> {
+        let of_part = self.part.and_then(|part| part.error);
+        of_part.or(self.whole.map(|whole| whole.error))
     }
 
     /// Whether nodes may stand there once it is decided; no where it can only be data.

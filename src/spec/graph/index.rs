@@ -17,6 +17,8 @@ struct Entry {
     gap: Option<usize>,
     /// Whether a node or provider is there or below.
     holds: bool,
+    /// True if a node or gap is there or below.
+    has_members: bool,
     below: Vec<usize>,
 }
 
@@ -27,14 +29,14 @@ impl Entry {
 }
 
 /// What a path leads to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Place {
     /// A node or a part of it: its number, and how many steps its address has.
     Node(usize, usize),
     /// A provider or a part of it.
     Provider(usize),
-    /// A struct or list that holds nodes or gaps and is neither.
-    Container(Vec<Held>),
+    /// A struct or list that holds nodes or gaps and is neither, by its place in the tree.
+    Container(usize),
     /// Something that may stand in a gap: its number, and how many steps its path has.
     Gap(usize, usize),
     /// None of these.
@@ -64,7 +66,9 @@ impl<S: Step> Index<S> {
     pub(super) fn insert(&mut self, path: &[S], target: Target) {
         self.root();
         let holds = !matches!(target, Target::Gap(_));
+        let is_member = !matches!(target, Target::Provider(_));
         let mut at = 0;
+        self.nodes[at].has_members |= is_member;
         for segment in path {
             let next = self.nodes.len();
             let child = *self.children.entry((at, segment.clone())).or_insert(next);
@@ -74,6 +78,7 @@ impl<S: Step> Index<S> {
             }
             at = child;
             self.nodes[at].holds |= holds;
+            self.nodes[at].has_members |= is_member;
         }
         match target {
             Target::Gap(number) => self.nodes[at].gap = Some(number),
@@ -107,11 +112,11 @@ impl<S: Step> Index<S> {
             }
             gap = self.nodes[at].gap.map(|gap| (gap, depth + 1)).or(gap);
         }
-        let below = self.below(at);
-        if below.is_empty() {
-            return Place::Plain;
+        if self.nodes.get(at).is_some_and(|entry| entry.has_members) {
+            Place::Container(at)
+        } else {
+            Place::Plain
         }
-        Place::Container(below)
     }
 
     /// Whether anything was found below a path, and nothing at it or above.
@@ -127,7 +132,7 @@ impl<S: Step> Index<S> {
     }
 
     /// The nodes and gaps below a place, not looking into nodes and providers.
-    fn below(&self, at: usize) -> Vec<Held> {
+    pub(super) fn below(&self, at: usize) -> Vec<Held> {
         let mut found = Vec::new();
         let mut stack = vec![at];
         while let Some(entry) = stack.pop().and_then(|at| self.nodes.get(at)) {

@@ -48,6 +48,10 @@ impl References<AddressStep> for Written {
         self.references(path)
     }
 
+    fn fields(&self, _: &[AddressStep]) -> Vec<Vec<AddressStep>> {
+        Vec::new()
+    }
+
     fn hides(&self, step: &AddressStep) -> bool {
         matches!(step, AddressStep::Field(label) if label.starts_with(['_', '#']))
     }

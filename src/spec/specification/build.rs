@@ -5,12 +5,10 @@ use super::edges::Edges;
 use super::environment::{Answers, Environment, nameless};
 use super::{Links, Specification, former, policy, settings, transient};
 use crate::desired::{missing_fields, missing_line};
-use crate::discover::{Discovery, Found, Gap, Kind, discover};
+use crate::discover::{Discovery, Found, Kind, discover};
 use crate::fingerprint::Fingerprint;
 use crate::graph::{Graph, Target};
 use crate::lifecycle::{self, IMPORT};
-use crate::reason::Reasons;
-use crate::refill::Refill;
 use crate::view::{Path, Shape, View};
 use crate::{
     Age, Counts, Mode, NodeDecl, NodeExtras, Offered, OutputDecl, ProviderDecl, SpecErrors,
@@ -20,7 +18,7 @@ use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::Address;
 use rustc_hash::FxHashMap;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 impl Specification {
@@ -30,36 +28,25 @@ impl Specification {
     /// A dependency cycle before anything else, as an evaluation cannot name it; then what the
     /// evaluation says; then what discovery says.
     pub(crate) fn of_package(
-        view: View,
+        mut view: View,
         fingerprint: Fingerprint,
         environment: Environment,
     ) -> Result<Self, SpecErrors> {
-        let given = (environment, Answers::default());
-        Self::find(
-            (view, Refill::default()),
-            (fingerprint, given),
-            &HashSet::new(),
-        )
+        view.expect_answers();
+        Self::find(view, fingerprint, environment, Answers::default())
     }
 
-    /// As [`Specification::of_package`], with values standing at some nodes; `known` has the
-    /// paths of those that are known as a whole.
+    /// As [`Specification::of_package`], with the answers that stand in the view.
     pub(super) fn find(
-        (mut view, mut refill): (View, Refill),
-        (fingerprint, (environment, mut answers)): (Fingerprint, (Environment, Answers)),
-        known: &HashSet<Path>,
+        mut view: View,
+        fingerprint: Fingerprint,
+        environment: Environment,
+        mut answers: Answers,
     ) -> Result<Self, SpecErrors> {
-        let given = (environment, &mut answers);
-        let (evaluated, discovery) = evaluated((&mut view, &mut refill), given)?;
-        let Discovery {
-            mut found,
-            mut gaps,
-            open,
-        } = discovery;
-        let mut graph = certain(&mut view, (&mut found, &mut gaps), known);
-        let is_known = known_nodes(&found, known);
-        let is_known = |node: usize| is_known.get(node) == Some(&true);
-        let mut edges = Edges::new((&found, gaps), &mut graph, &mut view, &is_known);
+        let (evaluated, discovery) = evaluated(&mut view, environment, &mut answers)?;
+        let Discovery { found, gaps, open } = discovery;
+        let mut graph = graph(&found);
+        let mut edges = Edges::new(&found, gaps, &mut graph, &mut view);
         edges.check(&view)?;
         names(&mut view, &found, (&edges, evaluated.is_err()))?;
         settings::check(&mut view)?;
@@ -96,7 +83,7 @@ impl Specification {
             provider_dependencies,
             needs: std::mem::take(&mut edges.needs),
             reads: std::mem::take(&mut edges.reads),
-            links: links(&found, edges, &nodes, &is_known),
+            links: links(&found, &edges, &nodes),
             provider_paths: paths(&|kind| kind == Kind::Provider),
             output_paths: paths(&|kind| kind == Kind::Output),
             numbers: numbers(nodes.iter().map(|(node, _)| node)),
@@ -106,7 +93,6 @@ impl Specification {
             answers,
             view,
             graph,
-            refill,
             settings,
             providers,
             open,
@@ -122,8 +108,9 @@ impl Specification {
 /// Evaluates a package and finds what it declares, with what it asks of the environment in place.
 /// Nodes come before transients.
 fn evaluated(
-    (view, refill): (&mut View, &mut Refill),
-    (environment, answers): (Environment, &mut Answers),
+    view: &mut View,
+    environment: Environment,
+    answers: &mut Answers,
 ) -> Result<(Result<(), SpecErrors>, Discovery), SpecErrors> {
     loop {
         let evaluated = view.evaluate();
@@ -138,63 +125,38 @@ fn evaluated(
                 .filter(|f| f.kind == Kind::RemoteOutputs);
             remote.for_each(|thing| thing.kind = Kind::UnreadOutputs);
         }
+        if assume_new_labels(view, &discovery) {
+            view.ev.discard_values();
+            continue;
+        }
         let found = &discovery.found;
         let is_filled = evaluated.is_ok()
-            && (environment.fill((view, refill), found, answers)?
-                || environment.fill_remote((view, refill), found, answers)?);
+            && (environment.fill(view, found, answers)?
+                || environment.fill_remote(view, found, answers)?);
         if !is_filled {
             let evaluated = evaluated.and_then(|()| environment.check_remote(view, found));
             discovery.found.sort_by_key(|f| f.kind.is_transient());
             return Ok((evaluated, discovery));
         }
-        refill.restart(view);
     }
 }
 
-/// Per node, whether its path is among those of nodes that are known as a whole.
-fn known_nodes(found: &[Found], known: &HashSet<Path>) -> Vec<bool> {
-    let nodes = found.iter().filter(|f| has_value(f.kind));
-    nodes.map(|f| known.contains(&f.path)).collect()
-}
-
-/// The graph of what is found for certain. What stands only as long as something does not come that
-/// an apply may still bring is taken away: it is not decided, as the gap there says.
-fn certain(
-    view: &mut View,
-    (found, gaps): (&mut Vec<Found>, &mut [Gap]),
-    known: &HashSet<Path>,
-) -> Graph<Label> {
-    let mut all = graph(found);
-    let is_known = known_nodes(found, known);
-    let mut reasons = Reasons {
-        view,
-        graph: &mut all,
-        known: &|node| is_known.get(node) == Some(&true),
-    };
-    let mut open: HashMap<Path, Vec<usize>> = HashMap::new();
-    for (number, gap) in gaps.iter().enumerate() {
-        if gap.is_tested() && reasons.of_gap(gap).is_some() {
-            open.entry(gap.path.clone()).or_default().push(number);
+/// Tells the evaluator that the computed labels which bring nodes name only new fields. Else a loop
+/// that makes resources would make every default beside it unknown, also those that its own source
+/// reads. Returns true if the package has to be evaluated again for that.
+fn assume_new_labels(view: &mut View, discovery: &Discovery) -> bool {
+    let mut nodes = None;
+    let mut is_assumed = false;
+    for gap in &discovery.gaps {
+        if let Some(undecided) = gap.part
+            && view.ev.may_name_existing_field(undecided.part)
+            && gap.may_hold_nodes(view, nodes.get_or_insert_with(|| graph(&discovery.found)))
+        {
+            view.ev.assume_new_labels(undecided.part);
+            is_assumed = true;
         }
     }
-    if open.is_empty() {
-        return all;
-    }
-    found.retain(|thing| {
-        let lengths = 0..=thing.path.len();
-        let around = lengths.filter_map(|length| open.get(&thing.path[..length]));
-        let comes = |number: &&usize| {
-            let gap = &gaps[**number];
-            let part = gap.part.as_ref();
-            part.is_some_and(|part| view.comes_with(&thing.path, gap.path.len(), part))
-        };
-        let with = around.flatten().find(comes).copied();
-        if let Some(number) = with {
-            gaps[number].empties = true;
-        }
-        with.is_none()
-    });
-    graph(found)
+    is_assumed
 }
 
 /// Looks at names that do not mean what they seem to: in nodes that refer to themselves, and in all
@@ -269,17 +231,11 @@ fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
     counts
 }
 
-fn links(
-    found: &[Found],
-    mut edges: Edges,
-    nodes: &[(NodeDecl, bool)],
-    known: &dyn Fn(usize) -> bool,
-) -> Vec<Links> {
+fn links(found: &[Found], edges: &Edges, nodes: &[(NodeDecl, bool)]) -> Vec<Links> {
     let paths = found
         .iter()
         .filter(|f| has_value(f.kind))
         .map(|f| f.path.clone());
-    let mut outer = std::mem::take(&mut edges.outer);
     let dependencies = edges
         .nodes
         .iter()
@@ -290,9 +246,7 @@ fn links(
         .map(|(number, (path, dependencies))| Links {
             path,
             dependencies,
-            outer: outer.remove(&number).unwrap_or_default(),
             copy: nodes.get(number).is_some_and(|(_, copy)| *copy),
-            known: known(number),
         })
         .collect()
 }
@@ -337,7 +291,7 @@ pub(super) fn missing(view: &View, path: &[Label], top: VId) -> Vec<Path> {
             let mut below = path.clone();
             below.push(label);
             match view.ev.arc_type(*arc) {
-                ArcType::Required => found.push(below),
+                ArcType::Required if !view.ev.may_get_field(inner, label) => found.push(below),
                 ArcType::Member => stack.push((below, *arc)),
                 _ => {}
             }
@@ -483,7 +437,15 @@ pub(super) fn built(
     };
     let kind = text(view, "$type")?;
     let source = text(view, "$source")?;
-    let (instances, copy) = graph.instances(&thing.path, view);
+    let (mut instances, copy) = graph.instances(&thing.path, view);
+    // A node that is chosen from a list or comes out of a function has no reference of its own.
+    if instances.is_empty() {
+        for path in view.instances_of_type(v) {
+            instances.extend(graph.instances_at(&path, view));
+        }
+        instances.sort_unstable();
+        instances.dedup();
+    }
     let provider_key = match instances[..] {
         [one] => providers[one].key.as_str().into(),
         [] => return Err(fail(without_provider(address, &source))),

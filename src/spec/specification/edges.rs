@@ -4,7 +4,8 @@ use super::build::has_value;
 use super::containers::Containers;
 use crate::body::Open;
 use crate::discover::{Found, Gap, Kind};
-use crate::graph::{Graph, Hit, cycles};
+use crate::waits::Waits;
+use crate::graph::{Graph, References, Hit, Reference, cycles};
 use crate::reason::{Reasons, depends};
 use crate::view::{Path, View};
 use crate::{AttributeReads, Needs, OpenContainer, SpecErrors};
@@ -34,8 +35,6 @@ pub(super) struct Edges {
     pub(super) reads: AttributeReads,
     /// Per provider likewise.
     pub(super) providers: Vec<Vec<usize>>,
-    /// What undecided clauses around a node may say about it, by its number.
-    pub(super) outer: HashMap<usize, Vec<Gap>>,
     /// What refers to attributes that the types of nodes do not have.
     pub(super) wrong: Vec<Path>,
     /// The nodes that refer to themselves.
@@ -47,15 +46,16 @@ pub(super) struct Edges {
     errors: SpecErrors,
     /// The texts of these errors.
     refused: HashSet<String>,
+    waits: Waits,
 }
 
 impl Edges {
-    /// Follows all references. `known` says whether all values of a node are known already.
+    /// Follows all references, and all that unknowns wait for.
     pub(super) fn new(
-        (found, gaps): (&[Found], Vec<Gap>),
+        found: &[Found],
+        gaps: Vec<Gap>,
         graph: &mut Graph<Label>,
         view: &mut View,
-        known: &dyn Fn(usize) -> bool,
     ) -> Self {
         let nodes = found.iter().filter(|f| has_value(f.kind));
         let mut edges = Self {
@@ -64,38 +64,28 @@ impl Edges {
             outputs: Vec::new(),
             providers: Vec::new(),
             reads: AttributeReads::default(),
-            outer: HashMap::new(),
             wrong: Vec::new(),
             to_themselves: Vec::new(),
             needs: Needs::default(),
             gaps: Vec::new(),
             errors: SpecErrors::default(),
             refused: HashSet::new(),
+            waits: Waits::default(),
         };
-        edges.close(gaps, &mut Reasons { view, graph, known });
+        edges.close(gaps, &mut Reasons { view, graph });
+        let providers = found.iter().filter(|f| f.kind == Kind::Provider);
+        for (number, thing) in providers.enumerate() {
+            let (hits, _) = graph.reads(&thing.path, view);
+            let seen = edges.seen_reads(thing, &hits, graph, view).into_iter();
+            graph.add_provider_reads(number, seen.map(|read| read.path).collect());
+        }
         let recorded = found.iter().filter(|f| f.kind.is_node()).count();
         for thing in found {
             if has_value(thing.kind) {
-                let this = edges.nodes.len();
-                let references = view.node_references(&thing.path);
-                let (hits, mut positions) = graph.lead(references, view);
-                edges.look_at(thing, &hits, (&*graph, &*view));
-                // What passes through a transient or an undecided clause is not followed further.
-                if hits.iter().all(|hit| hit.node < recorded) && !edges.outer.contains_key(&this) {
-                    edges.note_attributes(this, &hits, view);
-                }
-                let to_itself = |hit: &Hit<Label>| hit.node == this && hit.by_provider;
-                if positions.contains_key(&this) {
-                    edges.to_themselves.push(this);
-                }
-                if !hits.iter().any(to_itself) {
-                    positions.remove(&this);
-                }
-                let positions = edges.with_gaps(positions, Some(this));
-                edges.nodes.push(positions);
+                edges.add_node(thing, recorded, graph, view);
             } else if matches!(thing.kind, Kind::Output | Kind::Provider) {
-                let (hits, positions) = graph.reads(&thing.path, view);
-                edges.look_at(thing, &hits, (&*graph, &*view));
+                let references = view.references(&thing.path);
+                let (_, positions) = edges.follow(thing, references, graph, view);
                 if thing.kind == Kind::Output {
                     edges.note_output(&thing.address, &positions);
                 }
@@ -106,7 +96,71 @@ impl Edges {
                 }
             }
         }
+        edges.remember_gaps(graph, view);
         edges
+    }
+
+    /// Adds the edges of the next node or transient. The first `recorded` numbers are of nodes.
+    fn add_node(&mut self, thing: &Found, recorded: usize, graph: &mut Graph<Label>, view: &mut View) {
+        let this = self.nodes.len();
+        let mut references = view.node_references(&thing.path);
+        references.read.extend(graph.members(references.named));
+        let (hits, mut positions) = self.follow(thing, references.read, graph, view);
+        // What passes through a transient or an undecided clause is not followed further.
+        if hits.iter().all(|hit| hit.node < recorded) {
+            self.note_attributes(this, &hits, view);
+        }
+        if positions.contains_key(&this) {
+            self.to_themselves.push(this);
+        }
+        if !hits.iter().any(|hit| hit.node == this && hit.by_provider) {
+            positions.remove(&this);
+        }
+        let positions = self.with_gaps(positions, Some(this));
+        self.nodes.push(positions);
+    }
+
+    /// Returns what the references of a thing lead to and what it waits for beyond that, as
+    /// [`Graph::lead`] does.
+    fn follow(
+        &mut self,
+        thing: &Found,
+        references: Vec<Reference<Label>>,
+        graph: &mut Graph<Label>,
+        view: &mut View,
+    ) -> (Vec<Hit<Label>>, BTreeMap<usize, Pos>) {
+        let (mut hits, positions) = graph.lead(references, view);
+        self.look_at(thing, &hits, (&*graph, &*view));
+        let seen = self.seen_reads(thing, &hits, graph, view);
+        if seen.is_empty() {
+            return (hits, positions);
+        }
+        let (more, mut all_positions) = graph.lead(seen, view);
+        all_positions.extend(positions);
+        hits.extend(more);
+        hits.sort();
+        hits.dedup();
+        (hits, all_positions)
+    }
+
+    fn seen_reads(
+        &mut self,
+        thing: &Found,
+        hits: &[Hit<Label>],
+        graph: &Graph<Label>,
+        view: &mut View,
+    ) -> Vec<Reference<Label>> {
+        let gaps = hits.iter().filter_map(|hit| hit.node.checked_sub(graph.nodes()));
+        let through_gaps = gaps.flat_map(|gap| &self.gaps[gap].nodes).copied().collect();
+        self.waits.of_thing(view, graph, &thing.path, hits, &through_gaps)
+    }
+
+    /// Notes what the gaps wait for: what a later discovery finds there depends on that.
+    fn remember_gaps(&self, graph: &Graph<Label>, view: &mut View) {
+        for waiting in &self.gaps {
+            let reads = waiting.nodes.iter().map(|node| graph.node(*node).to_vec());
+            view.seen_reads.add_gap(&waiting.gap.path, reads);
+        }
     }
 
     /// Notes the attributes of the edges whose references all name one. The hits are sorted.
@@ -141,8 +195,8 @@ impl Edges {
     fn close(&mut self, gaps: Vec<Gap>, reasons: &mut Reasons<'_>) {
         let mut open: Vec<Gap> = Vec::new();
         for gap in gaps {
-            if let Some(node) = reasons.graph.node_of(&gap.path, reasons.view) {
-                self.outer.entry(node).or_default().push(gap);
+            // What a clause could write into a node is unknown there.
+            if reasons.graph.is_in_node(&gap.path) {
                 continue;
             }
             if !gap.may_hold_nodes(reasons.view, reasons.graph) {
@@ -150,14 +204,13 @@ impl Edges {
                 let missing = gap
                     .whole
                     .is_some_and(|w| reasons.view.ev.is_missing(w.error));
-                if missing && let Some(fails @ Open::Fails(_)) = reasons.of_gap(&gap) {
+                if missing && let fails @ Open::Fails(_) = reasons.of_gap(&gap) {
                     self.refuse(&gap, &fails, reasons.view);
                 }
                 continue;
             }
             match reasons.of_gap(&gap) {
-                None if !gap.empties => {}
-                Some(Open::Node) if gap.whole.is_some_and(|whole| whole.fixed) => {
+                Open::Node if gap.whole.is_some_and(|whole| whole.fixed) => {
                     let name = match &gap.path[..] {
                         [] => "the package".to_owned(),
                         path => reasons.view.text(path),
@@ -169,8 +222,8 @@ impl Edges {
                     let error = SpecErrors::at(error, gap.position.as_ref());
                     self.errors.append(error);
                 }
-                None | Some(Open::Node) => open.push(gap),
-                Some(other) => self.refuse(&gap, &other, reasons.view),
+                Open::Node => open.push(gap),
+                other => self.refuse(&gap, &other, reasons.view),
             }
         }
         self.look_into(&open, reasons);
@@ -183,7 +236,10 @@ impl Edges {
         }
         for gap in open {
             let references = gap.deciding(reasons.view);
-            let (_, positions) = reasons.graph.lead(references, reasons.view);
+            let Reasons { view, graph } = reasons;
+            let (hits, mut positions) = graph.lead(references, *view);
+            let seen = self.waits.of_unknown(view, graph, gap.error(), &hits);
+            positions.extend(graph.lead(seen, *view).1);
             let place = places[&gap.path];
             if place == self.gaps.len() {
                 self.gaps.push(Waiting {
@@ -207,7 +263,7 @@ impl Edges {
             let new = last != gap.part;
             last = gap.part;
             if new
-                && let Some(part) = gap.part.filter(|part| part.error.is_some())
+                && let Some(part) = gap.part
                 && let Err(errors) = reasons.wrong_bodies(&part).into_result()
                 && self.refused.insert(errors.to_string())
             {

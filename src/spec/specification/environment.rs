@@ -5,7 +5,6 @@ mod remote;
 use super::build::text_of;
 use crate::discover::{Found, Kind};
 use crate::fill::Filling;
-use crate::refill::Refill;
 use crate::view::View;
 use crate::{Position, SpecErrors};
 use pravo_state::{Address, StateLocation, hash};
@@ -82,7 +81,7 @@ impl Environment {
     /// A variable that is not set and has no default.
     pub(super) fn fill(
         self,
-        (view, refill): (&mut View, &mut Refill),
+        view: &mut View,
         found: &[Found],
         answers: &mut Answers,
     ) -> Result<bool, SpecErrors> {
@@ -91,7 +90,7 @@ impl Environment {
         for thing in found.iter().filter(|f| f.kind == Kind::Env) {
             let text = |view: &mut View, field| text_of(view, view.vertex(&thing.path)?, &[field]);
             // The name of one may hold the value of another.
-            let Some(name) = text(view, "name").filter(|_| !refill.is_filled(&thing.path)) else {
+            let Some(name) = text(view, "name").filter(|_| !view.is_answered(&thing.path)) else {
                 continue;
             };
             let who = (&thing.address, thing.position.as_ref());
@@ -108,7 +107,7 @@ impl Environment {
                 continue;
             };
             let value = ("value".to_owned(), Filling::String(value));
-            refill.set(view, &thing.path, &Filling::Struct(vec![value]));
+            view.answer(&thing.path, Filling::Struct(vec![value]));
             any = true;
         }
         errors.into_result().map(|()| any)

@@ -94,7 +94,6 @@ fn setting(view: &mut View, top: &[Label], names: &[&str]) -> Result<Option<Shap
             let mut reasons = Reasons {
                 view,
                 graph: &mut Graph::new(&[]),
-                known: &|_| false,
             };
             let open = reasons.plain(references);
             let what = match open {

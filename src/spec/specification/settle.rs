@@ -2,7 +2,6 @@
 
 use super::{Recorded, Specification};
 use crate::SpecErrors;
-use crate::view::Path;
 use pravo_state::Address;
 use std::collections::HashSet;
 
@@ -114,14 +113,9 @@ impl Specification {
     ///
     /// # Errors
     /// Fails if the specification is wrong with these values in place.
-    pub fn discover_again(mut self) -> Result<Self, SpecErrors> {
-        self.refill.restart(&mut self.view);
-        let known = self.links.iter().filter(|node| node.known);
-        let known: HashSet<Path> = known.map(|node| node.path.clone()).collect();
+    pub fn discover_again(self) -> Result<Self, SpecErrors> {
         let schemas = self.schemas;
-        let given = (self.environment, self.answers);
-        let made = (self.view, self.refill);
-        let mut found = Self::find(made, (self.fingerprint, given), &known)?;
+        let mut found = Self::find(self.view, self.fingerprint, self.environment, self.answers)?;
         found.schemas = schemas;
         Ok(found)
     }

@@ -51,7 +51,7 @@ impl Specification {
         showing: Showing,
         marks: &Marks<'_>,
     ) -> Result<Vec<String>, SpecErrors> {
-        self.evaluate_all()?;
+        self.view.evaluate()?;
         let shown = Shown {
             package: self.view.package,
             directory: self.view.directory().to_owned(),

@@ -129,19 +129,14 @@ impl Specification {
         let secrets = secrets(self.environment, &self.transients)?;
         let first = self.nodes.len();
         for (number, value) in &secrets {
-            let links = &mut self.links[first + number];
-            links.known = true;
-            self.has_current_bodies = false;
-            let path = links.path.clone();
             let value = ("value".to_owned(), Filling::String(value.clone()));
-            let filling = Filling::Struct(vec![value]);
-            self.refill.set(&mut self.view, &path, &filling);
+            let path = &self.links[first + number].path;
+            self.has_current_bodies &= !self.view.answer(path, Filling::Struct(vec![value]));
         }
-        self.refill.apply(&mut self.view, &self.graph);
         for (number, _) in &secrets {
             let path = self.links[first + number].path.clone();
             // What the evaluation says of it would quote the value.
-            if self.view.evaluate_path(&path).is_err() {
+            if self.view.current(&path).is_err() {
                 let TransientDecl {
                     address, position, ..
                 } = &self.transients[*number];

@@ -3,18 +3,22 @@
 use super::{Specification, secret};
 use crate::body::{Body, Open};
 use crate::desired::{Subject, convert};
-use crate::extract::Extract;
+use crate::extract::{Extract, Met};
 use crate::fill::{Filling, overlay};
 use crate::lifecycle::{self, IMPORT};
-use crate::view::Path;
+use crate::view::{Path, View};
 use crate::{Mode, OutputValue, SpecErrors, Transient};
 use pravo_cue::eval::label::Label;
+use pravo_cue::eval::vertex::VId;
 use pravo_state::{Address, Block, Data, Entries, Name, Schema};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
 
 /// The schemas of the types that were seen, by mode, source and type.
 pub(super) type Schemas = FxHashMap<(Mode, Name, Name), Arc<Block>>;
+
+/// A way to take the value at a path and a vertex out of the evaluator.
+type Take = fn(&mut Extract<'_>, &[Label], VId) -> Result<Body, SpecErrors>;
 
 /// How many bodies are kept for the fill that follows.
 const KEPT_BODIES: usize = 1024;
@@ -66,12 +70,7 @@ impl Specification {
         let number =
             number.ok_or_else(|| SpecErrors::one(format!("no provider is named {key}")))?;
         let path = self.provider_paths[number].clone();
-        self.refill.apply(&mut self.view, &self.graph);
-        let wary = self.waits(
-            &self.provider_dependencies[number],
-            &self.needs.providers[number],
-        );
-        let body = self.extract((&path, None), true, wary)?;
+        let body = self.extract(&path, None, |e, path, v| e.body(path, v))?;
         let provider = &self.providers[number];
         let subject = Subject {
             name: provider.address.as_str(),
@@ -91,13 +90,9 @@ impl Specification {
         let number = number.ok_or_else(|| SpecErrors::one(format!("no output is named {name}")))?;
         let mut path = self.output_paths[number].clone();
         path.push(self.view.ev.string_label("value"));
-        self.refill.apply(&mut self.view, &self.graph);
+        let body = self.extract(&path, None, |e, path, v| e.value_at(path, v));
         self.check_output(number, &path)?;
-        let wary = self.waits(
-            &self.outputs[number].dependencies,
-            &self.needs.outputs[number],
-        );
-        let body = self.extract((&path, None), false, wary)?;
+        let body = body?;
         let output = &self.outputs[number];
         let mut errors = SpecErrors::default();
         let value = plain(&body, &format!("{name}.value"), &mut errors);
@@ -125,8 +120,6 @@ impl Specification {
         let number = self.number(address)?;
         let names = self.nodes[number].extras.lifecycle.triggers.clone();
         let list = lifecycle::triggers_path(&mut self.view, &self.links[number].path);
-        let wary = self.waits(&self.links[number].dependencies, &self.needs.nodes[number]);
-        self.refill.apply(&mut self.view, &self.graph);
         let mut errors = SpecErrors::default();
         let mut values = Vec::new();
         for (index, name) in names.iter().enumerate() {
@@ -140,7 +133,7 @@ impl Specification {
             if let Some(source) = read.find(|hit| self.is_unrecorded(hit)) {
                 errors.append(self.would_record(&path, &source));
             }
-            let body = self.extract((&path, Some(number)), false, wary)?;
+            let body = self.extract(&path, Some(number), |e, path, v| e.value_at(path, v))?;
             let at = format!("{address}.$lifecycle.{}[{index}]", lifecycle::TRIGGERS);
             values.push(Some(plain(&body, &at, &mut errors)));
         }
@@ -156,13 +149,11 @@ impl Specification {
         let number = self.number(address)?;
         let mut path = self.links[number].path.clone();
         path.push(self.view.ev.string_label(IMPORT));
-        let wary = self.waits(&self.links[number].dependencies, &self.needs.nodes[number]);
-        self.refill.apply(&mut self.view, &self.graph);
         let mut read = self.graph.sources(&path, &mut self.view).into_iter();
         if let Some(source) = read.find(|hit| self.is_unrecorded(hit)) {
             return Err(self.would_record(&path, &source));
         }
-        let body = self.extract((&path, Some(number)), false, wary)?;
+        let body = self.extract(&path, Some(number), |e, path, v| e.value_at(path, v))?;
         let place = self.view.vertex(&path).and_then(|v| self.view.position(v));
         let at = format!("{address}.{IMPORT}");
         let mut errors = SpecErrors::default();
@@ -210,17 +201,15 @@ impl Specification {
             Some(body) => body,
             None => self.body_of(number)?,
         };
-        let filling = overlay(&schema.block, &body, data);
+        let filling = match data {
+            Data::Unknown => Filling::Unknown,
+            _ => overlay(&schema.block, &body, data),
+        };
         let path = self.links[number].path.clone();
-        let known = data.is_wholly_known();
-        self.has_current_bodies &= filling == Filling::Open
-            && !self.refill.is_filled(&path)
-            && known == self.links[number].known;
-        self.refill.set(&mut self.view, &path, &filling);
-        self.links[number].known = known;
-        if self.is_constrained(&path, &filling) {
-            self.refill.apply(&mut self.view, &self.graph);
-            return self.view.evaluate_path(&path);
+        let is_constrained = self.is_constrained(&path, &filling);
+        self.has_current_bodies &= !self.view.answer(&path, filling);
+        if is_constrained {
+            self.view.current(&path)?;
         }
         Ok(())
     }
@@ -228,10 +217,8 @@ impl Specification {
     /// Takes away the values at the address of a node.
     pub(super) fn empty(&mut self, address: &Address) {
         if let Some(number) = self.numbers.get(address) {
-            let links = &mut self.links[*number];
-            links.known = false;
-            self.has_current_bodies = false;
-            self.refill.take(&links.path);
+            let path = &self.links[*number].path;
+            self.has_current_bodies &= !self.view.answer(path, Filling::Unknown);
         }
     }
 
@@ -255,13 +242,7 @@ impl Specification {
     /// The body of a node without the values filled at its own address.
     fn body_of(&mut self, number: usize) -> Result<Body, SpecErrors> {
         let path = self.links[number].path.clone();
-        let own = self.refill.take(&path);
-        self.refill.apply(&mut self.view, &self.graph);
-        let wary = self.waits(&self.links[number].dependencies, &self.needs.nodes[number]);
-        let body = self.extract((&path, Some(number)), true, wary);
-        if let Some(own) = own {
-            self.refill.put(&path, own);
-        }
+        let body = self.extract(&path, Some(number), |e, path, v| e.body(path, v));
         // The type of an answer may be a struct or list, which is no answer yet.
         let place = number.checked_sub(self.nodes.len());
         let is_call = place.is_some_and(|p| matches!(self.transients[p].what, Transient::Call(_)));
@@ -274,41 +255,49 @@ impl Specification {
         })
     }
 
-    /// Whether something that is read is not known.
-    fn waits(&self, nodes: &[Address], transients: &[usize]) -> bool {
-        let nodes = nodes.iter().filter_map(|address| self.numbers.get(address));
-        let transients = transients.iter().map(|place| self.nodes.len() + place);
-        let mut all = nodes
-            .copied()
-            .chain(transients)
-            .filter_map(|n| self.links.get(n));
-        all.any(|links| !links.known)
+    /// Takes the value at a path out of the evaluator. `this` is the node that the path is in.
+    ///
+    /// CUE can depend on the order of evaluation where a value is not concrete. So before that is
+    /// reported, the whole package is evaluated from the start, in the order of its text.
+    fn extract(&mut self, path: &[Label], this: Option<usize>, take: Take) -> Result<Body, SpecErrors> {
+        let (body, met) = self.extract_once(path, this, take);
+        if self.view.ev.is_fresh() || body.is_ok() && !met.failure {
+            return body;
+        }
+        self.view.ev.evaluate_from_start();
+        self.extract_once(path, this, take).0
     }
 
-    fn extract(
+    fn extract_once(
         &mut self,
-        (path, this): (&[Label], Option<usize>),
-        found: bool,
-        wary: bool,
-    ) -> Result<Body, SpecErrors> {
-        self.view.evaluate_path(path)?;
-        let v = self.view.vertex(path);
-        let v = v.ok_or_else(|| SpecErrors::one(format!("{}: not found", self.view.text(path))))?;
-        let links = &self.links;
-        let known = |node: usize| links.get(node).is_some_and(|node| node.known);
-        let mut extract = Extract {
-            view: &mut self.view,
-            graph: &mut self.graph,
-            this,
-            known: &known,
-            wary,
-            outer: this.map_or(&[], |number| &links[number].outer),
+        path: &[Label],
+        this: Option<usize>,
+        take: Take,
+    ) -> (Result<Body, SpecErrors>, Met) {
+        let v = match self.view.current(path) {
+            Ok(v) => v,
+            Err(errors) => return (Err(errors), Met::default()),
         };
-        if found {
-            extract.body(path, v)
-        } else {
-            extract.value_at(path, v)
+        let is_node = this.is_some_and(|node| self.links[node].path == path);
+        let mut extract_at = |view: &mut View, v: VId| {
+            let mut extract = Extract::new(view, &mut self.graph, this);
+            (take(&mut extract, path, v), extract.met)
+        };
+        if !is_node || !self.view.is_answered(path) {
+            let (body, met) = extract_at(&mut self.view, v);
+            if !is_node || !met.own_answer {
+                return (body, met);
+            }
         }
+        // A configuration never contains the answer of its own node, nor waits for it.
+        let node = self.view.ev.address(path);
+        let config = self.view.ev.evaluate_config(v, node);
+        let extracted = match self.view.check_fields(config) {
+            Ok(()) => extract_at(&mut self.view, config),
+            Err(errors) => (Err(errors), Met::default()),
+        };
+        self.view.ev.drop_config(config);
+        extracted
     }
 
     /// Whether the specification itself says something about an attribute that is filled, so that
@@ -357,12 +346,6 @@ impl Specification {
     /// What a node holds, where its schema is known.
     pub(super) fn block_of(&self, number: usize) -> Option<Arc<Block>> {
         self.schemas.get(&self.type_of(number)).cloned()
-    }
-
-    /// Evaluates whatever was filled since, and everything that reads it.
-    pub(super) fn evaluate_all(&mut self) -> Result<(), SpecErrors> {
-        self.refill.apply(&mut self.view, &self.graph);
-        self.view.evaluate_all(&self.graph)
     }
 
     /// An output that reads something sensitive must say so, and none may read what is write-only.

@@ -161,7 +161,11 @@ impl Evaluator {
         let saved = std::mem::take(&mut self.reg);
         let body = self.inline_vertex([conjunct]);
         // Messages name the path that it would have.
-        self.vm(body).parent = self.envs[undecided.env.i()].vertex;
+        let owner = self.envs[undecided.env.i()].vertex;
+        self.vm(body).parent = owner;
+        if self.expects_answers() {
+            self.note_copy(body, owner);
+        }
         self.finalize(body);
         self.reg = saved;
         Some(body)

@@ -11,13 +11,16 @@ use crate::eval::context::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::kind::ArcType;
 use crate::eval::label::Label;
-use crate::eval::program::{Decl, Expr, Op, XId, ids};
+use crate::eval::program::{Decl, Expr, Op, XId};
 use crate::eval::reference::{Part, Undecided};
 use crate::eval::vertex::{EnvId, VId};
 
-ids! {
-    /// What a clause could write at one place; 0 is anything at all.
-    WritesId,
+/// What a clause could write at one place.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct WritesId(usize);
+
+impl WritesId {
+    const ANYTHING: WritesId = WritesId(0);
 }
 
 /// What the text of a clause writes at one place.
@@ -73,7 +76,7 @@ pub(super) type ClauseIndex = FxHashMap<Label, Vec<Undecided>>;
 impl Clauses {
     /// Returns `None` for anything at all.
     fn get(&self, id: WritesId) -> Option<&Writes> {
-        self.table.get(id.i().checked_sub(1)?)
+        self.table.get(id.0.checked_sub(1)?)
     }
 }
 
@@ -86,11 +89,24 @@ struct Written {
 }
 
 impl Evaluator {
+    /// Returns true if a computed label of a clause was taken to name a field that exists without it.
+    pub fn may_name_existing_field(&self, part: Part) -> bool {
+        let clauses = self.unknowns.as_ref().map(|unknowns| &unknowns.clauses);
+        clauses.is_some_and(|clauses| clauses.overlapping.contains(&part))
+    }
+
     /// Assumes from the next whole evaluation on that the computed labels of a clause name only new
-    /// fields. Returns true if that makes a difference.
-    pub fn assume_new_labels(&mut self, part: Part) -> bool {
+    /// fields.
+    pub fn assume_new_labels(&mut self, part: Part) {
         let clauses = &mut self.unknowns_mut().clauses;
-        clauses.overlapping.contains(&part) && clauses.adding.insert(part)
+        clauses.overlapping.remove(&part);
+        clauses.adding.insert(part);
+    }
+
+    /// Returns true if a clause that is not decided could add a field to a struct.
+    pub fn may_get_field(&self, v: VId, label: Label) -> bool {
+        let mut writes = self.pending_writes(self.deref(v));
+        writes.any(|write| self.may_add(write, label))
     }
 
     /// Notes that a part of a vertex failed with an incomplete error, and so is not decided.
@@ -132,7 +148,7 @@ impl Evaluator {
         self.vm(v).notes_mut().value = self.combine(known, unknown);
         let write = PendingWrite {
             unknown,
-            writes: WritesId::NONE,
+            writes: WritesId::ANYTHING,
             part: None,
             label_depth: 0,
             is_inherited: false,
@@ -216,7 +232,7 @@ impl Evaluator {
         };
         let clauses = &mut self.unknowns_mut().clauses;
         let Some(writes) = clauses.get(write.writes) else {
-            let anything = below(WritesId::NONE, deeper);
+            let anything = below(WritesId::ANYTHING, deeper);
             return (!label.is_let()).then_some(anything).into_iter().collect();
         };
         let fixed = writes.fields.get(&label).map(|field| field.writes);
@@ -326,7 +342,7 @@ impl Evaluator {
     fn writes_of_part(&mut self, part: Part) -> WritesId {
         let mut written = Written::default();
         let bodies = match part {
-            Part::Value(_) | Part::Elements(_) => return WritesId::NONE,
+            Part::Value(_) | Part::Elements(_) => return WritesId::ANYTHING,
             Part::Comprehension(c) => {
                 let comprehension = self.program.comprehension(c);
                 vec![comprehension.body, comprehension.orelse]
@@ -355,7 +371,7 @@ impl Evaluator {
                         self.sort_declaration(self.program.decl(*d), &mut written, &mut open);
                     }
                 }
-                _ => return WritesId::NONE,
+                _ => return WritesId::ANYTHING,
             }
         }
         let mut of = |values: Vec<XId>| self.nested(|e| e.writes_of(values, Written::default()));
@@ -373,7 +389,7 @@ impl Evaluator {
         }
         let table = &mut self.unknowns_mut().clauses.table;
         table.push(writes);
-        WritesId(table.len() as u32)
+        WritesId(table.len())
     }
 
     fn sort_declaration(&self, decl: Decl, written: &mut Written, embedded: &mut Vec<XId>) {

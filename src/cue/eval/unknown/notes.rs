@@ -35,6 +35,7 @@ pub(crate) struct Notes {
     pub(super) writes: ThinVec<PendingWrite>,
     /// The comprehensions of the vertex that were decided.
     pub(super) decided: ThinVec<Undecided>,
+    /// The nodes that the vertex stands for.
     pub(super) nodes: SmallVec<[NodeNote; 1]>,
     /// The addresses of the values that the vertex is a copy of.
     pub(super) copy_of: SmallVec<[AddressId; 2]>,

@@ -111,7 +111,7 @@ impl Evaluator {
     }
 
     /// Notes which addresses a vertex is a copy of, so that the nodes in it get their answers.
-    fn note_copy(&mut self, v: VId, source: VId) {
+    pub(crate) fn note_copy(&mut self, v: VId, source: VId) {
         let x = self.vx(source);
         if x.status == Status::Finalized && self.is_plain_scalar(x.base) {
             return;

@@ -7,13 +7,19 @@ use crate::eval::context::Evaluator;
 use crate::eval::error::{Bottom, ErrId, MsgId};
 use crate::eval::kind::Code;
 use crate::eval::label::Label;
-use crate::eval::program::ids;
 use crate::eval::reference::Undecided;
 use crate::eval::vertex::VId;
 
-ids! {
-    /// What an error waits for; 0 for an error that is no unknown.
-    WaitId,
+/// What an error waits for; 0 for an error that is no unknown.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct WaitId(u32);
+
+impl WaitId {
+    pub(crate) const NONE: WaitId = WaitId(0);
+
+    fn is_some(self) -> bool {
+        self != Self::NONE
+    }
 }
 
 /// One thing that an unknown waits for.
@@ -62,7 +68,7 @@ impl Waits {
     }
 
     fn get(&self, id: WaitId) -> Wait {
-        self.table[id.i() - 1]
+        self.table[id.0 as usize - 1]
     }
 
     fn add(&mut self, first: Cause, parts: [WaitId; 2]) -> WaitId {

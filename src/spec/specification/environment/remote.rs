@@ -5,7 +5,6 @@ use crate::SpecErrors;
 use crate::discover::{Found, Kind};
 use crate::fill::{self, Filling};
 use crate::graph::{Graph, Target};
-use crate::refill::Refill;
 use crate::specification::build::vertex;
 use crate::specification::settings::state;
 use crate::view::View;
@@ -25,7 +24,7 @@ impl Environment {
     /// Fills in the outputs of each root whose place is known. Returns whether one is new.
     pub(crate) fn fill_remote(
         self,
-        (view, refill): (&mut View, &mut Refill),
+        view: &mut View,
         found: &[Found],
         answers: &mut Answers,
     ) -> Result<bool, SpecErrors> {
@@ -35,16 +34,15 @@ impl Environment {
             .filter(|thing| thing.kind == Kind::RemoteOutputs)
         {
             // The place of one may be an output of another; `check_remote` reports what stays open.
-            let (false, Ok(place)) = (refill.is_filled(&thing.path), place_of(view, thing)) else {
+            let (false, Ok(place)) = (view.is_answered(&thing.path), place_of(view, thing)) else {
                 continue;
             };
             let values = json::from_plain(&self.published(thing, &place)?.values.into());
             let values =
                 values.map_err(|error| refused(thing, format!("an output of {place} {error}")))?;
-            refill.set(
-                view,
+            view.answer(
                 &thing.path,
-                &Filling::Struct(vec![("outputs".to_owned(), fill::known(&values))]),
+                Filling::Struct(vec![("outputs".to_owned(), fill::known(&values))]),
             );
             answers
                 .remote

@@ -1,9 +1,10 @@
-//! The comprehensions around a path that could write to it.
+//! What decides a value from outside of its own conjuncts: the comprehensions around it that could
+//! write to it, and what chooses the struct that it is in.
 
 use super::{Scope, Walk, Work};
 use crate::eval::context::Evaluator;
 use crate::eval::label::Label;
-use crate::eval::program::{CId, Decl, Expr, Op, XId};
+use crate::eval::program::{CId, Decl, Elem, Expr, Op, XId};
 use crate::eval::reference::Part;
 use crate::eval::vertex::VId;
 
@@ -30,6 +31,41 @@ impl Walk<'_> {
             }
         }
         self.run(ev);
+    }
+
+    /// Walks the indices and conditions that choose what a vertex is built from.
+    pub(crate) fn choosing(&mut self, ev: &mut Evaluator, v: VId) {
+        let conjuncts = ev.vx(v).conjuncts.iter();
+        let mut stack: Vec<_> = conjuncts.map(|c| (ev.conjunct_expr(c), c.env)).collect();
+        while let Some((x, env)) = stack.pop() {
+            match ev.program.expr(x) {
+                Expr::Binary(Op::And, a, b) => stack.extend([(a, env), (b, env)]),
+                Expr::Open(y) | Expr::Selector { x: y, .. } => stack.push((y, env)),
+                Expr::Disjunction(run, _) => {
+                    let alternatives = ev.program.disjunct_list(run).iter();
+                    stack.extend(alternatives.map(|(y, _)| (*y, env)));
+                }
+                Expr::Index { x: y, index, .. } => {
+                    self.push(index, Scope::Frame(env));
+                    self.conditions_in_list(ev, y, Scope::Frame(env));
+                    stack.push((y, env));
+                }
+                _ => {}
+            }
+        }
+        self.run(ev);
+    }
+
+    fn conditions_in_list(&mut self, ev: &Evaluator, x: XId, scope: Scope) {
+        let Expr::List(elements) = ev.program.expr(x) else {
+            return;
+        };
+        let scope = self.local(scope, None);
+        for element in ev.program.elem_list(elements) {
+            if let Elem::Comprehension(c) = element {
+                self.clauses(ev, *c, scope);
+            }
+        }
     }
 
     /// Walks what a comprehension writes at a path below its struct, and then its clauses too.

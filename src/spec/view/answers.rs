@@ -1,0 +1,146 @@
+//! The answers of nodes, standing at their addresses.
+
+use super::references::{DEPENDS_ON, LIFECYCLE};
+use super::{Shape, View};
+use crate::SpecErrors;
+use crate::discover::KIND;
+use crate::fill::Filling;
+use crate::lifecycle::IMPORT;
+use pravo_cue::eval::kind::Kind;
+use pravo_cue::eval::label::Label;
+use pravo_cue::eval::program::XId;
+use pravo_cue::eval::unknown::{AddressId, NodeRules};
+use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::eval::vertex::VId;
+use pravo_cue::number::{Number, parse_decimal};
+use pravo_cue::syntax::source::Pos;
+
+/// The kinds that are no nodes: nobody answers for them.
+const KINDS_WITHOUT_ANSWER: [&str; 3] = ["provider", "output", "policy"];
+
+/// For a kind, the field that is its answer, whatever type the text gives it.
+const RESULTS: [(&str, &str); 2] = [("call", "result"), ("remote_outputs", "outputs")];
+
+/// The fields of a node that are meant for pravo and that no provider answers.
+const META_FIELDS: [&str; 4] = [DEPENDS_ON, LIFECYCLE, IMPORT, "$from"];
+
+impl View {
+    /// Makes what nodes leave open unknown until they answer. Call it before any evaluation.
+    pub(crate) fn expect_answers(&mut self) {
+        let ev = &mut self.ev;
+        let rules = NodeRules {
+            kind: ev.string_label(KIND),
+            kinds_without_answer: KINDS_WITHOUT_ANSWER.map(|k| ev.names.intern(k)).into(),
+            results: RESULTS
+                .map(|(kind, field)| (ev.names.intern(kind), ev.string_label(field)))
+                .into(),
+            meta_fields: META_FIELDS.map(|name| ev.string_label(name)).into(),
+            tag_attribute: "tag",
+        };
+        ev.expect_answers(self.package, rules);
+    }
+
+    /// Puts the answer of a node at its path, in place of an earlier one. [`Filling::Unknown`] takes
+    /// the answer away. Returns true if that changes anything.
+    pub(crate) fn answer(&mut self, path: &[Label], filling: Filling) -> bool {
+        let earlier = self.answers.get(path).unwrap_or(&Filling::Unknown);
+        if *earlier == filling {
+            return false;
+        }
+        if !keeps_known(earlier, &filling) {
+            self.ev.discard_values();
+        }
+        let node = self.ev.address(path);
+        if filling == Filling::Unknown {
+            self.ev.set_answer(node, None);
+            self.answers.remove(path);
+        } else {
+            let value = self.expression(&filling, node, Label::NONE);
+            self.ev.set_answer(node, Some(value));
+            self.answers.insert(path.to_vec(), filling);
+        }
+        true
+    }
+
+    /// Returns true if an answer stands at a path.
+    pub(crate) fn is_answered(&self, path: &[Label]) -> bool {
+        self.answers.contains_key(path)
+    }
+
+    /// Returns the value at a path, evaluated with all answers so far.
+    ///
+    /// # Errors
+    /// Fatal errors at the path or below it, or there is no value.
+    pub(crate) fn current(&mut self, path: &[Label]) -> Result<VId, SpecErrors> {
+        let Some(v) = self.ev.refresh(path) else {
+            self.check(self.root())?;
+            return Err(SpecErrors::one(format!("{}: not found", self.text(path))));
+        };
+        self.check_fields(v).map(|()| v)
+    }
+
+    /// As [`View::check`], but it does not follow meta fields into other nodes.
+    pub(crate) fn check_fields(&mut self, top: VId) -> Result<(), SpecErrors> {
+        let is_error = |v| matches!(self.shape_so_far(v), Shape::Error(_));
+        if self.ev.find_below(top, is_error).is_empty() && self.ev.over_limit() == <_>::default() {
+            return Ok(());
+        }
+        self.check(top)
+    }
+
+    /// Returns a part of the answer of a node as an expression of the evaluator.
+    fn expression(&mut self, filling: &Filling, node: AddressId, attribute: Label) -> XId {
+        let scalar = match filling {
+            Filling::Unknown => return self.ev.data_unknown(node, attribute),
+            Filling::Open => Val::bare(Data::Kind(Kind::TOP)),
+            Filling::Null => Val::bare(Data::Null),
+            Filling::Bool(value) => Val::bare(Data::Bool(*value)),
+            Filling::Number(value) => {
+                let value = parse_decimal(value.as_str()).expect("a canonical number is a decimal");
+                self.ev.new_number(Number::from_result(value), Pos::NONE)
+            }
+            Filling::String(value) => self.ev.new_string(value),
+            Filling::List(items) => {
+                let items = items.iter().map(|x| self.expression(x, node, attribute));
+                let items: Vec<XId> = items.collect();
+                return self.ev.data_list(&items);
+            }
+            Filling::Struct(fields) => {
+                let fields = fields.iter().map(|(name, value)| {
+                    let label = self.ev.string_label(name);
+                    let is_top = attribute == Label::NONE;
+                    let attribute = if is_top { label } else { attribute };
+                    (label, self.expression(value, node, attribute))
+                });
+                let fields: Vec<(Label, XId)> = fields.collect();
+                return self.ev.data_struct(&fields);
+            }
+        };
+        self.ev.data_scalar(scalar)
+    }
+}
+
+/// Returns true if a later answer gives the same as an earlier one wherever that was known.
+fn keeps_known(earlier: &Filling, later: &Filling) -> bool {
+    match (earlier, later) {
+        (Filling::Unknown, _) => true,
+        (Filling::List(earlier), Filling::List(later)) => {
+            earlier.len() == later.len()
+                && earlier.iter().zip(later).all(|(a, b)| keeps_known(a, b))
+        }
+        (Filling::Struct(earlier), Filling::Struct(later)) => {
+            // Both are in the same order, but the later one may leave out what was unknown.
+            let mut later = later.iter().peekable();
+            let is_kept = |(name, before): &(String, Filling)| {
+                let after = later.next_if(|(other, _)| other == name);
+                keeps_known(before, after.map_or(&Filling::Open, |(_, after)| after))
+            };
+            earlier.iter().all(is_kept) && later.peek().is_none()
+        }
+        (Filling::Struct(fields), Filling::Open) => {
+            fields.iter().all(|(_, before)| keeps_known(before, later))
+        }
+        (Filling::List(items), Filling::Open) => items.iter().all(|x| keeps_known(x, later)),
+        _ => earlier == later,
+    }
+}

@@ -1,0 +1,261 @@
+//! What the values of a package refer to, as the text says it.
+
+use super::{Path, View};
+use crate::graph::{Reference, References};
+use crate::lifecycle::TRIGGERS;
+use pravo_cue::eval::label::Label;
+use pravo_cue::eval::reference::{Part, Pathless, Undecided};
+use pravo_cue::eval::vertex::VId;
+use pravo_cue::syntax::source::Pos;
+
+/// How many steps the path of a value has at most that is looked for elsewhere: values that lead
+/// back to themselves make it ever longer.
+const MAX_INHERITED: usize = 24;
+
+/// The field of a node that names what it depends on without reading it.
+pub(super) const DEPENDS_ON: &str = "$depends_on";
+
+/// The field of a node that says how it is to be treated.
+pub(super) const LIFECYCLE: &str = "$lifecycle";
+
+/// What a struct or list is built from.
+pub(super) struct BuiltFrom {
+    /// The values that it takes as a whole.
+    sources: Vec<Reference<Label>>,
+    /// What chooses these values.
+    choosing: Vec<Reference<Label>>,
+}
+
+/// What a node refers to.
+#[derive(Default)]
+pub(crate) struct NodeReferences {
+    /// The references whose values it reads.
+    pub read: Vec<Reference<Label>>,
+    /// The references in `$depends_on` and `replace_triggered_by`, which only name nodes.
+    pub named: Vec<Reference<Label>>,
+}
+
+impl View {
+    /// Whether a value is built from a type that its provider does not have.
+    pub(crate) fn lacks_type(&mut self, path: &[Label]) -> bool {
+        self.references(path).iter().any(|reference| {
+            let at = reference
+                .path
+                .iter()
+                .position(|label| self.builders.contains(label));
+            let types = at.and_then(|at| Some((at, self.vertex(&reference.path[..=at])?)));
+            types.is_some_and(|(at, types)| {
+                let wanted = reference.path.get(at + 1);
+                wanted.is_some_and(|label| self.ev.field(self.ev.deref(types), *label).is_none())
+            })
+        })
+    }
+
+    /// What a value itself refers to, without its fields, and where.
+    pub(crate) fn own_places(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
+        let root = self.root();
+        let found = self.ev.own_references(&self.guards, root, path);
+        found.into_iter().map(|r| (r.path, r.pos)).collect()
+    }
+
+    /// What a value is as a whole, or has as a part of it, and where that is written.
+    pub(crate) fn taken_from(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
+        let root = self.root();
+        let mut found = self.ev.own_references(&self.guards, root, path);
+        found.retain(|reference| reference.own);
+        found.into_iter().map(|r| (r.path, r.pos)).collect()
+    }
+
+    /// Returns what a node refers to. Of what `$depends_on` and `replace_triggered_by` list the
+    /// names alone count, not what the resources there refer to themselves.
+    pub(crate) fn node_references(&mut self, path: &[Label]) -> NodeReferences {
+        let mut found = NodeReferences::default();
+        let fields = self.vertex(path).and_then(|v| self.composite(v));
+        let lifecycle = fields.and_then(|v| self.named(v, LIFECYCLE));
+        let lifecycle = lifecycle.and_then(|v| self.composite(v));
+        let triggers = lifecycle.and_then(|v| self.named(v, TRIGGERS));
+        let has_lists = |v: &VId| triggers.is_some() || self.named(*v, DEPENDS_ON).is_some();
+        let Some(v) = fields.filter(has_lists) else {
+            found.read = self.references(path);
+            return found;
+        };
+        found.read = self.shape_references(path);
+        for below in self.below(path, v) {
+            let last = below.last().map(|label| self.label(*label));
+            match (last.as_deref(), lifecycle) {
+                (Some(DEPENDS_ON), _) => found.named.extend(self.listed(&below)),
+                (Some(LIFECYCLE), Some(lifecycle)) if triggers.is_some() => {
+                    found.read.extend(self.shape_references(&below));
+                    for field in self.below(&below, lifecycle) {
+                        match field.last().map(|label| self.label(*label)).as_deref() {
+                            Some(TRIGGERS) => found.named.extend(self.listed(&field)),
+                            _ => found.read.extend(self.references(&field)),
+                        }
+                    }
+                }
+                _ => found.read.extend(self.references(&below)),
+            }
+        }
+        found
+    }
+
+    /// What the elements of a list at a path refer to: one that is a name, that name alone.
+    fn listed(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+        let Some(list) = self.vertex(path) else {
+            return Vec::new();
+        };
+        let elements = self.below(path, list);
+        let mut found = Vec::new();
+        if elements.is_empty() || !self.ev.undecided(list).is_empty() {
+            found.extend(self.references(path));
+        }
+        for element in elements {
+            let own = self.shape_references(&element);
+            if own.is_empty() {
+                found.extend(self.references(&element));
+            }
+            found.extend(own);
+        }
+        found
+    }
+
+    /// Returns the paths of the provider instances in whose definitions the type of a node is
+    /// written, or of the copies that were made of them.
+    pub(crate) fn instances_of_type(&mut self, v: VId) -> Vec<Path> {
+        let field = self.composite(v).and_then(|v| self.named(v, "$type"));
+        let structs = field.map(|field| self.ev.written_in(self.root(), field));
+        let instance = |mut path: Path| {
+            path.truncate(path.iter().position(|label| self.builds(label))?);
+            Some(path)
+        };
+        structs.into_iter().flatten().filter_map(instance).collect()
+    }
+
+    /// The undecided clauses of a body that are written in it, and not in a definition it takes.
+    pub(crate) fn clauses_inside(&self, body: VId, part: &Undecided) -> Vec<Undecided> {
+        let all = self.ev.undecided(body).iter().copied();
+        let inside = |inner: &Undecided| {
+            inner.error.is_some() && self.ev.is_inside(&self.guards, inner, part)
+        };
+        all.filter(inside).collect()
+    }
+
+    /// What the last step of a path is computed from, and the steps that are not decided there.
+    pub(crate) fn labels_from(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+        let Some(v) = self.evaluated(path) else {
+            return Vec::new();
+        };
+        let root = self.root();
+        let mut found = self.ev.label_references(&self.guards, root, path);
+        for part in self.ev.undecided(v).to_vec() {
+            if matches!(part.part, Part::Label(_)) {
+                found.extend(self.ev.deciding(&self.guards, root, &part));
+            }
+        }
+        found.into_iter().map(converted).collect()
+    }
+
+    /// What decides an undecided part of a value.
+    pub(crate) fn deciding(&mut self, part: &Undecided) -> Vec<Reference<Label>> {
+        let root = self.root();
+        let found = self.ev.deciding(&self.guards, root, part);
+        found.into_iter().map(converted).collect()
+    }
+
+    /// What an undecided part is made of once it is decided, and what of that has no path.
+    pub(crate) fn bringing(&mut self, part: &Undecided) -> (Vec<Reference<Label>>, Pathless) {
+        let root = self.root();
+        let (found, pathless) = self.ev.bringing(&self.guards, root, part);
+        (found.into_iter().map(converted).collect(), pathless)
+    }
+
+    /// What the value at a path and everything below it is built from, and what of that has no
+    /// path.
+    pub(crate) fn made_of(&mut self, path: &[Label]) -> (Vec<Reference<Label>>, Pathless) {
+        let root = self.root();
+        let (found, pathless) = self.ev.made_of(&self.guards, root, path);
+        (found.into_iter().map(converted).collect(), pathless)
+    }
+
+    /// Adds what the comprehensions around a path refer to that could write to it.
+    fn with_clauses(
+        &mut self,
+        path: &[Label],
+        mut found: Vec<pravo_cue::eval::reference::Reference>,
+    ) -> Vec<Reference<Label>> {
+        let root = self.root();
+        found.extend(self.ev.clause_references(&self.guards, root, path));
+        found.into_iter().map(converted).collect()
+    }
+
+    /// Returns what the struct or list at a path is built from. The answer is kept, because each of
+    /// its fields asks.
+    fn built_from(&mut self, path: &[Label]) -> &BuiltFrom {
+        if !self.built_from.contains_key(path) {
+            let root = self.root();
+            let own = self.ev.own_references(&self.guards, root, path).into_iter();
+            let choosing = self.ev.choosing_references(&self.guards, root, path);
+            let built_from = BuiltFrom {
+                sources: own.filter(|r| r.own).map(converted).collect(),
+                choosing: choosing.into_iter().map(converted).collect(),
+            };
+            self.built_from.insert(path.to_vec(), built_from);
+        }
+        &self.built_from[path]
+    }
+}
+
+impl References<Label> for View {
+    fn references(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+        let root = self.root();
+        let found = self.ev.references(&self.guards, root, path);
+        self.with_clauses(path, found)
+    }
+
+    fn shape_references(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+        let root = self.root();
+        let found = self.ev.shape_references(&self.guards, root, path);
+        self.with_clauses(path, found)
+    }
+
+    fn fields(&self, path: &[Label]) -> Vec<Path> {
+        let v = self.vertex(path);
+        v.map_or_else(Vec::new, |v| self.below(path, v))
+    }
+
+    fn hides(&self, step: &Label) -> bool {
+        !step.is_regular()
+    }
+
+    fn inherited(&mut self, path: &[Label], skipped: usize) -> Vec<Reference<Label>> {
+        let mut found = Vec::new();
+        for length in skipped + 1..path.len().min(MAX_INHERITED) {
+            let (above, below) = path.split_at(length);
+            let BuiltFrom { sources, choosing } = self.built_from(above);
+            found.extend(sources.iter().map(|source| Reference {
+                path: [&source.path, below].concat(),
+                own: false,
+                ..*source
+            }));
+            found.extend_from_slice(choosing);
+        }
+        found
+    }
+
+    fn may_come(&self, path: &[Label]) -> bool {
+        path.iter().all(|label| label.is_regular()) && !self.exists(path)
+    }
+
+    fn builds(&self, step: &Label) -> bool {
+        self.builders.contains(step)
+    }
+}
+
+fn converted(r: pravo_cue::eval::reference::Reference) -> Reference<Label> {
+    Reference {
+        path: r.path,
+        position: r.pos,
+        own: r.own,
+        shape: r.shape,
+    }
+}
