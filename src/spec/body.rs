@@ -81,14 +81,6 @@ impl Body {
         }
     }
 
-    /// Whether it is a value without parts.
-    pub(crate) fn is_plain(&self) -> bool {
-        matches!(
-            self,
-            Self::Null | Self::Bool(_) | Self::Number(_) | Self::String(_)
-        )
-    }
-
     /// What a value is, in words, for messages.
     pub(crate) fn kind(&self) -> &'static str {
         match self {

@@ -40,7 +40,11 @@ pub(crate) struct Met {
 
 impl<'a> Extract<'a> {
     /// Prepares to take values out of a node, by its number, or out of something that is none.
-    pub(crate) fn new(view: &'a mut View, graph: &'a mut Graph<Label>, this: Option<usize>) -> Self {
+    pub(crate) fn new(
+        view: &'a mut View,
+        graph: &'a mut Graph<Label>,
+        this: Option<usize>,
+    ) -> Self {
         Self {
             own: this.map(|node| view.ev.address(graph.node(node))),
             view,
@@ -228,12 +232,15 @@ impl<'a> Extract<'a> {
     fn waiting(&mut self, unknown: ErrId) -> Open {
         let ev = &self.view.ev;
         self.met.failure |= ev.is_outdated(unknown);
-        let own = ev.causes(unknown).into_iter().find_map(|cause| match cause {
-            Cause::Attribute {
-                node, attribute, ..
-            } if Some(node) == self.own => Some((node, attribute)),
-            _ => None,
-        });
+        let own = ev
+            .causes(unknown)
+            .into_iter()
+            .find_map(|cause| match cause {
+                Cause::Attribute {
+                    node, attribute, ..
+                } if Some(node) == self.own => Some((node, attribute)),
+                _ => None,
+            });
         let Some((node, attribute)) = own else {
             let open = self.reasons().of_unknown(unknown);
             self.met.failure |= matches!(open, Open::Fails(_));
@@ -272,7 +279,7 @@ impl<'a> Extract<'a> {
 
     /// Returns why a value that waits for no answer is not concrete.
     fn not_concrete(&mut self, path: &[Label], v: VId) -> Open {
-        let references = self.view.references(path);
+        let references = self.view.written_references(path);
         let direct = references.len() == 1 && references[0].own;
         if let Some(errors) = self.undefined(&references, v) {
             return Open::Fails(errors);

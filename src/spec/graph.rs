@@ -284,7 +284,8 @@ impl<S: Step> Graph<S> {
     pub(crate) fn members(&self, references: Vec<Reference<S>>) -> Vec<Reference<S>> {
         let mut found = Vec::new();
         for reference in references {
-            let (Place::Container(at), false) = (self.index.place(&reference.path), reference.shape)
+            let (Place::Container(at), false) =
+                (self.index.place(&reference.path), reference.shape)
             else {
                 found.push(reference);
                 continue;
@@ -517,8 +518,9 @@ impl<S: Step> Graph<S> {
         let deciding = self.behind(path, true, source).into_iter();
         let mut reads: Vec<_> = deciding.map(|r| (r.path, r.shape)).collect();
         if !shape {
-            let is_data =
-                |path: &Vec<S>| matches!(self.index.place(path), Place::Plain | Place::Container(_));
+            let is_data = |path: &Vec<S>| {
+                matches!(self.index.place(path), Place::Plain | Place::Container(_))
+            };
             let data = source.fields(path).into_iter().filter(is_data);
             reads.extend(data.map(|path| (path, false)));
         }

@@ -149,7 +149,6 @@ impl Reasons<'_> {
         hits.iter()
             .all(|hit| hit.rest.iter().any(|step| self.view.hides(step)))
     }
-
 }
 
 /// An error that says what depends on a value that is not concrete.

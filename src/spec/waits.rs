@@ -78,7 +78,9 @@ impl Waits {
         hits: &[Hit<Label>],
     ) -> Vec<Reference<Label>> {
         let attributes = self.unexplained(view, graph, unknown, hits).into_iter();
-        attributes.map(|at| Reference::reading(path_of(graph, at))).collect()
+        attributes
+            .map(|at| Reference::reading(path_of(graph, at)))
+            .collect()
     }
 
     /// Returns the attributes that an unknown waits for which no hit reads, either itself or as
@@ -99,7 +101,10 @@ impl Waits {
         let read: FxHashSet<Attribute> = nodes.map(|hit| (hit.node, first_step(hit))).collect();
         left.retain(|at| !read.contains(at) && !read.contains(&(at.0, Label::NONE)));
         // A hidden field is no attribute: its node does not wait for what it reads.
-        for hit in read.iter().filter(|(_, label)| *label == Label::NONE || label.is_regular()) {
+        for hit in read
+            .iter()
+            .filter(|(_, label)| *label == Label::NONE || label.is_regular())
+        {
             if left.is_empty() {
                 break;
             }

@@ -132,7 +132,10 @@ impl Evaluator {
             let above = std::iter::successors(Some(*v), |v| self.parent(*v));
             above.last() == Some(root)
         };
-        structs.filter(is_in_package).map(|v| self.path(v)).collect()
+        structs
+            .filter(is_in_package)
+            .map(|v| self.path(v))
+            .collect()
     }
 
     /// What decides an undecided part of a value, as far as it has a path: its conditions, the

@@ -71,7 +71,9 @@ impl Evaluator {
     }
 
     pub(crate) fn task_answer(&mut self, t: TId) -> R<()> {
-        let Task { node, env, info, .. } = self.tasks[t.i()];
+        let Task {
+            node, env, info, ..
+        } = self.tasks[t.i()];
         let item = Item::Expr(self.subject_expr(t));
         self.schedule_conjunct(node, Conjunct { item, env, info }, info)
     }

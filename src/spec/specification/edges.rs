@@ -4,10 +4,10 @@ use super::build::has_value;
 use super::containers::Containers;
 use crate::body::Open;
 use crate::discover::{Found, Gap, Kind};
-use crate::waits::Waits;
-use crate::graph::{Graph, References, Hit, Reference, cycles};
+use crate::graph::{Graph, Hit, Reference, References, cycles};
 use crate::reason::{Reasons, depends};
 use crate::view::{Path, View};
+use crate::waits::Waits;
 use crate::{AttributeReads, Needs, OpenContainer, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::syntax::source::Pos;
@@ -101,7 +101,13 @@ impl Edges {
     }
 
     /// Adds the edges of the next node or transient. The first `recorded` numbers are of nodes.
-    fn add_node(&mut self, thing: &Found, recorded: usize, graph: &mut Graph<Label>, view: &mut View) {
+    fn add_node(
+        &mut self,
+        thing: &Found,
+        recorded: usize,
+        graph: &mut Graph<Label>,
+        view: &mut View,
+    ) {
         let this = self.nodes.len();
         let mut references = view.node_references(&thing.path);
         references.read.extend(graph.members(references.named));
@@ -150,9 +156,15 @@ impl Edges {
         graph: &Graph<Label>,
         view: &mut View,
     ) -> Vec<Reference<Label>> {
-        let gaps = hits.iter().filter_map(|hit| hit.node.checked_sub(graph.nodes()));
-        let through_gaps = gaps.flat_map(|gap| &self.gaps[gap].nodes).copied().collect();
-        self.waits.of_thing(view, graph, &thing.path, hits, &through_gaps)
+        let gaps = hits
+            .iter()
+            .filter_map(|hit| hit.node.checked_sub(graph.nodes()));
+        let through_gaps = gaps
+            .flat_map(|gap| &self.gaps[gap].nodes)
+            .copied()
+            .collect();
+        self.waits
+            .of_thing(view, graph, &thing.path, hits, &through_gaps)
     }
 
     /// Notes what the gaps wait for: what a later discovery finds there depends on that.

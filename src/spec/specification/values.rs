@@ -259,7 +259,12 @@ impl Specification {
     ///
     /// CUE can depend on the order of evaluation where a value is not concrete. So before that is
     /// reported, the whole package is evaluated from the start, in the order of its text.
-    fn extract(&mut self, path: &[Label], this: Option<usize>, take: Take) -> Result<Body, SpecErrors> {
+    fn extract(
+        &mut self,
+        path: &[Label],
+        this: Option<usize>,
+        take: Take,
+    ) -> Result<Body, SpecErrors> {
         let (body, met) = self.extract_once(path, this, take);
         if self.view.ev.is_fresh() || body.is_ok() && !met.failure {
             return body;

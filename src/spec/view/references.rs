@@ -51,6 +51,14 @@ impl View {
         })
     }
 
+    /// Returns what the conjuncts of a value refer to, without the clauses around it that did not
+    /// write to it.
+    pub(crate) fn written_references(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+        let root = self.root();
+        let found = self.ev.references(&self.guards, root, path);
+        found.into_iter().map(converted).collect()
+    }
+
     /// What a value itself refers to, without its fields, and where.
     pub(crate) fn own_places(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
         let root = self.root();

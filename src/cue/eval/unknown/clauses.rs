@@ -185,7 +185,11 @@ impl Evaluator {
     }
 
     fn receive_write(&mut self, v: VId, write: PendingWrite) {
-        if self.vx(v).notes().is_some_and(|n| n.writes.contains(&write)) {
+        if self
+            .vx(v)
+            .notes()
+            .is_some_and(|n| n.writes.contains(&write))
+        {
             return;
         }
         if self.n(v).shared {
@@ -272,7 +276,10 @@ impl Evaluator {
     /// Returns the regular fields that a write could add to a struct, or `None` if it could add any.
     pub(super) fn added_fields(&self, v: VId, write: PendingWrite) -> Option<Vec<Label>> {
         let writes = self.unknowns().clauses.get(write.writes);
-        let fields = writes.filter(|writes| writes.computed.is_none())?.fields.iter();
+        let fields = writes
+            .filter(|writes| writes.computed.is_none())?
+            .fields
+            .iter();
         let is_there = |label: Label| {
             let field = self.arc_raw(v, label);
             field.is_some_and(|field| self.vx(field).arc == ArcType::Member)

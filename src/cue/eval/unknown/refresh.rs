@@ -163,7 +163,11 @@ impl Evaluator {
     }
 
     /// Returns true if one of the vertices was brought up to date.
-    fn renew_all(&mut self, list: Vec<VId>, busy: &mut FxHashSet<VId>) -> Result<bool, NeedsRestart> {
+    fn renew_all(
+        &mut self,
+        list: Vec<VId>,
+        busy: &mut FxHashSet<VId>,
+    ) -> Result<bool, NeedsRestart> {
         let mut has_progress = false;
         for v in list {
             has_progress |= self.nested(|e| e.renew(v, busy))?;
@@ -202,7 +206,11 @@ impl Evaluator {
     }
 
     /// Resets and evaluates a vertex until it is up to date. Returns false if it stays outdated.
-    fn try_until_current(&mut self, v: VId, busy: &mut FxHashSet<VId>) -> Result<bool, NeedsRestart> {
+    fn try_until_current(
+        &mut self,
+        v: VId,
+        busy: &mut FxHashSet<VId>,
+    ) -> Result<bool, NeedsRestart> {
         for _ in 0..MAX_ATTEMPTS {
             let first_new = self.v.len();
             self.unknowns_mut().refresh.outdated.clear();
@@ -321,7 +329,9 @@ impl Evaluator {
             let Data::Vertex(target) = x.base.data else {
                 return None;
             };
-            if x.is_shared() && !self.is_plain_scalar(self.vx(target).base) && self.is_orphan(target)
+            if x.is_shared()
+                && !self.is_plain_scalar(self.vx(target).base)
+                && self.is_orphan(target)
             {
                 return Some(self.original(v));
             }

@@ -87,7 +87,8 @@ impl Evaluator {
     /// Returns the most urgent thing that an unknown waits for. What no answer gives comes first.
     pub fn first_cause(&self, e: ErrId) -> Option<Cause> {
         let wait = self.errors[e.i()].wait;
-        wait.is_some().then(|| self.unknowns().waits.get(wait).first)
+        wait.is_some()
+            .then(|| self.unknowns().waits.get(wait).first)
     }
 
     /// Returns everything that an unknown waits for; nothing for other errors.

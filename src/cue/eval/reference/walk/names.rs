@@ -262,7 +262,9 @@ fn existing(ev: &Evaluator, root: VId, from: &[Label], tail: &[Option<Label>]) -
     for step in tail.iter().rev() {
         let below = |path: &Vec<Label>| {
             let labels = step.map_or_else(|| fields(ev, root, path), |label| vec![label]);
-            let longer = labels.into_iter().map(|label| [path, &[label][..]].concat());
+            let longer = labels
+                .into_iter()
+                .map(|label| [path, &[label][..]].concat());
             longer.collect::<Vec<_>>()
         };
         paths = paths.iter().flat_map(below).collect();
