@@ -271,6 +271,9 @@ impl EvaluatorHost<'_> {
             let made = self.ev.vm(v);
             made.parent = parent;
             made.label = label;
+            // It is no field of that struct, so what closes the struct does not close it.
+            self.ev.bare_state(v);
+            self.ev.nm(v).drop_parent_reqs = true;
         }
         v
     }

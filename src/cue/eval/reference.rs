@@ -10,7 +10,7 @@ use rustc_hash::FxHashSet;
 use super::context::Evaluator;
 use super::kind::ArcType;
 use super::label::Label;
-use super::vertex::VId;
+use super::vertex::{EnvId, VId};
 use crate::syntax::source::Pos;
 
 pub use guard::Guards;
@@ -126,8 +126,10 @@ impl Evaluator {
 
     /// Returns the paths of the structs of a package in which the conjuncts of a vertex are written.
     pub fn written_in(&self, root: VId, v: VId) -> Vec<Vec<Label>> {
+        let outer = |env: &EnvId| Some(self.envs[env.i()].up).filter(|up| up.is_some());
         let frames = self.vx(v).conjuncts.iter();
-        let structs = frames.map(|c| self.envs[c.env.i()].vertex);
+        let frames = frames.flat_map(|c| std::iter::successors(Some(c.env), outer));
+        let structs = frames.map(|env| self.envs[env.i()].vertex);
         let is_in_package = |v: &VId| {
             let above = std::iter::successors(Some(*v), |v| self.parent(*v));
             above.last() == Some(root)

@@ -251,7 +251,12 @@ impl References<Label> for View {
     }
 
     fn may_come(&self, path: &[Label]) -> bool {
-        path.iter().all(|label| label.is_regular()) && !self.exists(path)
+        let is_unmade = |length| {
+            let above = self.vertex(&path[..length]);
+            above.is_some_and(|v| self.unmade(v).is_some() && !self.is_partial(v))
+        };
+        path.iter().all(|label| label.is_regular())
+            && (!self.exists(path) || (1..path.len()).any(is_unmade))
     }
 
     fn builds(&self, step: &Label) -> bool {

@@ -12,10 +12,10 @@ use crate::eval::context::Evaluator;
 use crate::eval::kind::ArcType;
 use crate::eval::label::Label;
 use crate::eval::library::R;
-use crate::eval::node::{Run, Subject};
+use crate::eval::node::{Cond, Flags, Mode, Run, Subject};
 use crate::eval::program::{Expr, XId, ids};
 use crate::eval::value::{Data, Val};
-use crate::eval::vertex::{CloseInfo, Conjunct, EnvId, VId, Vertex};
+use crate::eval::vertex::{CloseInfo, Conjunct, EnvId, Status, VId, Vertex};
 
 ids! {
     /// A path of regular fields and elements from the root of the package; 0 is the root.
@@ -31,6 +31,8 @@ struct Address {
     version: u32,
     /// The field that the answer gives whatever the text says about it, or none.
     result: Label,
+    /// True if a node was seen there.
+    is_node: bool,
 }
 
 impl Address {
@@ -41,6 +43,7 @@ impl Address {
             answer: XId::NONE,
             version: 0,
             result: Label::NONE,
+            is_node: false,
         }
     }
 }
@@ -222,6 +225,7 @@ impl Evaluator {
         for Standing { address, is_copy } in self.standings(v) {
             let entry = &mut self.unknowns_mut().addresses.table[address.i()];
             entry.result = result;
+            entry.is_node |= !is_copy;
             let (answer, version) = (entry.answer, entry.version);
             let notes = self.vm(v).notes_mut();
             let is_noted = notes.nodes.iter().any(|note| note.address == address);
@@ -241,6 +245,32 @@ impl Evaluator {
             }
         }
         Ok(())
+    }
+
+    /// Returns true if a note is of a node that has not answered. A node that is built from plain
+    /// data has a note with the address of that data too, from where no answer comes.
+    pub(super) fn waits_for_answer(&mut self, note: NodeNote) -> bool {
+        let is_node = |ev: &Self| ev.unknowns().addresses.table[note.address.i()].is_node;
+        if !note.is_answered && !is_node(self) {
+            self.evaluate_fields_at(note.address);
+        }
+        !note.is_answered && is_node(self)
+    }
+
+    /// Evaluates the value at an address so far that it has its fields.
+    fn evaluate_fields_at(&mut self, address: AddressId) {
+        let mut v = self.unknowns().root;
+        for label in self.address_path(address) {
+            let Some(field) = self.arc_raw(self.chosen(v), label) else {
+                return;
+            };
+            v = field;
+            if self.vx(v).status == Status::Unprocessed {
+                let needs = Flags::new(Cond::GENERIC_DISJUNCTION, Mode::Attempt);
+                // An attempt does not wait, and its errors stay in the vertex.
+                _ = self.unify(v, needs);
+            }
+        }
     }
 
     /// Returns the nodes that a vertex is in, each with the attribute that leads to the vertex.

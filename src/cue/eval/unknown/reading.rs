@@ -5,6 +5,7 @@
 //! is read: what it leaves open is not unknown to itself.
 
 use rustc_hash::FxHashSet;
+use smallvec::SmallVec;
 
 use super::notes::NodeNote;
 use super::{AddressId, Cause};
@@ -91,6 +92,7 @@ impl Evaluator {
     /// Returns the unknown of a value that is left open in a node which has not answered.
     fn open_attribute(&mut self, v: VId, own: Option<AddressId>) -> Option<ErrId> {
         let openness = self.openness(v);
+        let nodes = self.unanswered_nodes(v, own);
         let is_open = |node: &NodeNote| {
             let result = self.unknowns().addresses.result(node.address);
             // In a copy the default may be that of the reader, and the answer wins over it.
@@ -98,17 +100,15 @@ impl Evaluator {
                 || openness == Openness::Default && node.is_copy
                 || result != Label::NONE && result == node.attribute
         };
-        let node = self.unanswered_nodes(v, own).find(is_open)?;
+        let node = nodes.into_iter().find(is_open)?;
         Some(self.unknown_attribute(node, Label::NONE))
     }
 
-    fn unanswered_nodes(
-        &self,
-        v: VId,
-        own: Option<AddressId>,
-    ) -> impl Iterator<Item = NodeNote> + use<> {
-        let nodes = self.enclosing_nodes(v).into_iter();
-        nodes.filter(move |node| !node.is_answered && Some(node.address) != own)
+    /// Returns the nodes that a vertex is in and that have no answer yet.
+    fn unanswered_nodes(&mut self, v: VId, own: Option<AddressId>) -> SmallVec<[NodeNote; 2]> {
+        let mut nodes = self.enclosing_nodes(v);
+        nodes.retain(|node| Some(node.address) != own && self.waits_for_answer(*node));
+        nodes
     }
 
     /// Returns the unknown of the attribute that a note names, or of `field` if it names none.
@@ -146,7 +146,7 @@ impl Evaluator {
             .or_else(|| self.unknown_value(v, own))
             .or_else(|| {
                 let field = self.arc_raw(v, label).filter(|f| self.awaits_answer(*f))?;
-                let node = self.unanswered_nodes(v, own).next()?;
+                let node = *self.unanswered_nodes(v, own).first()?;
                 Some(self.unknown_attribute(node, self.vx(field).label))
             });
         self.seen_at(v, found)
@@ -176,7 +176,7 @@ impl Evaluator {
             }
         }
         to_come.any = self.join_unknowns(any);
-        if let Some(node) = self.unanswered_nodes(v, own).next() {
+        if let Some(node) = self.unanswered_nodes(v, own).first().copied() {
             for field in self.vx(v).arcs.clone() {
                 if self.awaits_answer(field) {
                     let label = self.vx(field).label;
@@ -273,8 +273,10 @@ impl Evaluator {
                 found.extend([notes.value, notes.check].iter().filter(|e| e.is_some()));
                 found.extend(self.pending_writes(target).map(|write| write.unknown));
                 let copies = notes.nodes.clone().into_iter();
-                for node in copies.filter(|node| node.is_copy && !node.is_answered) {
-                    found.push(self.unknown_attribute(node, Label::NONE));
+                for node in copies.filter(|node| node.is_copy) {
+                    if self.waits_for_answer(node) {
+                        found.push(self.unknown_attribute(node, Label::NONE));
+                    }
                 }
             }
             for unknown in &found[before..] {

@@ -186,10 +186,20 @@ impl Evaluator {
             match self.reads(f, index, args) {
                 Reads::Nothing => {}
                 Reads::Shape(depth) => self.unknown_shapes(v, depth, &mut unknowns)?,
-                Reads::Everything => unknowns.extend(self.unknown_data_inner(v, None)?),
+                Reads::Everything => {
+                    let unknown = self.unknown_data_inner(v, None)?;
+                    unknowns.extend(unknown.filter(|e| index == 0 || self.waits_for_input(*e)));
+                }
             }
         }
         Ok(self.join_unknowns(unknowns))
+    }
+
+    /// Returns true if an unknown waits for a node or a tag. Other clauses that are not decided are
+    /// usual in the comparators and schemas that builtins take after their data.
+    fn waits_for_input(&self, unknown: ErrId) -> bool {
+        let mut causes = self.causes(unknown).into_iter();
+        causes.any(|cause| !matches!(cause, Cause::Clause(_)))
     }
 
     fn reads(&self, f: &Func, index: usize, args: &[Val]) -> Reads {
