@@ -16,7 +16,8 @@ use std::collections::BTreeSet;
 /// readers still depend on it.
 #[derive(Default)]
 pub(crate) struct SeenReads {
-    /// For each node, output and provider that was found, the paths that it waited for.
+    /// For each node, output and provider that was found, the attributes that it read while it was
+    /// not known. A later discovery may not see them: an answer drops alternatives, for example.
     things: FxHashMap<Path, BTreeSet<Path>>,
     /// For each gap, the paths that it waited for; what is found there later depends on them.
     gaps: FxHashMap<Path, BTreeSet<Path>>,
@@ -28,14 +29,12 @@ impl SeenReads {
         self.gaps.entry(path.to_vec()).or_default().extend(reads);
     }
 
-    /// Adds what the thing at a path waits for now, and returns all that it ever waited for.
-    fn add_thing(&mut self, path: &[Label], reads: Vec<Path>) -> Vec<Path> {
-        let all = self.things.entry(path.to_vec()).or_insert_with(|| {
+    /// Returns the attributes that the thing at a path has read so far.
+    fn of_thing(&mut self, path: &[Label]) -> &mut BTreeSet<Path> {
+        self.things.entry(path.to_vec()).or_insert_with(|| {
             let around = (0..=path.len()).filter_map(|length| self.gaps.get(&path[..length]));
             around.flatten().cloned().collect()
-        });
-        all.extend(reads);
-        all.iter().cloned().collect()
+        })
     }
 }
 
@@ -64,9 +63,17 @@ impl Waits {
         let unknown = view.vertex(path).and_then(|v| view.ev.unknown_data(v, own));
         let mut attributes = self.unexplained(view, graph, unknown, hits);
         attributes.retain(|(node, _)| !through_gaps.contains(node) && graph.node(*node) != path);
-        let paths = attributes.into_iter().map(|at| path_of(graph, at));
-        let paths = view.seen_reads.add_thing(path, paths.collect());
-        paths.into_iter().map(Reference::reading).collect()
+        let direct = hits.iter().filter(|hit| !hit.by_provider);
+        let read = attributes_of(direct, graph).map(|at| path_of(graph, at));
+        let read: BTreeSet<Path> = read.collect();
+        let seen = view.seen_reads.of_thing(path);
+        seen.extend(attributes.into_iter().map(|at| path_of(graph, at)));
+        let beyond = seen.difference(&read).cloned().map(Reference::reading);
+        let beyond = beyond.collect();
+        if unknown.is_some() {
+            seen.extend(read);
+        }
+        beyond
     }
 
     /// Returns references for what an unknown waits for and some hits do not explain.
@@ -96,9 +103,7 @@ impl Waits {
         if left.is_empty() {
             return left;
         }
-        let nodes = hits.iter().filter(|hit| hit.node < graph.nodes());
-        let first_step = |hit: &Hit<Label>| hit.rest.first().copied().unwrap_or(Label::NONE);
-        let read: FxHashSet<Attribute> = nodes.map(|hit| (hit.node, first_step(hit))).collect();
+        let read: FxHashSet<Attribute> = attributes_of(hits.iter(), graph).collect();
         left.retain(|at| !read.contains(at) && !read.contains(&(at.0, Label::NONE)));
         // A hidden field is no attribute: its node does not wait for what it reads.
         for hit in read
@@ -116,6 +121,15 @@ impl Waits {
         }
         left
     }
+}
+
+/// Returns the attributes of nodes that hits lead to.
+fn attributes_of<'a>(
+    hits: impl Iterator<Item = &'a Hit<Label>>,
+    graph: &Graph<Label>,
+) -> impl Iterator<Item = Attribute> {
+    let nodes = hits.filter(|hit| hit.node < graph.nodes());
+    nodes.map(|hit| (hit.node, hit.rest.first().copied().unwrap_or(Label::NONE)))
 }
 
 /// Returns the unknown in what the configuration of a node says about one of its attributes.

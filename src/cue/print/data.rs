@@ -69,6 +69,12 @@ impl Reader<'_> {
     fn data(&mut self, v: Val) -> Result<Data, DataError> {
         let ev = self.ev;
         self.take(v, 1 + self.depth / PART_BYTES as usize)?;
+        if let Of::Vertex(x) = v.data
+            && let Some(unknown) = ev.noted_unknown(x)
+            && !ev.is_plain_scalar(ev.base(ev.deref(x)))
+        {
+            return Err(DataError::Error(unknown));
+        }
         deeper(|| {
             let plain = ev.plain_default(v);
             match (plain.data, v.data) {

@@ -7,6 +7,8 @@ pub use brief::write_brief;
 use crate::eval::context::Evaluator;
 use crate::eval::error::{Arg, ErrId, MsgId};
 use crate::eval::kind::Code;
+use crate::eval::label::Label;
+use crate::eval::unknown::Cause;
 use crate::eval::vertex::VId;
 use crate::syntax::error::SyntaxError;
 use crate::syntax::source::{Pos, Sources};
@@ -99,13 +101,36 @@ impl Evaluator {
         let mut out: Vec<Report> = bottom
             .messages
             .iter()
-            .map(|m| report(self, *m, bottom.code))
+            .map(|m| match self.cause_behind(e, *m) {
+                Some(cause) => self.cause_report(cause, *m),
+                None => report(self, *m, bottom.code),
+            })
             .collect();
         for report in out.iter_mut().filter(|r| r.path.is_empty()) {
             report.path = path.to_vec();
         }
         sort_reports(&mut out, &self.sources);
         out
+    }
+
+    /// Returns a report that names what an unknown value waits for.
+    fn cause_report(&self, cause: Cause, message: MsgId) -> Report {
+        let mut general = report(self, message, Code::Incomplete);
+        let path = match cause {
+            Cause::Attribute {
+                node, attribute, ..
+            } => {
+                let attribute = Some(attribute).filter(|label| *label != Label::NONE);
+                [self.address_path(node), Vec::from_iter(attribute)].concat()
+            }
+            Cause::Tag(address) => self.address_path(address),
+            Cause::Clause(clause) => {
+                let mut reports = clause.error.into_iter().flat_map(|e| self.reports(e));
+                return reports.next().unwrap_or(general);
+            }
+        };
+        general.path = self.path_texts(&path);
+        general
     }
 }
 

@@ -276,10 +276,13 @@ impl Printer<'_> {
         }
     }
 
+    /// Returns true if the default of a vertex is shown in its place. An answer that is still to
+    /// come may win over it.
+    fn takes_default_of(&self, v: Option<VId>) -> bool {
+        self.profile.take_defaults && v.is_none_or(|v| self.ev.noted_unknown(v).is_none())
+    }
+
     fn default_of(&mut self, v: Val) -> Val {
-        if !self.profile.take_defaults {
-            return v;
-        }
         let Data::Disj(d) = v.data else {
             return v;
         };
@@ -309,10 +312,11 @@ impl Printer<'_> {
 
     /// An evaluated value. `owner` is the vertex it is the value of, whose literal may be shown.
     pub(super) fn value(&mut self, v: Val, owner: Option<VId>) -> ExprId {
-        let v = self.default_of(v);
+        let take_defaults = self.takes_default_of(owner);
+        let v = if take_defaults { self.default_of(v) } else { v };
         match v.data {
             Data::Vertex(x) => {
-                let x = if self.profile.take_defaults {
+                let x = if self.takes_default_of(Some(x)) {
                     self.ev.default_vertex(x)
                 } else {
                     x
@@ -347,7 +351,7 @@ impl Printer<'_> {
             }
             Data::Disj(d) => {
                 let d = self.ev.disjunction(d).clone();
-                self.disjunction(&d)
+                self.disjunction(&d, take_defaults)
             }
             Data::Func(f) => {
                 let f = self.ev.func(f);
@@ -494,10 +498,10 @@ impl Printer<'_> {
         x
     }
 
-    fn disjunction(&mut self, d: &Disjunction) -> ExprId {
+    fn disjunction(&mut self, d: &Disjunction, take_defaults: bool) -> ExprId {
         let (count, defaults) = match d.defaults {
             0 => (d.values.len(), 0),
-            n if self.profile.take_defaults => (n, 0),
+            n if take_defaults => (n, 0),
             n => (d.values.len(), n),
         };
         let mut operands = Vec::with_capacity(count);

@@ -6,6 +6,7 @@
 //! [EXPR]` (definitions too), `json [EXPR]`. Errors are printed as the command line prints them.
 
 mod laws;
+mod whole;
 
 use crate::generate::generate;
 use crate::testing;

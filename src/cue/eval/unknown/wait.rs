@@ -91,6 +91,12 @@ impl Evaluator {
             .then(|| self.unknowns().waits.get(wait).first)
     }
 
+    /// Returns the first cause of an error if the message is the one that all unknowns share.
+    pub(crate) fn cause_behind(&self, e: ErrId, message: MsgId) -> Option<Cause> {
+        let cause = self.first_cause(e)?;
+        (message == self.unknowns().waits.message).then_some(cause)
+    }
+
     /// Returns everything that an unknown waits for; nothing for other errors.
     pub fn causes(&self, e: ErrId) -> Vec<Cause> {
         let mut causes = Vec::new();

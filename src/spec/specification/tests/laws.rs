@@ -32,7 +32,7 @@ fn places(spec: &Specification) -> (BTreeSet<Address>, Vec<Option<Address>>) {
     (nodes, open.collect())
 }
 
-fn covers(open: &[Option<Address>], address: &Address) -> bool {
+pub(super) fn covers(open: &[Option<Address>], address: &Address) -> bool {
     open.iter().any(|path| match path {
         Some(path) => address.steps().starts_with(&path.steps()),
         None => true,
