@@ -157,8 +157,8 @@ impl<'a> Extract<'a> {
     }
 
     /// Adds the attributes that a struct may still get, as open values. Returns why the struct is
-    /// open as a whole if it may get other fields, as the keys of a map: a key that is absent in the
-    /// end is not the same as one that is null.
+    /// open as a whole if it may get other fields, as the keys of a map: a key that is absent in
+    /// the end is not the same as one that is null.
     fn add_fields_to_come(&mut self, v: VId, top: bool, entries: &mut Vec<Entry>) -> Option<Open> {
         let FieldsToCome { named, any } = self.view.ev.fields_to_come(v, self.own);
         if let Some(unknown) = any {

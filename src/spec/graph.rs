@@ -463,13 +463,7 @@ impl<S: Step> Graph<S> {
             let mut references = Vec::new();
             let (next, by_provider) = match place {
                 Place::Container(at) => {
-                    let counts = |held: &Held| !shape || matches!(held, Held::Gap(_));
-                    let held = self.index.below(at).into_iter().filter(counts);
-                    hits.extend(held.map(|held| Hit {
-                        node: self.number(held),
-                        rest: Vec::new(),
-                        by_provider,
-                    }));
+                    hits.extend(self.hits_below(at, shape, by_provider));
                     for read in self.beside_nodes(&path, shape, source) {
                         if seen.insert(read.clone()) {
                             stack.push((read, by_provider));
@@ -505,6 +499,18 @@ impl<S: Step> Graph<S> {
         let hits: Arc<[Hit<S>]> = hits.into();
         self.plain.insert(read.clone(), Arc::clone(&hits));
         hits
+    }
+
+    /// Returns hits for the nodes and gaps in a container; only for the gaps if its shape is read.
+    fn hits_below(&self, container: usize, shape: bool, by_provider: bool) -> Vec<Hit<S>> {
+        let counts = |held: &Held| !shape || matches!(held, Held::Gap(_));
+        let held = self.index.below(container).into_iter().filter(counts);
+        let hit = |held| Hit {
+            node: self.number(held),
+            rest: Vec::new(),
+            by_provider,
+        };
+        held.map(hit).collect()
     }
 
     /// Returns what a container reads beside its nodes: what decides its fields and, unless only

@@ -501,7 +501,8 @@ impl Evaluator {
             arc.parent = n;
             arc.label = Label::index_of(i);
             if self.has_state(*a) || is_in_node {
-                // The element is still under evaluation or may get an answer: the copy stands for it.
+                // The element is still under evaluation or may get an answer: the copy stands for
+                // it.
                 arc.state = super::vertex::NId::NONE;
                 arc.arcs.clear();
                 arc.set_index(None);

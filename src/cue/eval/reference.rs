@@ -124,7 +124,8 @@ impl Evaluator {
         once(walk.out)
     }
 
-    /// Returns the paths of the structs of a package in which the conjuncts of a vertex are written.
+    /// Returns the paths of the structs of a package in which the conjuncts of a vertex are
+    /// written.
     pub fn written_in(&self, root: VId, v: VId) -> Vec<Vec<Label>> {
         let outer = |env: &EnvId| Some(self.envs[env.i()].up).filter(|up| up.is_some());
         let frames = self.vx(v).conjuncts.iter();

@@ -40,8 +40,8 @@ impl View {
         ev.expect_answers(self.package, rules);
     }
 
-    /// Puts the answer of a node at its path, in place of an earlier one. [`Filling::Unknown`] takes
-    /// the answer away. Returns true if that changes anything.
+    /// Puts the answer of a node at its path, in place of an earlier one. [`Filling::Unknown`]
+    /// takes the answer away. Returns true if that changes anything.
     pub(crate) fn answer(&mut self, path: &[Label], filling: Filling) -> bool {
         let earlier = self.answers.get(path).unwrap_or(&Filling::Unknown);
         if *earlier == filling {

@@ -1,8 +1,8 @@
 //! What a clause that is not decided could write.
 //!
-//! A comprehension, computed label, pattern or embedding that waits leaves a [`PendingWrite`] at its
-//! struct and at each field that it could write. A plain scalar stays as it is, because the clause
-//! can only agree with it. A default, the set of fields and an absent field become unknown.
+//! A comprehension, computed label, pattern or embedding that waits leaves a [`PendingWrite`] at
+//! its struct and at each field that it could write. A plain scalar stays as it is, because the
+//! clause can only agree with it. A default, the set of fields and an absent field become unknown.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -89,7 +89,8 @@ struct Written {
 }
 
 impl Evaluator {
-    /// Returns true if a computed label of a clause was taken to name a field that exists without it.
+    /// Returns true if a computed label of a clause was taken to name a field that exists without
+    /// it.
     pub fn may_name_existing_field(&self, part: Part) -> bool {
         let clauses = self.unknowns.as_ref().map(|unknowns| &unknowns.clauses);
         clauses.is_some_and(|clauses| clauses.overlapping.contains(&part))
@@ -156,7 +157,8 @@ impl Evaluator {
         self.add_write(v, write);
     }
 
-    /// Adds a write to a vertex, to the fields that it reaches, and to the vertices that copy these.
+    /// Adds a write to a vertex, to the fields that it reaches, and to the vertices that copy
+    /// these.
     fn add_write(&mut self, v: VId, write: PendingWrite) {
         self.vm(v).notes_mut().writes.push(write);
         let mut next = 0;
@@ -273,7 +275,8 @@ impl Evaluator {
             || writes.computed.is_some() && label.is_string()
     }
 
-    /// Returns the regular fields that a write could add to a struct, or `None` if it could add any.
+    /// Returns the regular fields that a write could add to a struct, or `None` if it could add
+    /// any.
     pub(super) fn added_fields(&self, v: VId, write: PendingWrite) -> Option<Vec<Label>> {
         let writes = self.unknowns().clauses.get(write.writes);
         let fields = writes

@@ -1,8 +1,8 @@
 //! When a read gives an unknown: of a value, of an absent field, of the set of fields, or of
 //! everything in a value.
 //!
-//! Each function returns an unknown or no error. The parameter `own` is the node whose configuration
-//! is read: what it leaves open is not unknown to itself.
+//! Each function returns an unknown or no error. The parameter `own` is the node whose
+//! configuration is read: what it leaves open is not unknown to itself.
 
 use rustc_hash::FxHashSet;
 use smallvec::SmallVec;

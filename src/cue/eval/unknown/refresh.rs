@@ -1,10 +1,10 @@
 //! Evaluating again what waited, once an answer is there.
 //!
-//! What is known never changes, so only a vertex that holds an unknown can be *outdated*. Nothing is
-//! done for it until somebody asks. Then it is reset and evaluated in place. If it met other outdated
-//! vertices on the way, these come first and it is tried again. A reset never happens in the middle
-//! of an evaluation, and each is followed by the evaluation of all that was reset. Where that does
-//! not help, the whole package is evaluated from the start.
+//! What is known never changes, so only a vertex that holds an unknown can be *outdated*. Nothing
+//! is done for it until somebody asks. Then it is reset and evaluated in place. If it met other
+//! outdated vertices on the way, these come first and it is tried again. A reset never happens in
+//! the middle of an evaluation, and each is followed by the evaluation of all that was reset. Where
+//! that does not help, the whole package is evaluated from the start.
 
 use rustc_hash::FxHashSet;
 
@@ -238,7 +238,8 @@ impl Evaluator {
         self.vx(v).arc == ArcType::Member && !self.is_data(v)
     }
 
-    /// Takes a vertex back to before its evaluation. Its old fields stay for those that point there.
+    /// Takes a vertex back to before its evaluation. Its old fields stay for those that point
+    /// there.
     fn reset(&mut self, v: VId) {
         self.free_state(v);
         self.unknowns_mut().clauses.by_label.remove(&v);
@@ -271,13 +272,13 @@ impl Evaluator {
     fn is_orphan(&self, mut v: VId) -> bool {
         loop {
             let original = self.original(v);
-            let is_alternative = |d| {
-                let mut values = self.disjunction(d).values.iter();
-                values.any(|value| value.data == Data::Vertex(v))
+            let alternatives = match self.vx(self.deref(original)).base.data {
+                Data::Disj(d) => &self.disjunction(d).values[..],
+                _ => &[],
             };
             let is_held = original == v
                 || self.deref_disjunct(original) == self.deref_disjunct(v)
-                || matches!(self.vx(self.deref(original)).base.data, Data::Disj(d) if is_alternative(d));
+                || alternatives.iter().any(|one| one.data == Data::Vertex(v));
             let Some(parent) = self.holding_parent(v) else {
                 return !is_held;
             };
@@ -349,7 +350,8 @@ impl Evaluator {
         }
     }
 
-    /// Remembers the vertex at which an unknown was found, if that is outdated. Returns the unknown.
+    /// Remembers the vertex at which an unknown was found, if that is outdated. Returns the
+    /// unknown.
     pub(super) fn seen_at(&mut self, v: VId, unknown: Option<ErrId>) -> Option<ErrId> {
         if unknown.is_some_and(|e| self.is_outdated(e)) {
             self.unknowns_mut().refresh.outdated.push(v);

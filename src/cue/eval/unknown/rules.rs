@@ -19,7 +19,8 @@ use crate::eval::vertex::{CloseInfo, EnvId, Status, VId};
 enum Reads {
     /// Only that it is there.
     Nothing,
-    /// Its fields or elements, and those of the lists in it down to this depth, but not their values.
+    /// Its fields or elements, and those of the lists in it down to this depth, but not their
+    /// values.
     Shape(u64),
     /// All of it.
     Everything,
@@ -141,7 +142,8 @@ impl Evaluator {
         self.join_unknowns(unknowns)
     }
 
-    /// Returns true if two alternatives that are equal now hold an unknown that could set them apart.
+    /// Returns true if two alternatives that are equal now hold an unknown that could set them
+    /// apart.
     pub(crate) fn may_differ_later(&mut self, a: VId, b: VId) -> bool {
         let expects = self.expects_answers();
         let mut holds_unknown = |v: VId| !self.unknown_constraints(v).is_empty();

@@ -33,7 +33,7 @@ const FORMS: &[Form] = {
         Form(Text, r#"_@: {"1": "one", "2": <t>}"#, r#"[*_@["\(<n>)"] | "many"][0]"#),
         Form(Text, "@: *{size: <3, tier: \"s\"} | {size: >=3, tier: <t>}\n@: size: <n>", "@.tier"),
         // Modules and functions.
-        Form(Text, "#@: {name: string | *\"x\", tag: \"t-\\(name)\"}\n@: #@ & {name: <t>}", "@.tag"),
+        Form(Text, "#@: {n: string | *\"x\", tag: \"t-\\(n)\"}\n@: #@ & {n: <t>}", "@.tag"),
         Form(Number, "#@: {n: int | *0, _twice: n * 2}", "(#@ & {n: <n>})._twice"),
         Form(Text, "#@: {p: string, pet: PET & {prefix: p}, id: pet.id}\n@: #@ & {p: <t>}", "@.id"),
         Form(Text, "_@: {prefix: <t>}\n@: PET & _@", "@.id"),
@@ -66,11 +66,12 @@ const FORMS: &[Form] = {
         Form(Text, "@: [if <f> {PET & {prefix: <t>}}, PET & {prefix: <u>}][0]", "@.id"),
         // Resources that answers bring or take away.
         Form(Nothing, "if <f> {@: PET & {prefix: <t>}}", ""),
-        Form(Nothing, "#@: {on: bool | *false, if on {pet: PET & {prefix: <t>}}}\n@: #@ & {on: <f>}", ""),
+        Form(Nothing, "#@: {a: bool | *false, if a {p: PET & {prefix: <t>}}}\n@: #@ & {a: <f>}", ""),
         Form(Nothing, "@: *{on: true, pet: PET & {prefix: <t>}} | {on: false}\n@: on: <f>", ""),
         Form(Nothing, "@: [for x in <l> {PET & {prefix: x}}]", ""),
         Form(Flag, "@: {if <f> {pet: PET & {prefix: <t>}}}", "(@.pet != _|_)"),
-        Form(Texts, "@: {for x in <l> {(x): PET & {prefix: x}}}", "list.SortStrings([for p in @ {p.id}])"),
+        Form(Texts, "@: {for x in <l> {(x): PET & {prefix: x}}}",
+            "list.SortStrings([for p in @ {p.id}])"),
     ]
 };
 
