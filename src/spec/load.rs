@@ -59,6 +59,7 @@ impl Specification {
         one_package(&heads)?;
         let (package, set) = loaded?;
         let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+        view.expect_answers();
         view.unfinished = options.unfinished;
         shadowed(&view.ev, &set, view.directory()).into_result()?;
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);

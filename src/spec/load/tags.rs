@@ -57,7 +57,7 @@ fn reports(view: &mut View, path: &Path) -> Vec<Report> {
         Ok(v) => view.ev.validate(v, Config::default()),
         Err(error) => error,
     };
-    if error == ErrId::default() {
+    if error == ErrId::default() || view.ev.is_unknown(error) {
         return Vec::new();
     }
     view.ev.reports(error)

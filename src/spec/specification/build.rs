@@ -28,11 +28,10 @@ impl Specification {
     /// A dependency cycle before anything else, as an evaluation cannot name it; then what the
     /// evaluation says; then what discovery says.
     pub(crate) fn of_package(
-        mut view: View,
+        view: View,
         fingerprint: Fingerprint,
         environment: Environment,
     ) -> Result<Self, SpecErrors> {
-        view.expect_answers();
         Self::find(view, fingerprint, environment, Answers::default())
     }
 

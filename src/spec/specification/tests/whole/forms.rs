@@ -66,7 +66,8 @@ const FORMS: &[Form] = {
         Form(Text, "@: [if <f> {PET & {prefix: <t>}}, PET & {prefix: <u>}][0]", "@.id"),
         // Resources that answers bring or take away.
         Form(Nothing, "if <f> {@: PET & {prefix: <t>}}", ""),
-        Form(Nothing, "#@: {a: bool | *false, if a {p: PET & {prefix: <t>}}}\n@: #@ & {a: <f>}", ""),
+        Form(Nothing, "#@: {a: bool | *false, if a {p: PET & {prefix: <t>}}}\n@: #@ & {a: <f>}",
+            ""),
         Form(Nothing, "@: *{on: true, pet: PET & {prefix: <t>}} | {on: false}\n@: on: <f>", ""),
         Form(Nothing, "@: [for x in <l> {PET & {prefix: x}}]", ""),
         Form(Flag, "@: {if <f> {pet: PET & {prefix: <t>}}}", "(@.pet != _|_)"),
