@@ -1,8 +1,7 @@
 //! Finds the nodes of the specification again between the rounds of a plan.
 
-use super::Desk;
+use super::{Desk, Passing};
 use crate::estate::Estate;
-use crate::estate::transients::Reader;
 use crate::known::Known;
 use crate::run::RunError;
 use std::sync::Arc;
@@ -18,14 +17,15 @@ impl Desk {
     /// Writes in the values of the `planned` nodes, which include all their dependencies, and finds
     /// the nodes again.
     pub(crate) fn discover(&mut self, planned: &[bool]) -> Result<Discovered, RunError> {
-        self.forget_transients();
-        let mut places = self.estate.sorted.clone();
-        places.retain(|place| planned[*place]);
-        for place in places.iter().copied() {
-            // The result of a call is gone now, so the object has to give what was made of it.
-            self.books[place].filled &= self.estate.transients.of(Reader::Node(place)).is_empty();
-        }
+        let places: Vec<usize> = (0..planned.len()).filter(|at| planned[*at]).collect();
         self.fill(&places)?;
+        // The results of calls stay in the specification: planned nodes are made of them.
+        for (passing, transient) in self.passing.iter_mut().zip(&self.estate.transients.list) {
+            if transient.is_call() {
+                *passing = Passing::Asleep;
+            }
+        }
+        self.forget_transients();
         let found = self.spec.discover_again();
         self.discreet(found)?;
         let (before, books) = (Arc::clone(&self.estate), self.books.clone());
