@@ -1,5 +1,7 @@
 //! From an evaluated package to a specification: discovery, settings, edges.
 
+mod handed_on;
+
 use super::check;
 use super::edges::Edges;
 use super::environment::{Answers, Environment, nameless};
@@ -62,7 +64,8 @@ impl Specification {
         required(&view, &found)?;
         nameless(&mut view, &found)?;
         let providers = providers(&mut view, &found)?;
-        let nodes = nodes(&mut view, &found, &mut graph, &providers)?;
+        let instances = handed_on::instances(&mut view, &found, &graph, &providers);
+        let nodes = nodes(&mut view, &found, &mut graph, &instances)?;
         let outputs = outputs(&mut view, &found, &edges)?;
         let provider_dependencies = edges
             .providers
@@ -70,7 +73,7 @@ impl Specification {
             .map(|to| edges.sorted(to.iter().copied()))
             .collect();
         let open = edges.open(&view);
-        let transients = transient::declared(&mut view, &found, (&graph, &edges), &providers)?;
+        let transients = transient::declared(&mut view, &found, (&graph, &edges), &instances)?;
 
         let paths = |kind: &dyn Fn(Kind) -> bool| -> Vec<Path> {
             let found = found.iter().filter(|f| kind(f.kind));

@@ -1,12 +1,14 @@
 //! How many plugin processes a run starts, and which provider instance a resource belongs to.
 
-use super::fresh;
+use super::{fresh, has};
 use crate::estate::Estate;
 use crate::world::{terminal, text};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
+
+const MODULE: &str = "#Site: {$on: test.#Provider, it: $on.#Resource.test_thing & {name: \"it\"}}";
 
 /// Counts the processes that were called since the last count.
 fn processes(estate: &Estate) -> usize {
@@ -64,4 +66,35 @@ fn providers_are_configured_again_after_the_question() {
     near.write_all(b"yes\n").unwrap();
     assert!(apply.wait().unwrap().success());
     assert_eq!(estate.asked("configure").len(), 2);
+}
+
+#[test]
+fn a_provider_that_is_handed_to_a_module_is_the_same_instance() {
+    let waits = "base: T; $far: test.#Provider & {endpoint: base.id}";
+    let cases = [
+        ("s: #Site & {$on: $test}", "test"),
+        ("for n in [\"s\"] {(n): #Site & {$on: $test}}", "test"),
+        ("s: #Site & {$on: outer.$p}; outer: $p: $test", "test"),
+        (
+            "s: #Site & {$on: $test & {$version?: string, endpoint: string}}",
+            "test",
+        ),
+        ("s: #Site & {$on: $far}", "far"),
+        ("s: #Site & {$on: $far & {token: \"own\"}}", "s.$on"),
+        ("s: #Site & {$on: $open & {endpoint: base.id}}", "s.$on"),
+    ];
+    for (site, key) in cases {
+        let rest = format!("{MODULE}; {waits}; $open: test.#Provider & {{endpoint: string}}");
+        let estate = fresh(&format!("{rest}; {site}"));
+        estate.apply();
+        assert_eq!(
+            estate.record("s.it").unwrap()["provider_key"],
+            key,
+            "{site}"
+        );
+        if key != "s.$on" {
+            super::edit(&estate, &rest);
+            has(&estate.plan(), "0 to change, 1 to destroy");
+        }
+    }
 }
