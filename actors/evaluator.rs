@@ -101,6 +101,11 @@ pub(crate) struct ConfigureForRecorded(pub(crate) String);
 #[rtype(result = "BTreeMap<String, Result<OutputValue, SpecErrors>>")]
 pub(crate) struct EvaluateOutputs(pub(crate) BTreeMap<String, OutputValue>);
 
+/// Checks an object of the node at a place, or its record, against the constraints in its text.
+#[derive(Message)]
+#[rtype(result = "Result<(), SpecErrors>")]
+pub(crate) struct CheckAnswer(pub(crate) usize, pub(crate) Option<Arc<Data>>);
+
 /// Checks that no label in these addresses is made from a sensitive value.
 #[derive(Message)]
 #[rtype(result = "Result<(), SpecErrors>")]
@@ -272,6 +277,14 @@ impl Handler<EvaluateOutputs> for Evaluator {
 
     fn handle(&mut self, asked: EvaluateOutputs, _: &mut Self::Context) -> Self::Result {
         MessageResult(self.desk().outputs(&asked.0))
+    }
+}
+
+impl Handler<CheckAnswer> for Evaluator {
+    type Result = Result<(), SpecErrors>;
+
+    fn handle(&mut self, asked: CheckAnswer, _: &mut Self::Context) -> Self::Result {
+        self.desk().check_answer(asked.0, asked.1)
     }
 }
 

@@ -128,6 +128,11 @@ pub trait Specified: Send + 'static {
     /// Constraints of the specification that the values do not meet.
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors>;
 
+    /// Returns true if a node constrains a value that it leaves to the provider.
+    fn has_open_constraints(&mut self, _address: &Address) -> bool {
+        false
+    }
+
     /// Tells the schema of a node, so that what is sensitive is known.
     fn know(&mut self, _address: &Address, _schema: &Schema) {}
 
@@ -316,6 +321,11 @@ impl Specified for Remembered {
 
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors> {
         self.specification()?.fill(address, schema, data)
+    }
+
+    fn has_open_constraints(&mut self, address: &Address) -> bool {
+        self.specification()
+            .is_ok_and(|spec| spec.has_open_constraints(address))
     }
 
     fn know(&mut self, address: &Address, schema: &Schema) {

@@ -1,5 +1,6 @@
 //! The specification with the values that its nodes have in a run.
 
+mod constraints;
 mod judge;
 mod memory;
 mod opinion;
@@ -160,6 +161,8 @@ struct Book {
     as_recorded: bool,
     /// An ignored part of its configuration waits for an apply, and so do those who read it.
     waits: bool,
+    /// Its configuration constrains a value that it leaves to the provider.
+    has_open_constraints: bool,
     /// The value stands in the specification.
     filled: bool,
 
@@ -407,6 +410,7 @@ impl Desk {
         let config = self.spec.desired(&node.decl.address, &node.typed.schema);
         let config = self.discreet(config)?;
         self.note_config(place, &config)?;
+        self.books[place].has_open_constraints = self.spec.has_open_constraints(&node.decl.address);
         Ok(pravo_plan::normal::canonical(
             &node.typed.schema.block,
             config,

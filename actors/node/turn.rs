@@ -5,7 +5,7 @@ use super::plan::{self, Aim, PlanWork, Planned, Ticket};
 use crate::estate::Estate;
 use crate::estate::transients::Reader;
 use crate::evaluator::desk::{Settled, Verdict};
-use crate::evaluator::{Enter, Judge, Settle};
+use crate::evaluator::{CheckAnswer, Enter, Judge, Settle};
 use crate::run::RunError;
 use crate::world::World;
 use pravo_plan::wave::Outcome;
@@ -61,7 +61,8 @@ pub(crate) async fn run(world: &World, duty: Duty) -> Report {
     let finding = match judge(world, place).await {
         Ok(Verdict::Reach(task)) => {
             let work = ticket.work(world, Aim::Declared(task));
-            Finding::Asked(Box::new(plan::run(world, work).await))
+            let finding = Finding::Asked(Box::new(plan::run(world, work).await));
+            check_answer(world, place, finding).await
         }
         Ok(verdict) => Finding::Judged(verdict),
         Err(error) => Finding::Failed(error),
@@ -87,6 +88,22 @@ pub(crate) async fn run(world: &World, duty: Duty) -> Report {
         Ok(outcome) => Report { finding, outcome },
         Err(error) => Report::failed(error),
     }
+}
+
+/// Fails a node whose provider picked a value that its constraints do not allow.
+async fn check_answer(world: &World, place: usize, mut finding: Finding) -> Finding {
+    let object = match finding.settled() {
+        Settled::Planned { object, .. } => Some(object),
+        Settled::Same => None,
+        Settled::Failed | Settled::Held => return finding,
+    };
+    let checked = world.evaluate(CheckAnswer(place, object)).await;
+    if let Err(error) = checked.and_then(|checked| checked.map_err(RunError::from))
+        && let Finding::Asked(report) = &mut finding
+    {
+        report.result = Err(error);
+    }
+    finding
 }
 
 /// The message for the nodes below, where no comparison with the record could change who is

@@ -48,6 +48,10 @@ pub(crate) struct Entry {
     pub label: String,
     /// What it says; nothing when the field is required and missing.
     pub body: Option<Body>,
+    /// True if the value is open and the user's own constraint does not allow null.
+    pub rejects_null: bool,
+    /// True if the value is open although the field is marked with `!`.
+    pub is_required: bool,
     /// Where it says so.
     pub position: Option<Position>,
 }

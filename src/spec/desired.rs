@@ -20,6 +20,8 @@ pub(crate) struct Subject<'a> {
     /// Whether it is a copy of another node: then it may hold what the provider computed for that
     /// one, and the provider itself refuses it.
     pub copy: bool,
+    /// True if a provider plans or reads it, and so may pick the values that it leaves open.
+    pub has_answer: bool,
 }
 
 /// Converts a body under the schema of its type: every attribute and block, absent ones as null or
@@ -38,6 +40,7 @@ pub(crate) fn convert(
         path: Path::new(subject.name),
         missing: Vec::new(),
         errors: SpecErrors::default(),
+        is_in_dynamic: false,
     };
     let own: Vec<&Entry> = body
         .entries()
@@ -67,6 +70,8 @@ struct Conversion<'a> {
     path: Path,
     missing: Vec<String>,
     errors: SpecErrors,
+    /// True inside a value of any type, whose parts have no schema.
+    is_in_dynamic: bool,
 }
 
 impl Conversion<'_> {
@@ -152,11 +157,16 @@ impl Conversion<'_> {
                 }
             },
         };
-        if attribute.required && data.is_null() && self.errors.0.len() == errors {
+        let only_provider = attribute.is_only_computed();
+        let is_marked = entry.is_some_and(|e| e.is_required || e.body.is_none()) && !only_provider;
+        if (attribute.required || is_marked) && data.is_null() && self.errors.0.len() == errors {
             let line = missing_line(&self.path.to_string(), self.subject.position);
             self.missing.push(line);
+        } else if entry.is_some_and(|entry| entry.rejects_null)
+            && (attribute.write_only || !self.subject.has_answer)
+        {
+            self.not_concrete("this attribute", position);
         }
-        let only_provider = attribute.computed && !attribute.optional && !attribute.required;
         if only_provider && !data.is_null() && !self.subject.copy {
             self.fail("only the provider sets this attribute; remove it", position);
         }
@@ -240,6 +250,9 @@ impl Conversion<'_> {
     fn value(&mut self, kind: &Type, body: &Body, position: Option<&Position>) -> Data {
         match (kind, body) {
             (_, Body::Null) => Data::Null,
+            (_, Body::Open(Open::Nothing)) if self.is_in_dynamic => {
+                self.not_concrete("a part of a dynamic value", position)
+            }
             (_, Body::Open(open)) => self.open(open),
             (Type::Bool, Body::Bool(value)) => Data::Bool(*value),
             (Type::Number, Body::Number(value)) => Data::Number(value.clone()),
@@ -290,10 +303,12 @@ impl Conversion<'_> {
 
     fn dynamic(&mut self, body: &Body, position: Option<&Position>) -> Data {
         match dynamic::infer(body) {
-            Ok(kind) => Data::Dynamic(
-                Box::new(kind.clone()),
-                Box::new(self.value(&kind, body, position)),
-            ),
+            Ok(kind) => {
+                let outer = std::mem::replace(&mut self.is_in_dynamic, true);
+                let value = self.value(&kind, body, position);
+                self.is_in_dynamic = outer;
+                Data::Dynamic(Box::new(kind), Box::new(value))
+            }
             Err(found) => {
                 self.fail(
                     &format!("want a value a provider takes, found {found}"),
@@ -312,7 +327,12 @@ impl Conversion<'_> {
         let mut data = Vec::with_capacity(items.len());
         for (index, item) in items.iter().enumerate() {
             let mark = self.path.index(index);
-            data.push(convert(self, item));
+            data.push(match item.body {
+                Body::Open(Open::Nothing) => {
+                    self.not_concrete("an element of a list", item.position.as_ref())
+                }
+                _ => convert(self, item),
+            });
             self.path.cut(mark);
         }
         data
@@ -327,11 +347,23 @@ impl Conversion<'_> {
         for entry in entries {
             if let Some(body) = &entry.body {
                 let mark = self.path.key(&entry.label);
-                data.push((&entry.label, convert(self, body, entry.position.as_ref())));
+                let position = entry.position.as_ref();
+                let value = match body {
+                    Body::Open(Open::Nothing) => self.not_concrete("an entry of a map", position),
+                    body => convert(self, body, position),
+                };
+                data.push((&entry.label, value));
                 self.path.cut(mark);
             }
         }
         Entries::from_iter(data)
+    }
+
+    /// Reports an open value in a place where no provider fills one in.
+    fn not_concrete(&mut self, place: &str, position: Option<&Position>) -> Data {
+        let what = format!("value is not concrete, and no provider picks one for {place}; set it");
+        self.fail(&what, position.or(self.subject.position));
+        Data::Null
     }
 
     fn open(&mut self, open: &Open) -> Data {

@@ -2,6 +2,7 @@
 
 use crate::SpecErrors;
 use crate::body::{Body, Entry, Item, Open};
+use crate::fill::STATE;
 use crate::graph::{Graph, Hit, Reference, References};
 use crate::reason::{Reasons, errors};
 use crate::view::{Path, Shape, View};
@@ -141,10 +142,14 @@ impl<'a> Extract<'a> {
                 _ => None,
             };
             path.pop();
+            let position = self.view.position(arc);
+            let is_left_open = position.is_some() && body == Some(Body::Open(Open::Nothing));
             entries.push(Entry {
                 label: self.view.label(label),
+                rejects_null: is_left_open && self.view.rejects_null(arc),
+                is_required: is_left_open && self.view.is_marked_required(arc),
                 body,
-                position: self.view.position(arc),
+                position,
             });
         }
         let Some(open) = self.add_fields_to_come(v, top, &mut entries) else {
@@ -185,6 +190,8 @@ impl<'a> Extract<'a> {
                 None => entries.push(Entry {
                     label: name,
                     body,
+                    rejects_null: false,
+                    is_required: false,
                     position: None,
                 }),
             }
@@ -292,13 +299,23 @@ impl<'a> Extract<'a> {
         let others: Vec<_> = hits.iter().filter(|h| Some(h.node) != this).collect();
         if let Some(first) = others.first() {
             // All that it reads is known: what is left open is null there.
-            return match direct {
-                true => Open::Null,
-                false => Open::Depends {
+            let state = self.view.ev.string_label(STATE);
+            // `$state` has every null, so what is missing there does not exist.
+            if others.iter().all(|hit| hit.rest.first() == Some(&state))
+                && let Some(errors) = self.view.incomplete(v)
+            {
+                return Open::Fails(errors);
+            }
+            if direct {
+                return Open::Null;
+            }
+            return self
+                .reasons()
+                .of_null(path, &others)
+                .unwrap_or_else(|| Open::Depends {
                     on: self.name(first),
                     tag: false,
-                },
-            };
+                });
         }
         // A value that names itself says nothing; one that waits for another part of its own node
         // waits for ever.

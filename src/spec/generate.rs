@@ -23,12 +23,17 @@ pub use names::{import_path, package_name, source_of_import};
 pub(crate) use package::member_of;
 pub use package::{is_part, parameter_name};
 pub use partial::read_schema_of;
+pub(crate) use types::is_flat;
 
 /// The import path of the package with pravo's own definitions.
 pub const PRAVO_IMPORT: &str = "pravo.dev/pravo";
 
 /// The text of the package with pravo's own definitions, [`PRAVO_IMPORT`].
 pub const PRAVO_TEXT: &str = include_str!("generate/pravo.cue");
+
+/// The flag on `$type` which says that nested attributes of flat types allow null. Packages
+/// that were generated without it are still in use.
+pub(crate) const NULLABLE: &str = "nullable";
 
 /// Where generated packages lie, relative to a root.
 const FOLDER: &str = "cue.mod/gen";

@@ -57,6 +57,12 @@ pub(crate) trait References<S> {
     /// `skipped` steps lead to does not count.
     fn inherited(&mut self, path: &[S], skipped: usize) -> Vec<Reference<S>>;
 
+    /// Returns the references in the arguments of the calls that gave a part of a struct or list,
+    /// as `text` is for `decoded.token` with `decoded: json.Unmarshal(text)`.
+    fn computed_from(&mut self, _path: &[S]) -> Vec<Reference<S>> {
+        Vec::new()
+    }
+
     /// Whether a step names a hidden field or a definition.
     fn hides(&self, step: &S) -> bool;
 
@@ -119,6 +125,7 @@ struct Flowing<'a, S>(&'a mut dyn References<S>);
 impl<S> References<S> for Flowing<'_, S> {
     fn references(&mut self, path: &[S]) -> Vec<Reference<S>> {
         let mut found = self.0.references(path);
+        found.extend(self.0.computed_from(path));
         found.retain(|reference| !reference.shape);
         found
     }
@@ -232,7 +239,7 @@ impl<S: Step> Graph<S> {
 
     /// What values flow to a path from, sorted.
     pub(crate) fn sources(&mut self, path: &[S], source: &mut dyn References<S>) -> Vec<Hit<S>> {
-        let references = source.references(path);
+        let references = Flowing(source).references(path);
         self.sources_of(references, source)
     }
 

@@ -3,7 +3,8 @@
 use crate::SpecErrors;
 use crate::body::Open;
 use crate::discover::Gap;
-use crate::graph::{Graph, Reference, References};
+use crate::fill::STATE;
+use crate::graph::{Graph, Hit, Reference, References};
 use crate::view::{Shape, View};
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::kind::ArcType;
@@ -36,8 +37,50 @@ impl Reasons<'_> {
 
     /// Returns why something with these references failed with an error that no answer removes.
     fn of_error(&mut self, error: ErrId, references: Vec<Reference<Label>>) -> Open {
-        let plain = self.plain(references);
-        plain.unwrap_or_else(|| Open::Fails(self.view.errors(error)))
+        self.plain(references.clone()).unwrap_or_else(|| {
+            let mut errors = self.view.errors(error);
+            let (hits, _) = self.graph.lead(references, self.view);
+            let hint = hits.iter().find_map(|hit| self.null_hint(hit));
+            if let (Some(hint), Some(last)) = (hint, errors.0.last_mut()) {
+                last.detail = format!("{}\n{hint}", last.detail);
+            }
+            Open::Fails(errors)
+        })
+    }
+
+    /// Returns the error for a value that is computed from a collection which is null in an answer.
+    pub(crate) fn of_null(&mut self, path: &[Label], hits: &[&Hit<Label>]) -> Option<Open> {
+        let hint = hits.iter().find_map(|hit| self.null_hint(hit))?;
+        let position = self.view.vertex(path).and_then(|v| self.view.position(v));
+        let text = format!("{}: {hint}", self.view.text(path));
+        Some(Open::Fails(SpecErrors::at(text, position.as_ref())))
+    }
+
+    /// Says how to read an attribute that has no value although its node has answered.
+    fn null_hint(&mut self, hit: &Hit<Label>) -> Option<String> {
+        let node = self.graph.node(hit.node).to_vec();
+        let state = self.view.ev.string_label(STATE);
+        let has_state = self.view.vertex(&[&node[..], &[state]].concat()).is_some();
+        if !has_state || !self.view.is_answered(&node) || hit.rest.first() == Some(&state) {
+            return None;
+        }
+        let is_unset = |length: &usize| {
+            let field = self
+                .view
+                .vertex(&[&node[..], &hit.rest[..*length]].concat());
+            field.is_some_and(|v| {
+                self.view.ev.arc_type(v) != ArcType::Member || self.view.shape(v) == Shape::Open
+            })
+        };
+        let attribute = &hit.rest[..(1..=hit.rest.len()).find(is_unset)?];
+        if !attribute.iter().all(|label| label.is_regular()) {
+            return None;
+        }
+        let (node, attribute) = (self.view.text(&node), self.view.text(attribute));
+        Some(format!(
+            "{node}.{attribute} is not set; test it with \"!= _|_\", or read the provider's value, \
+             which may be null, as {node}.{STATE}.{attribute}"
+        ))
     }
 
     /// Returns why it is not decided what stands in a gap.

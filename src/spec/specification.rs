@@ -110,6 +110,8 @@ struct Links {
     dependencies: Vec<Address>,
     /// It is built from another node, so it may hold what the provider computed for that one.
     copy: bool,
+    /// Its configuration constrains a value that it leaves to the provider.
+    has_open_constraints: bool,
 }
 
 impl Specification {

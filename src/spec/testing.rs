@@ -27,8 +27,8 @@ pub(crate) fn archive(name: &str) -> Vec<(String, String)> {
     Archive::read(folder().join(name)).sections
 }
 
-/// A body from JSON. Not concrete: `<node>`, `<nothing>`, `<null>`, `<depends X>`,
-/// `<depends X by tag>`; a required field that is missing: `<missing>`.
+/// A body from JSON. Not concrete: `<node>`, `<nothing>`, `<constrained>`, `<null>`,
+/// `<depends X>`, `<depends X by tag>`; a required field that is missing: `<missing>`.
 pub(crate) fn body(value: &Value) -> Body {
     match value {
         Value::Null => Body::Null,
@@ -50,6 +50,8 @@ pub(crate) fn body(value: &Value) -> Body {
                 .map(|(label, value)| Entry {
                     label: label.clone(),
                     body: (value != "<missing>").then(|| body(value)),
+                    rejects_null: value == "<constrained>",
+                    is_required: false,
                     position: None,
                 })
                 .collect(),
@@ -61,7 +63,7 @@ fn open(text: &str) -> Option<Open> {
     let mark = text.strip_prefix('<')?.strip_suffix('>')?;
     Some(match mark {
         "node" => Open::Node,
-        "nothing" => Open::Nothing,
+        "nothing" | "constrained" => Open::Nothing,
         "null" => Open::Null,
         other => {
             let on = other.strip_prefix("depends ")?;

@@ -3,12 +3,13 @@
 mod advice;
 mod answers;
 mod causes;
+mod declarations;
 mod references;
 
 pub(crate) use advice::meant;
 pub(crate) use causes::evaluating;
 
-use crate::fill::Filling;
+use crate::fill::{Ambiguous, Filling};
 use crate::waits::SeenReads;
 use crate::{Position, SpecErrors};
 use advice::explained;
@@ -61,8 +62,14 @@ pub(crate) struct View {
     pub(crate) unfinished: bool,
     /// The answers that stand in the package, by the path of their node.
     answers: FxHashMap<Path, Filling>,
+    /// For nodes that have any, the parts of their answers that can't be read.
+    pub(crate) ambiguous: FxHashMap<Path, Vec<Ambiguous>>,
+    /// True if answers include `$state`, because some text may read it.
+    pub(crate) keeps_states: bool,
     /// For structs that were asked about, what they are built from.
     built_from: FxHashMap<Path, references::BuiltFrom>,
+    /// For structs that were asked about, the references in the calls that they are built from.
+    arguments: FxHashMap<Path, Vec<crate::graph::Reference<Label>>>,
     /// What nodes, outputs and providers were seen to wait for that no reference shows.
     pub(crate) seen_reads: SeenReads,
 }
@@ -97,7 +104,10 @@ impl View {
             files: RefCell::default(),
             unfinished: false,
             answers: FxHashMap::default(),
+            ambiguous: FxHashMap::default(),
+            keeps_states: false,
             built_from: FxHashMap::default(),
+            arguments: FxHashMap::default(),
             seen_reads: SeenReads::default(),
         }
     }

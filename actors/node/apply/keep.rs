@@ -4,7 +4,7 @@ use super::{Run, Stopped};
 use crate::estate::Declared;
 use crate::estate::transients::Reader;
 use crate::evaluator::desk::ProviderNow;
-use crate::evaluator::{Configure, Desire, EvaluateTriggers, Keep};
+use crate::evaluator::{CheckAnswer, Configure, Desire, EvaluateTriggers, Keep};
 use crate::node::ask::{Asked, Object, identity_of};
 use crate::node::plan::{about, not_ready, shown_id};
 use crate::node::record::{Succession, Writer};
@@ -231,9 +231,15 @@ impl Run<'_> {
 
     /// Gives the evaluator the values, so that dependents can read them.
     pub(super) async fn publish(&self, object: &Data) -> Result<(), Stopped> {
+        let object = Arc::new(object.clone());
+        if let Some(place) = self.world.estate.place(self.address) {
+            let check = CheckAnswer(place, Some(Arc::clone(&object)));
+            let checked = self.world.evaluate(check).await.map_err(Stopped::Whole)?;
+            checked.map_err(|errors| self.wrong(errors))?;
+        }
         let keep = Keep {
             address: self.address.clone(),
-            object: Arc::new(object.clone()),
+            object,
         };
         self.world.evaluate(keep).await.map_err(Stopped::Whole)
     }

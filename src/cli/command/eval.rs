@@ -14,11 +14,14 @@ use std::sync::Arc;
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Eval) -> Result<Code, Failure> {
     // An expression can refer to types that the specification does not.
-    let specification = if arguments.all || !arguments.expressions.is_empty() {
+    let mut specification = if arguments.all || !arguments.expressions.is_empty() {
         Specification::load_whole(&context.load_options())?
     } else {
         Specification::load(&context.load_options())?
     };
+    if !arguments.expressions.is_empty() {
+        specification.keep_states();
+    }
     let state = context.open(&specification.settings().state)?;
     let showing = Showing {
         all: arguments.all,

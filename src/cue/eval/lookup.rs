@@ -174,6 +174,9 @@ impl Evaluator {
                 return Ok(result);
             }
             ArcType::Optional => {
+                if let Some(state) = self.state_field(v, label) {
+                    return Ok(state);
+                }
                 self.arc_error(
                     v,
                     pos,

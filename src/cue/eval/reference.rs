@@ -74,6 +74,21 @@ impl Evaluator {
         self.walk_references(guards, root, path, (Extent::Own, false))
     }
 
+    /// Returns what the arguments of the calls refer to whose results the struct or list at a path
+    /// is built from. The parts of such a result have no references of their own.
+    pub fn argument_references(
+        &mut self,
+        guards: &Guards,
+        root: VId,
+        path: &[Label],
+    ) -> Vec<Reference> {
+        let v = self.nearest(root, path);
+        let mut walk = walk::Walk::new(root, guards);
+        walk.by_round = true;
+        walk.arguments(self, v);
+        once(walk.out)
+    }
+
     /// What the label of the value at a path is computed from; nothing where it is written out.
     pub fn label_references(
         &mut self,

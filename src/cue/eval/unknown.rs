@@ -13,6 +13,7 @@
 //! | `clauses` | what a clause that is not decided could write |
 //! | `reading` | when a read gives an unknown |
 //! | `rules` | how references, alternatives and builtins treat an unknown |
+//! | `state` | the parts of an answer that the type of a node does not hold |
 //! | `refresh` | evaluating again what waited, once an answer is there |
 
 mod answers;
@@ -21,6 +22,7 @@ mod notes;
 mod reading;
 mod refresh;
 mod rules;
+mod state;
 mod wait;
 
 use rustc_hash::FxHashSet;
@@ -50,6 +52,8 @@ pub struct NodeRules {
     pub results: Vec<(Name, Label)>,
     /// The fields of a node that no answer gives.
     pub meta_fields: Vec<Label>,
+    /// The optional field of a node through which [`Evaluator::state_label`] is read.
+    pub state: Label,
     /// The name of the attribute that marks a field as a tag.
     pub tag_attribute: &'static str,
 }

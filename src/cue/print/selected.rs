@@ -88,7 +88,8 @@ impl Evaluator {
             }
             Expr::Selector { x, sel, .. } => {
                 let base = self.target(env, x, imports)?;
-                member(self, base, sel)
+                let state = self.state_field(self.deref(base), sel);
+                state.or_else(|| member(self, base, sel))
             }
             Expr::Index { x, index, .. } => {
                 let base = self.target(env, x, imports)?;

@@ -232,6 +232,11 @@ impl Sources {
         &self.files[id.0 as usize]
     }
 
+    /// Returns all sources.
+    pub fn iter(&self) -> impl Iterator<Item = &Source> {
+        self.files.iter()
+    }
+
     /// How many sources there are; ids count from zero.
     pub fn len(&self) -> usize {
         self.files.len()

@@ -14,6 +14,7 @@ fn answer(body: &str) -> String {
         name: "x",
         position: Some(&position),
         copy: false,
+        has_answer: true,
     };
     let body = testing::body(&serde_json::from_str(body).unwrap());
     match convert(&subject, &schema.resources["demo_thing"].block, &body) {
@@ -52,6 +53,7 @@ fn every_attribute_and_block_is_there() {
         name: "x",
         position: None,
         copy: false,
+        has_answer: true,
     };
     let block = &schema.resources["random_integer"].block;
     let body = testing::body(&serde_json::json!({"$kind": "resource", "min": 1, "max": 9}));
@@ -69,6 +71,7 @@ fn a_copy_may_hold_what_the_provider_computed() {
         name: "copy",
         position: None,
         copy: true,
+        has_answer: true,
     };
     let block = &schema.resources["random_integer"].block;
     let body = testing::body(&serde_json::json!({"min": 1, "max": 9, "result": 5}));

@@ -14,8 +14,14 @@ fn only_what_is_open_and_known_is_filled() {
         };
         let body = testing::body(&serde_json::from_str(body).unwrap());
         let data = testing::data(&serde_json::from_str(data).unwrap());
-        let filling = testing::json_of_filling(&overlay(block, &body, &data));
-        assert_eq!(filling.to_string(), want.trim_end(), "{name}");
+        let (filling, ambiguous) = overlay(block, &body, &data, !name.contains("earlier package"));
+        let mut lines = vec![testing::json_of_filling(&filling).to_string()];
+        lines.extend(
+            ambiguous
+                .iter()
+                .map(|part| format!("ambiguous: {}", part.path)),
+        );
+        assert_eq!(lines.join("\n"), want.trim_end(), "{name}");
     }
     assert!(files.len() > 30);
 }

@@ -39,7 +39,7 @@ impl<'a> Bodies<'a> {
     /// Writes the attributes of a block, then its blocks. `prefix` says where in the type it is.
     pub(super) fn block(&mut self, sheet: &mut Sheet, prefix: &str, block: &'a Block) {
         for attribute in sorted(&block.attributes, |a| &a.name) {
-            write_attribute(sheet, attribute);
+            write_attribute(sheet, attribute, !prefix.is_empty());
         }
         for nested in sorted(&block.blocks, |b| &b.name) {
             self.nested(sheet, prefix, nested);
@@ -128,7 +128,9 @@ fn sorted<T>(items: &[T], name: impl Fn(&T) -> &String) -> Vec<&T> {
     items
 }
 
-fn write_attribute(sheet: &mut Sheet, attribute: &Attribute) {
+/// Writes an attribute. Inside a block or nested object a required one may be null too, because a
+/// provider may answer with an element in which it is.
+fn write_attribute(sheet: &mut Sheet, attribute: &Attribute, is_nested: bool) {
     sheet.describe(&attribute.description);
     let label = names::label(&attribute.name);
     let (scalar, dynamic) = match &attribute.kind {
@@ -142,7 +144,9 @@ fn write_attribute(sheet: &mut Sheet, attribute: &Attribute) {
     } else {
         ""
     };
-    let nullable = !attribute.required && !dynamic && (scalar || mark.is_empty());
+    let nullable = (is_nested || !attribute.required)
+        && !dynamic
+        && (mark.is_empty() || types::is_flat(&attribute.kind));
     let null = if nullable { " | null" } else { "" };
     let label = format!("{label}{mark}:");
     let flags = flags(attribute, scalar || dynamic);
@@ -164,7 +168,7 @@ fn write_attribute(sheet: &mut Sheet, attribute: &Attribute) {
             let flags = flags.map(|f| format!(" {f}")).unwrap_or_default();
             sheet.open(&format!("{label} {open}"));
             for attribute in sorted(attributes, |a| &a.name) {
-                write_attribute(sheet, attribute);
+                write_attribute(sheet, attribute, true);
             }
             sheet.close(&format!("{close}{null}{flags}"));
         }

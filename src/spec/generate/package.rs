@@ -3,7 +3,7 @@
 use super::body::Bodies;
 use super::names::{self, package_name};
 use super::sheet::{Field, Sheet};
-use super::{PRAVO_IMPORT, types};
+use super::{NULLABLE, PRAVO_IMPORT, types};
 use pravo_load::{Definition, Member};
 use pravo_state::schema::Function;
 use pravo_state::{ProviderSchema, Schema, Type};
@@ -161,7 +161,9 @@ impl Body {
 /// What a definition takes over from pravo's own, and which type it is.
 fn head(sheet: &mut Sheet, definition: &str, name: &str) {
     sheet.line(&format!("pravo.{definition}"));
-    sheet.field(Field::new("$type:", format!("\"{name}\"")));
+    sheet.field(
+        Field::new("$type:", format!("\"{name}\"")).attribute(Some(format!("@pravo({NULLABLE})"))),
+    );
     sheet.field(Field::new("$source:", "#source"));
 }
 
@@ -183,7 +185,12 @@ fn function_text(sheet: &mut Sheet, name: &str, function: &Function) {
         let list = format!("[...{}{null}]", types::value(&variadic.kind));
         sheet.field(Field::block(format!("{label}?:"), list));
     }
-    sheet.field(Field::typed("result:", &function.result, ""));
+    let null = if types::is_scalar(&function.result) {
+        " | null"
+    } else {
+        ""
+    };
+    sheet.field(Field::typed("result:", &function.result, null));
     sheet.close("}");
 }
 

@@ -88,6 +88,9 @@ package pravo
 		replace_triggered_by?: [...]
 	}
 	$depends_on?: [...]
+
+	// The provider's whole answer, with its nulls. Only pravo sets it.
+	$state?: _
 }
 
 // What every data source carries.
@@ -97,6 +100,9 @@ package pravo
 	$source: string
 	$lifecycle?: refresh?: #RefreshAge
 	$depends_on?: [...]
+
+	// The provider's whole answer, with its nulls. Only pravo sets it.
+	$state?: _
 }
 
 // What every ephemeral resource carries.
@@ -105,6 +111,9 @@ package pravo
 	$type:   string
 	$source: string
 	$depends_on?: [...]
+
+	// The provider's whole answer, with its nulls. Only pravo sets it.
+	$state?: _
 }
 
 // What every call of a provider's function carries.

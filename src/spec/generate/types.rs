@@ -1,11 +1,24 @@
 //! Types of attributes as CUE.
 
 use super::names;
-use pravo_state::Type;
+use pravo_state::{AttributeKind, Type};
 
 /// Whether a value of the type is a scalar: its attribute may be null where it is not required.
 pub(super) fn is_scalar(kind: &Type) -> bool {
     matches!(kind, Type::Bool | Type::Number | Type::String)
+}
+
+/// Returns true for a scalar and for a list, set or map of scalars. Only these may be written as
+/// null: CUE drops an alternative with an incomplete part, and a deeper value may refer to an
+/// absent collection, which stands for null.
+pub(crate) fn is_flat(kind: &AttributeKind) -> bool {
+    match kind {
+        AttributeKind::Value(Type::List(inner) | Type::Set(inner) | Type::Map(inner)) => {
+            is_scalar(inner)
+        }
+        AttributeKind::Value(kind) => is_scalar(kind),
+        AttributeKind::Nested(..) => false,
+    }
 }
 
 /// A type, of a value that is there. Never with `| null` outside of elements.

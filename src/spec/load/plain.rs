@@ -76,9 +76,11 @@ impl PlainEvaluation {
             assumed: Vec::new(),
             found: Vec::new(),
         };
+        this.view.keeps_states = this.view.mentions_state();
         for answer in answers {
             let path = this.path_of(&answer.address);
-            set(&mut this.written, &path, first_filling(&answer));
+            let filling = this.with_state(first_filling(&answer), &answer);
+            set(&mut this.written, &path, filling);
             this.answers.push((path, answer));
         }
         this.evaluate();
@@ -92,7 +94,9 @@ impl PlainEvaluation {
         for (path, answer) in self.answers.clone() {
             let filling = match self.own_body(&path) {
                 Some(Body::Struct(entries)) => {
-                    overlay(&answer.block, &Body::Struct(entries), &answer.object)
+                    let body = Body::Struct(entries);
+                    let (filling, _) = overlay(&answer.block, &body, &answer.object, false);
+                    self.with_state(filling, &answer)
                 }
                 // Data for a missing field has no effect, but data for a missing element adds it.
                 _ if path.iter().any(|label| label.is_int()) => Filling::Open,
@@ -155,6 +159,7 @@ impl PlainEvaluation {
             name: address.as_str(),
             position: None,
             copy: true,
+            has_answer: true,
         };
         convert(&subject, block, &self.own_body(&path)?).ok()
     }
@@ -218,6 +223,14 @@ impl PlainEvaluation {
         Some(fill::known(&values))
     }
 
+    /// Adds `$state` to the values of a node, if the text may read it.
+    fn with_state(&self, filling: Filling, answer: &Answer) -> Filling {
+        if !self.view.keeps_states {
+            return filling;
+        }
+        fill::with_state(filling, &answer.block, &answer.object)
+    }
+
     fn has_node_at(&mut self, path: &[Label]) -> bool {
         let v = self.view.vertex(path);
         let kind = v.and_then(|v| read::kind(&mut self.view, v));
@@ -250,7 +263,7 @@ fn is_node(kind: &str) -> bool {
 /// Returns the part of an answer that the text most likely leaves open: what the provider
 /// computes, and what is null.
 fn first_filling(Answer { block, object, .. }: &Answer) -> Filling {
-    let mut filling = overlay(block, &Body::Struct(Vec::new()), object);
+    let (mut filling, _) = overlay(block, &Body::Struct(Vec::new()), object, false);
     if let Filling::Struct(fields) = &mut filling {
         fields.retain(|(name, value)| match block.attribute(name) {
             Some(attribute) => attribute.computed || *value == Filling::Null,

@@ -180,10 +180,11 @@ impl Edges {
         for edge in hits.chunk_by(|a, b| a.node == b.node) {
             if edge
                 .iter()
-                .all(|hit| !hit.by_provider && !hit.rest.is_empty())
+                .all(|hit| !hit.by_provider && !view.attribute_of(hit).is_empty())
             {
                 for hit in edge {
-                    self.reads.add(reader, hit.node, &view.label(hit.rest[0]));
+                    self.reads
+                        .add(reader, hit.node, &view.label(view.attribute_of(hit)[0]));
                 }
             }
         }

@@ -73,10 +73,43 @@ impl Specification {
         }
         // What is not concrete is hidden too: it prints its parts, and one may be a recorded value.
         hidden.extend(made);
+        let in_state = self.hidden_in_state(at, &hidden);
+        hidden.extend(in_state);
         hidden.sort();
         // One mask covers what lies below it.
         hidden.dedup_by(|below, above| below.starts_with(above));
         hidden
+    }
+
+    /// Returns what is hidden in the `$state` that a path leads into, given what is hidden in its
+    /// node. A list is hidden as a whole, because it may have another order there.
+    fn hidden_in_state(&mut self, at: &[Label], hidden: &[Path]) -> Vec<Path> {
+        let mut found = Vec::new();
+        let Some(number) = self
+            .graph
+            .node_of(at, &self.view)
+            .filter(|n| *n < self.nodes.len())
+        else {
+            return found;
+        };
+        let node = self.links[number].path.clone();
+        let address = self.view.ev.address(&node);
+        let state = [&node[..], &[self.view.ev.state_label(address)]].concat();
+        let Some(v) = self.view.vertex(&state).filter(|_| at.starts_with(&state)) else {
+            return found;
+        };
+        for attribute in hidden
+            .iter()
+            .filter_map(|path| path.strip_prefix(&node[..]))
+        {
+            let labels = attribute.iter().take_while(|label| !label.is_int());
+            found.push(state.iter().chain(labels).copied().collect());
+        }
+        found.retain(|path| self.view.exists(path));
+        if let Some(block) = self.block_of(number) {
+            in_block(&mut self.view, &block, &state, v, &mut found);
+        }
+        found
     }
 
     /// Returns the marked parts of a node that have a value in the specification.

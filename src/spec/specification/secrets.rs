@@ -9,7 +9,6 @@ use crate::graph::{Hit, References};
 use crate::view::Path;
 use crate::{SpecErrors, Transient};
 use pravo_cue::eval::label::{Label, LabelKind};
-use pravo_cue::eval::vertex::VId;
 use pravo_state::{Address, AttributePath, PathStep};
 use std::collections::HashSet;
 
@@ -154,7 +153,7 @@ impl Specification {
         let mut stack = vec![(node, hits)];
         while let Some((reader, hits)) = stack.pop() {
             for hit in hits {
-                let is_whole = hit.rest.is_empty() || self.is_call(hit.node);
+                let is_whole = self.view.attribute_of(&hit).is_empty() || self.is_call(hit.node);
                 let names_itself = is_whole && Some(hit.node) == reader;
                 if names_itself || hit.node >= self.links.len() || !seen.insert(hit.clone()) {
                     continue;
@@ -168,7 +167,7 @@ impl Specification {
                 let sources = if is_whole {
                     self.inputs_of(hit.node)
                 } else {
-                    let path = self.path_of_hit(&hit);
+                    let path = self.configured_path(&hit);
                     self.sources(&path)
                 };
                 stack.push((Some(hit.node), sources));
@@ -208,10 +207,26 @@ impl Specification {
         hits
     }
 
-    fn is_call(&self, number: usize) -> bool {
+    pub(super) fn is_call(&self, number: usize) -> bool {
         let transient = number.checked_sub(self.nodes.len());
         let transient = transient.and_then(|place| self.transients.get(place));
         transient.is_some_and(|transient| matches!(transient.what, Transient::Call(_)))
+    }
+
+    /// Returns the part of a configuration that a read comes from. In `$state` the elements of a
+    /// list may have another order, so that path ends at the list.
+    fn configured_path(&self, hit: &Hit<Label>) -> Path {
+        let attribute = self.view.attribute_of(hit);
+        let is_state = attribute.len() < hit.rest.len();
+        let labels = attribute
+            .iter()
+            .take_while(|label| !is_state || !label.is_int());
+        self.links[hit.node]
+            .path
+            .iter()
+            .chain(labels)
+            .copied()
+            .collect()
     }
 
     pub(super) fn path_of_hit(&self, hit: &Hit<Label>) -> Path {
@@ -263,14 +278,21 @@ impl Specification {
     pub(super) fn is_secret(&self, hit: &Hit<Label>) -> bool {
         if let Some(place) = hit.node.checked_sub(self.nodes.len()) {
             return match self.transients[place].what {
-                Transient::Ephemeral(_) => self.is_flagged(&self.links[hit.node].path, &hit.rest),
+                Transient::Ephemeral(_) => {
+                    self.is_flagged(&self.links[hit.node].path, self.view.attribute_of(hit))
+                }
                 _ => self.is_hidden(hit),
             };
         }
         let Some(block) = self.block_of(hit.node) else {
             return false;
         };
-        let labels: Vec<String> = hit.rest.iter().map(|l| self.view.label(*l)).collect();
+        let labels: Vec<String> = self
+            .view
+            .attribute_of(hit)
+            .iter()
+            .map(|l| self.view.label(*l))
+            .collect();
         let names: Vec<&str> = labels.iter().map(String::as_str).collect();
         secret::reads_sensitive(&block, &names)
     }
@@ -278,11 +300,7 @@ impl Specification {
     /// Returns true if a path below `top` leads to, into or above a field that the generated
     /// package flags with `@pravo(sensitive)`.
     fn is_flagged(&self, top: &[Label], rest: &[Label]) -> bool {
-        let has_flag = |v: VId| {
-            let attributes = self.view.ev.attributes(v);
-            let mut flags = attributes.iter().filter(|a| a.name() == "pravo");
-            flags.any(|a| a.body().split(',').any(|flag| flag == "sensitive"))
-        };
+        let has_flag = |v| self.view.has_flag(v, "sensitive");
         let mut reached = self.view.vertex(top);
         for label in rest {
             reached = reached.and_then(|v| self.view.composite(v));

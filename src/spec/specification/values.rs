@@ -1,10 +1,12 @@
 //! What nodes, providers and outputs want now, and known values standing in for the unknown.
 
+mod answer;
+
 use super::{Specification, secret};
 use crate::body::{Body, Open};
 use crate::desired::{Subject, convert};
 use crate::extract::{Extract, Met};
-use crate::fill::{Filling, overlay};
+use crate::fill::Filling;
 use crate::lifecycle::{self, IMPORT};
 use crate::view::{Path, View};
 use crate::{Mode, OutputValue, SpecErrors, Transient};
@@ -45,9 +47,12 @@ impl Specification {
             name: address.as_str(),
             position: self.position(number),
             copy: self.links[number].copy,
+            has_answer: !self.is_call(number),
         };
         let data = convert(&subject, &schema.block, &body);
+        self.links[number].has_open_constraints = answer::has_open_constraints(&body);
         self.keep(number, body);
+        self.check_state_is_unset(number)?;
         if number < self.nodes.len() {
             self.check_recorded(number, &schema.block)?;
         }
@@ -76,6 +81,7 @@ impl Specification {
             name: provider.address.as_str(),
             position: provider.position.as_ref(),
             copy: false,
+            has_answer: false,
         };
         convert(&subject, &schema.block, &body)
     }
@@ -203,7 +209,7 @@ impl Specification {
         };
         let filling = match data {
             Data::Unknown => Filling::Unknown,
-            _ => overlay(&schema.block, &body, data),
+            _ => self.filling(number, &schema.block, &body, data),
         };
         let path = self.links[number].path.clone();
         let is_constrained = self.is_constrained(&path, &filling);
@@ -265,6 +271,7 @@ impl Specification {
         this: Option<usize>,
         take: Take,
     ) -> Result<Body, SpecErrors> {
+        self.check_unambiguous(path)?;
         let (body, met) = self.extract_once(path, this, take);
         if self.view.ev.is_fresh() || body.is_ok() && !met.failure {
             return body;
@@ -364,7 +371,12 @@ impl Specification {
             let Some(block) = self.block_of(hit.node) else {
                 continue;
             };
-            let labels: Vec<String> = hit.rest.iter().map(|l| self.view.label(*l)).collect();
+            let labels: Vec<String> = self
+                .view
+                .attribute_of(&hit)
+                .iter()
+                .map(|l| self.view.label(*l))
+                .collect();
             let names: Vec<&str> = labels.iter().map(String::as_str).collect();
             let mut read: Path = self.links[hit.node].path.clone();
             read.extend_from_slice(&hit.rest);

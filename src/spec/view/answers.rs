@@ -4,7 +4,9 @@ use super::references::{DEPENDS_ON, LIFECYCLE};
 use super::{Shape, View};
 use crate::SpecErrors;
 use crate::discover::KIND;
-use crate::fill::Filling;
+use crate::fill::{Filling, STATE};
+use crate::generate::PRAVO_TEXT;
+use crate::graph::Hit;
 use crate::lifecycle::IMPORT;
 use pravo_cue::eval::kind::Kind;
 use pravo_cue::eval::label::Label;
@@ -27,6 +29,7 @@ const META_FIELDS: [&str; 4] = [DEPENDS_ON, LIFECYCLE, IMPORT, "$from"];
 impl View {
     /// Makes what nodes leave open unknown until they answer. Call it before any evaluation.
     pub(crate) fn expect_answers(&mut self) {
+        self.keeps_states = self.mentions_state();
         let ev = &mut self.ev;
         let rules = NodeRules {
             kind: ev.string_label(KIND),
@@ -35,6 +38,7 @@ impl View {
                 .map(|(kind, field)| (ev.names.intern(kind), ev.string_label(field)))
                 .into(),
             meta_fields: META_FIELDS.map(|name| ev.string_label(name)).into(),
+            state: ev.string_label(STATE),
             tag_attribute: "tag",
         };
         ev.expect_answers(self.package, rules);
@@ -60,6 +64,24 @@ impl View {
             self.answers.insert(path.to_vec(), filling);
         }
         true
+    }
+
+    /// Returns the path of the attribute that a hit reads, directly or through `$state`.
+    pub(crate) fn attribute_of<'a>(&self, hit: &'a Hit<Label>) -> &'a [Label] {
+        match hit.rest.split_first() {
+            Some((first, rest))
+                if first.is_string() && self.ev.names.get(first.name()) == STATE =>
+            {
+                rest
+            }
+            _ => &hit.rest,
+        }
+    }
+
+    /// Returns true if a text of the specification contains `$state`.
+    pub(crate) fn mentions_state(&self) -> bool {
+        let mut texts = self.ev.sources.iter().map(|source| source.text().as_str());
+        texts.any(|text| text != PRAVO_TEXT && text.contains(STATE))
     }
 
     /// Returns true if an answer stands at a path.
@@ -110,6 +132,12 @@ impl View {
                     let label = self.ev.string_label(name);
                     let is_top = attribute == Label::NONE;
                     let attribute = if is_top { label } else { attribute };
+                    let is_state = is_top && name == STATE;
+                    let label = if is_state {
+                        self.ev.state_label(node)
+                    } else {
+                        label
+                    };
                     (label, self.expression(value, node, attribute))
                 });
                 let fields: Vec<(Label, XId)> = fields.collect();

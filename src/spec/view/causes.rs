@@ -73,10 +73,17 @@ fn without_null_branches(ev: &Evaluator, reports: Vec<Report>, directory: &str) 
         texts.any(|text| text.contains(GENERATED))
     };
     let null = |report: &Report| {
-        report.message.contains(" and null (mismatched types") && generated(report)
+        let message = &report.message;
+        let is_null = message.contains(" and null (mismatched types")
+            || message.starts_with("conflicting values null and ");
+        is_null && generated(report)
     };
     let (nulls, left): (Vec<Report>, Vec<Report>) = reports.into_iter().partition(null);
-    let alone = |null: &Report| !left.iter().any(|report| report.path == null.path);
+    let alone = |null: &Report| {
+        !left
+            .iter()
+            .any(|report| report.path.starts_with(&null.path))
+    };
     let alone: Vec<Report> = nulls.into_iter().filter(alone).collect();
     left.into_iter().chain(alone).collect()
 }

@@ -1,6 +1,7 @@
 //! What the values of a package refer to, as the text says it.
 
 use super::{Path, View};
+use crate::discover::KIND;
 use crate::graph::{Reference, References};
 use crate::lifecycle::TRIGGERS;
 use pravo_cue::eval::label::Label;
@@ -246,6 +247,28 @@ impl References<Label> for View {
                 ..*source
             }));
             found.extend_from_slice(choosing);
+        }
+        found
+    }
+
+    fn computed_from(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+        let mut found = Vec::new();
+        if self.vertex(path).is_some_and(|v| self.is_only_written(v)) {
+            return found;
+        }
+        let (root, kind) = (self.root(), self.ev.string_label(KIND));
+        for length in (1..path.len().min(MAX_INHERITED)).rev() {
+            let above = &path[..length];
+            if !self.arguments.contains_key(above) {
+                let arguments = self.ev.argument_references(&self.guards, root, above);
+                let arguments = arguments.into_iter().map(converted).collect();
+                self.arguments.insert(above.to_vec(), arguments);
+            }
+            found.extend_from_slice(&self.arguments[above]);
+            // The answer of a node is not computed by a call that returns the node.
+            if self.exists(&[above, &[kind]].concat()) {
+                break;
+            }
         }
         found
     }

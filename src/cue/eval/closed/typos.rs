@@ -55,7 +55,7 @@ impl Evaluator {
                 continue;
             }
             let (at, evidence) = self.evidence_of(a);
-            if self.evidence_for_all(at, &sets, &evidence) {
+            if self.evidence_for_all(at, &sets, &evidence) || self.is_answered_attribute(a) {
                 continue;
             }
             let e = self.not_allowed(a);
@@ -128,7 +128,7 @@ impl Evaluator {
         if !known {
             self.nm(a).flat_replaced = None;
         }
-        typo
+        typo && !self.is_answered_attribute(a)
     }
 
     fn not_allowed(&mut self, a: VId) -> ErrId {

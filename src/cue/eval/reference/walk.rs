@@ -58,6 +58,8 @@ pub(super) struct Walk<'a> {
     is_template: bool,
     /// Whether loops count by what their rounds read, not by all that they range over.
     pub(super) by_round: bool,
+    /// The calls and slices whose results the value is built from.
+    calls: Vec<Work>,
 }
 
 /// References without a path that a value itself is, or is built from.
@@ -84,6 +86,7 @@ impl<'a> Walk<'a> {
             deep: false,
             is_template: false,
             by_round: false,
+            calls: Vec::new(),
         }
     }
 
@@ -118,6 +121,16 @@ impl<'a> Walk<'a> {
             });
             stack.extend(below);
         }
+    }
+
+    /// Walks the arguments of the calls whose results a vertex is built from.
+    pub(super) fn arguments(&mut self, ev: &mut Evaluator, v: VId) {
+        self.vertex(ev, v, Extent::Own);
+        self.out.clear();
+        for call in std::mem::take(&mut self.calls) {
+            self.push(call.x, call.scope);
+        }
+        self.run(ev);
     }
 
     /// Walks what decides the names of the fields of a vertex.
@@ -292,6 +305,9 @@ impl<'a> Walk<'a> {
         if ev.is_reference(x) {
             self.reference(ev, work);
             return;
+        }
+        if work.own && matches!(ev.program.expr(x), Expr::Call(..) | Expr::Slice(..)) {
+            self.calls.push(work);
         }
         match ev.program.expr(x) {
             Expr::Struct(s) => self.structure(ev, s, work),

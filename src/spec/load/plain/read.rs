@@ -87,6 +87,8 @@ fn entries(view: &View, fields: &[VId], depth: usize) -> Body {
     let entry = |field: &VId| Entry {
         label: view.label(view.ev.label(*field)),
         body: Some(body(view, *field, depth + 1)),
+        rejects_null: false,
+        is_required: false,
         position: None,
     };
     Body::Struct(fields.iter().map(entry).collect())

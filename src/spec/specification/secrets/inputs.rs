@@ -165,7 +165,7 @@ impl Specification {
         while let Some(read) = reads.pop() {
             let path = self.path_of_hit(&read);
             origins.extend(self.scalar(&path));
-            let children = self.view.vertex(&path).map(|v| self.view.children(v));
+            let children = self.view.evaluated(&path).map(|v| self.view.children(v));
             for child in children.unwrap_or_default() {
                 let mut below = read.clone();
                 below.rest.push(self.view.ev.label(child));
@@ -184,11 +184,10 @@ impl Specification {
         let Some(marked) = node.and_then(|node| marks(&node.address)) else {
             return Next::Follow;
         };
-        if marked
-            .paths
-            .iter()
-            .any(|path| self.overlaps(path, &hit.rest))
-        {
+        let read = self
+            .configured_path(hit)
+            .split_off(self.links[hit.node].path.len());
+        if marked.paths.iter().any(|path| self.overlaps(path, &read)) {
             Next::Stop
         } else if marked.is_complete {
             Next::Skip
@@ -198,7 +197,7 @@ impl Specification {
     }
 
     /// Returns true if one of the two paths begins with the other.
-    fn overlaps(&self, path: &AttributePath, labels: &[Label]) -> bool {
+    pub(in super::super) fn overlaps(&self, path: &AttributePath, labels: &[Label]) -> bool {
         path.0.iter().zip(labels).all(|(step, label)| match step {
             PathStep::Index(index) => label.kind() == LabelKind::Int && label.index() == *index,
             PathStep::Attribute(name) | PathStep::Key(name) => self.view.label(*label) == *name,

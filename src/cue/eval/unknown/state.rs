@@ -1,0 +1,56 @@
+//! The parts of an answer that the type of a node does not hold.
+//!
+//! The whole answer stands in a hidden field, so that no loop, builtin or export sees it. Only a
+//! lookup of the optional field [`NodeRules::state`](super::NodeRules::state) leads there.
+
+use super::AddressId;
+use crate::eval::context::Evaluator;
+use crate::eval::kind::ArcType;
+use crate::eval::label::Label;
+use crate::eval::program::Decl;
+use crate::eval::vertex::{Item, VId};
+
+impl Evaluator {
+    /// Returns the label of the hidden field that holds the whole answer of a node. Each node has
+    /// its own, because a node that copies another gets both answers.
+    pub fn state_label(&mut self, node: AddressId) -> Label {
+        self.identifier_label("_state", &format!("${}", node.i()))
+    }
+
+    /// Returns the whole answer of a node, if that is what a label asks for.
+    pub(crate) fn state_field(&mut self, v: VId, label: Label) -> Option<VId> {
+        if self.unknowns.as_ref()?.rules.state != label {
+            return None;
+        }
+        let nodes = self.vx(v).notes()?.nodes.iter();
+        let nodes = nodes.filter(|node| node.attribute == Label::NONE);
+        let node = nodes.min_by_key(|node| node.is_copy)?.address;
+        let hidden = self.state_label(node);
+        self.arc_raw(v, hidden)
+    }
+
+    /// Returns true if an answer gave a value to an optional field of a node's type. A closed
+    /// definition of the user's restricts what is written there, not what the provider returns.
+    pub(crate) fn is_answered_attribute(&self, field: VId) -> bool {
+        if !self.partial {
+            return false;
+        }
+        let (mut is_answered, mut is_declared) = (false, false);
+        for conjunct in &self.vx(field).conjuncts {
+            let Item::Decl(d) = conjunct.item else {
+                continue;
+            };
+            match self.program.decl(d) {
+                Decl::Field {
+                    arc: ArcType::Optional,
+                    ..
+                } => is_declared = true,
+                _ => is_answered |= self.program.decl_origin(d).is_none(),
+            }
+        }
+        // An evaluation that expects no answers has them written in as data, and notes no nodes.
+        let is_in_answered_node =
+            || !self.expects_answers() || self.enclosing_nodes(field).iter().any(|n| n.is_answered);
+        is_answered && is_declared && is_in_answered_node()
+    }
+}
