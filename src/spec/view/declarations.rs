@@ -1,6 +1,6 @@
 //! What the declarations of a field say about it, beside its value.
 
-use super::View;
+use super::{Shape, View};
 use pravo_cue::eval::kind::{ArcType, Kind};
 use pravo_cue::eval::program::Decl;
 use pravo_cue::eval::vertex::{Item, VId};
@@ -39,7 +39,9 @@ impl View {
             let file = self.file(self.ev.program.decl_pos(d));
             file.is_some_and(|file| file.name.ends_with(".cue"))
         };
+        // A list that a call returns, and its elements, have the position of the call.
         self.ev.label(v).is_string()
+            && !matches!(self.shape(v), Shape::List(_))
             && !conjuncts.is_empty()
             && conjuncts.iter().all(|conjunct| is_written(conjunct.item))
     }

@@ -19,7 +19,15 @@ impl Evaluator {
 
     /// Returns the whole answer of a node, if that is what a label asks for.
     pub(crate) fn state_field(&mut self, v: VId, label: Label) -> Option<VId> {
-        if self.unknowns.as_ref()?.rules.state != label {
+        if !self.expects_answers() {
+            if !self.partial || label != self.string_label("$state") {
+                return None;
+            }
+            // Where answers are written in as data, all nodes use the label of the root.
+            let hidden = self.state_label(AddressId::NONE);
+            return self.arc_raw(v, hidden);
+        }
+        if self.unknowns().rules.state != label {
             return None;
         }
         let nodes = self.vx(v).notes()?.nodes.iter();

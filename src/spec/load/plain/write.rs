@@ -1,10 +1,11 @@
 //! Turns the values of a plain evaluation into CUE expressions.
 
-use crate::fill::Filling;
+use crate::fill::{Filling, STATE};
 use crate::view::{Path, View};
 use pravo_cue::eval::kind::Kind;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
+use pravo_cue::eval::unknown::AddressId;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::number::{Number, parse_decimal};
 use pravo_cue::syntax::source::Pos;
@@ -80,7 +81,11 @@ fn expression(view: &mut View, filling: &Filling) -> XId {
         Filling::Struct(fields) => {
             let mut known = Vec::new();
             for (name, value) in fields {
-                known.push((view.ev.string_label(name), expression(view, value)));
+                let label = match name.as_str() {
+                    STATE => view.ev.state_label(AddressId::default()),
+                    name => view.ev.string_label(name),
+                };
+                known.push((label, expression(view, value)));
             }
             return view.ev.data_struct(&known);
         }
