@@ -161,7 +161,8 @@ fn type_that_is_not_there(view: &mut View, path: &[Label], v: VId) -> SpecErrors
     if view.shape(v) != Shape::Open || !view.lacks_type(path) {
         return SpecErrors::default();
     }
-    view.incomplete(v).unwrap_or_default()
+    let error = view.ev.error_of_value(view.ev.deref(v));
+    error.map_or_else(SpecErrors::default, |error| view.errors_of(v, error))
 }
 
 /// The regular fields or elements below a struct or list, in no order that counts.
