@@ -133,6 +133,9 @@ pub trait Specified: Send + 'static {
         false
     }
 
+    /// Takes away the values that were filled in, except those that decided which nodes exist.
+    fn forget_values(&mut self) {}
+
     /// Tells the schema of a node, so that what is sensitive is known.
     fn know(&mut self, _address: &Address, _schema: &Schema) {}
 
@@ -326,6 +329,10 @@ impl Specified for Remembered {
     fn has_open_constraints(&mut self, address: &Address) -> bool {
         self.specification()
             .is_ok_and(|spec| spec.has_open_constraints(address))
+    }
+
+    fn forget_values(&mut self) {
+        Self::forget_values(self);
     }
 
     fn know(&mut self, address: &Address, schema: &Schema) {

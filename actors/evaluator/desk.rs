@@ -199,6 +199,8 @@ pub(crate) struct Desk {
     hidden: Secrets,
     flow: SecretFlow,
     passing: Vec<Passing>,
+    /// True once an applied value has replaced a planned one.
+    is_applying: bool,
 }
 
 impl Desk {
@@ -207,6 +209,7 @@ impl Desk {
             hidden: Secrets::default(),
             flow: SecretFlow::default(),
             passing: Vec::new(),
+            is_applying: false,
             spec,
             input: WalkInput::of(Known::new(&estate, Records::new()), Time::EPOCH),
             estate: Arc::clone(&estate),
@@ -244,6 +247,7 @@ impl Desk {
     /// Takes the records, with nothing settled.
     pub(crate) fn load(&mut self, input: WalkInput) {
         self.take_input(input);
+        self.spec.forget_values();
         self.books.fill(Book::default());
     }
 
@@ -266,6 +270,9 @@ impl Desk {
         let Some(place) = self.estate.place(address) else {
             return;
         };
+        if self.books[place].filled && !std::mem::replace(&mut self.is_applying, true) {
+            self.forget_planned_values();
+        }
         self.enter(
             place,
             Settled::Planned {
@@ -277,6 +284,15 @@ impl Desk {
         self.wake_transients(address);
         // An instance whose configuration reads the node may be known now.
         self.providers.retain(|_, provider| provider.is_known());
+    }
+
+    /// Takes the values of the plan out of the specification at once. Some providers apply other
+    /// values than they planned, and to replace each of those costs a whole evaluation.
+    fn forget_planned_values(&mut self) {
+        self.spec.forget_values();
+        for book in &mut self.books {
+            (book.filled, book.above) = (false, false);
+        }
     }
 
     /// Takes the values of a node. They are filled in when somebody reads them.

@@ -207,6 +207,13 @@ impl Remembered {
         Ok(self.specification.as_mut().expect("it was just evaluated"))
     }
 
+    /// As [`Specification::forget_values`]. It evaluates nothing.
+    pub fn forget_values(&mut self) {
+        if let Some(specification) = &mut self.specification {
+            specification.forget_values();
+        }
+    }
+
     /// As [`Specification::settings`].
     pub fn settings(&self) -> &Settings {
         self.either(|o| &o.settings, Specification::settings)

@@ -112,6 +112,8 @@ struct Links {
     copy: bool,
     /// Its configuration constrains a value that it leaves to the provider.
     has_open_constraints: bool,
+    /// It had values when the nodes were found, so others may exist only because of these.
+    decides: bool,
 }
 
 impl Specification {

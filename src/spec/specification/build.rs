@@ -250,6 +250,7 @@ fn links(found: &[Found], edges: &Edges, nodes: &[(NodeDecl, bool)]) -> Vec<Link
             dependencies,
             copy: nodes.get(number).is_some_and(|(_, copy)| *copy),
             has_open_constraints: false,
+            decides: false,
         })
         .collect()
 }

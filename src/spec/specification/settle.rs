@@ -117,6 +117,21 @@ impl Specification {
         let schemas = self.schemas;
         let mut found = Self::find(self.view, self.fingerprint, self.environment, self.answers)?;
         found.schemas = schemas;
+        for links in &mut found.links {
+            links.decides = found.view.is_answered(&links.path);
+        }
         Ok(found)
+    }
+
+    /// Takes away the values of all nodes but those that the nodes were found with.
+    ///
+    /// A value that replaces a different known one costs an evaluation of the whole package. So
+    /// call this before many nodes get other values, as between a plan and its apply.
+    pub fn forget_values(&mut self) {
+        for number in 0..self.nodes.len() {
+            if !self.links[number].decides {
+                self.empty(&self.nodes[number].address.clone());
+            }
+        }
     }
 }

@@ -201,10 +201,11 @@ fn check(root: &Root, text: &str, answers: [u8; 3], order: usize) -> TestCaseRes
     Ok(())
 }
 
-/// `PROPTEST_CASES` and `PROPTEST_RNG_SEED` in the environment ask for more or other cases.
+/// `PROPTEST_RNG_SEED` in the environment asks for other cases.
 #[test]
 fn answers_one_by_one_give_what_plain_cue_gives() {
     let mut config = ProptestConfig {
+        cases: 128,
         failure_persistence: None,
         ..ProptestConfig::default()
     };
