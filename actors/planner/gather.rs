@@ -51,24 +51,10 @@ pub(super) async fn gather(
         false => estate.open.describe(&findings.left_out),
     };
     let mut outputs = outputs(world, findings, input.destroy).await?;
-    let mut held: Vec<Address> = findings
-        .held
-        .difference(&findings.left_out)
-        .cloned()
-        .collect();
+    let held = findings.held.difference(&findings.left_out);
+    let mut held: Vec<Address> = held.cloned().collect();
     if !input.destroy {
-        let waiting = &estate.open.outputs;
-        outputs.retain(|name, change| {
-            change.action != OutputAction::Delete
-                || !estate.open.contains(name) && !waiting.contains(name)
-        });
-        let is_held = |output: &&OutputDecl| {
-            let mut read = output.dependencies.iter();
-            waiting.contains(output.address.as_str())
-                && !read.any(|a| findings.left_out.contains(a))
-        };
-        let declared = estate.outputs.iter().filter(is_held);
-        held.extend(declared.map(|output| output.address.clone()));
+        held.extend(hold_outputs(estate, findings, &mut outputs));
     }
     let expected = expected::list(estate, findings, input);
     let (mut entries, blast_radius) = entries(estate, findings);
@@ -121,6 +107,26 @@ pub(super) async fn gather(
         plan.needs = needs::find(estate, findings, &plan);
     }
     Ok(plan)
+}
+
+/// Keeps the outputs that wait for an open container from being deleted, and returns those of them
+/// that are declared and selected.
+fn hold_outputs(
+    estate: &Estate,
+    findings: &Findings,
+    outputs: &mut BTreeMap<String, OutputChange>,
+) -> Vec<Address> {
+    let waiting = &estate.open.outputs;
+    outputs.retain(|name, change| {
+        change.action != OutputAction::Delete
+            || !estate.open.contains(name) && !waiting.contains(name)
+    });
+    let is_held = |output: &&OutputDecl| {
+        let mut read = output.dependencies.iter();
+        waiting.contains(output.address.as_str()) && !read.any(|a| findings.left_out.contains(a))
+    };
+    let declared = estate.outputs.iter().filter(is_held);
+    declared.map(|output| output.address.clone()).collect()
 }
 
 async fn clear_left_locks(
