@@ -31,8 +31,8 @@ const LONG: usize = 6;
 #[derive(Clone, Debug, Default)]
 pub struct Secrets {
     forms: BTreeSet<String>,
-    /// The first [`LONG`] bytes of each form, or all of a shorter one. Few positions of a text begin
-    /// with one, so masking costs little however many secrets there are.
+    /// The first [`LONG`] bytes of each form, or all of a shorter one. Few positions of a text
+    /// begin with one, so masking costs little however many secrets there are.
     starts: FxHashSet<Box<[u8]>>,
 }
 

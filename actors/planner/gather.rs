@@ -114,7 +114,7 @@ pub(super) async fn gather(
 fn hold_outputs(
     estate: &Estate,
     findings: &Findings,
-    outputs: &mut BTreeMap<String, OutputChange>,
+    outputs: &mut BTreeMap<String, pravo_plan::OutputChange>,
 ) -> Vec<Address> {
     let waiting = &estate.open.outputs;
     outputs.retain(|name, change| {

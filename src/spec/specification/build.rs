@@ -419,7 +419,6 @@ fn node(
             refresh,
             lifecycle,
             from: former::addresses(view, thing)?,
-            ..Default::default()
         }
         .into(),
     };
