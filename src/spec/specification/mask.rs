@@ -1,6 +1,7 @@
 //! What is left out of a value, or masked in it, before a person sees it.
 
 use super::{Marks, Showing, Specification};
+use crate::graph::References;
 use crate::view::{Path, Shape, View};
 use pravo_cue::eval::altered::Instead;
 use pravo_cue::eval::label::Label;
@@ -75,6 +76,21 @@ impl Specification {
         hidden.extend(made);
         let in_state = self.hidden_in_state(at, &hidden);
         hidden.extend(in_state);
+        // A list inside a decoded document can only be masked as a whole.
+        for path in &mut hidden {
+            let is_decoded_list = |length: &usize| {
+                let list = &path[..*length];
+                path[*length].is_int() && {
+                    let origins = self.view.inherited(list, 0).into_iter().map(|r| r.path);
+                    let mut origins = origins.chain([list.to_vec()]);
+                    origins.any(|origin| !self.view.computed_from(&origin).is_empty())
+                }
+            };
+            let mut lengths = at.len() + 1..path.len();
+            if let Some(length) = lengths.find(is_decoded_list) {
+                path.truncate(length);
+            }
+        }
         hidden.sort();
         // One mask covers what lies below it.
         hidden.dedup_by(|below, above| below.starts_with(above));
