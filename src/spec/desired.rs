@@ -167,6 +167,10 @@ impl Conversion<'_> {
         {
             self.not_concrete("this attribute", position);
         }
+        if only_provider && self.subject.copy && data == Data::Unknown {
+            // Nothing was computed yet that the copy could hold.
+            return Data::Null;
+        }
         if only_provider && !data.is_null() && !self.subject.copy {
             self.fail("only the provider sets this attribute; remove it", position);
         }
