@@ -203,13 +203,14 @@ impl Specification {
     ) -> Result<(), SpecErrors> {
         let number = self.number(address)?;
         self.learn(number, schema);
-        let body = match self.bodies.remove(&number) {
-            Some(body) => body,
-            None => self.body_of(number)?,
-        };
-        let filling = match data {
-            Data::Unknown => Filling::Unknown,
-            _ => self.filling(number, &schema.block, &body, data),
+        let filling = match (data, self.bodies.remove(&number)) {
+            // Nothing is evaluated, so that many values are taken away for the cost of one.
+            (Data::Unknown, _) => Filling::Unknown,
+            (_, Some(body)) => self.filling(number, &schema.block, &body, data),
+            (_, None) => {
+                let body = self.body_of(number)?;
+                self.filling(number, &schema.block, &body, data)
+            }
         };
         let path = self.links[number].path.clone();
         let is_constrained = self.is_constrained(&path, &filling);
