@@ -527,6 +527,13 @@ impl Evaluator {
                 continue;
             }
             let v = self.eval_value(part, Flags::SCALAR)?;
+            // Plain CUE writes nothing for `a & b` where that is incomplete. A plan must not.
+            if let Some(e) = v
+                .err()
+                .filter(|_| self.expects_answers() && !self.has_err())
+            {
+                self.add_error(e);
+            }
             match self.bytes_of(v) {
                 Some(b) if bytes => out.extend_from_slice(b),
                 _ => {

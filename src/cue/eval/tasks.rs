@@ -5,7 +5,7 @@ use super::error::Arg;
 use super::kind::{ArcType, Code, Kind};
 use super::label::Label;
 use super::library::R;
-use super::node::{Cond, Flags, Mode, Source, Subject, Task, TaskState};
+use super::node::{Cond, Flags, Mode, Run, Source, Subject, Task, TaskState};
 use super::program::{Decl, Elem, Expr, Op, XId};
 use super::reference::undecided::Part;
 use super::value::{Concreteness, Data, Val};
@@ -461,9 +461,25 @@ impl Evaluator {
 
     pub(crate) fn task_disjunctions(&mut self, t: TId) -> R<()> {
         let v = self.tasks[t.i()].node;
+        self.decide_awaited_fields(v)?;
         let err = self.process_disjunctions(v)?;
         if err.is_some() && self.tasks[t.i()].state != TaskState::Waiting {
             self.tasks[t.i()].err = err;
+        }
+        Ok(())
+    }
+
+    /// Decides the conditional fields that the expressions of a vertex wait for. Its alternatives
+    /// would else be tried without the values of these expressions, and lose them.
+    fn decide_awaited_fields(&mut self, v: VId) -> R<()> {
+        let tasks = self.n(v).open_tasks().iter().map(|t| &self.tasks[t.i()]);
+        let waiting =
+            tasks.filter(|task| task.run == Run::Expr && task.state == TaskState::Waiting);
+        let awaited: Vec<VId> = waiting.map(|task| task.blocked_on).collect();
+        for field in awaited {
+            if field.is_some() && field != v && self.vx(field).arc == ArcType::Pending {
+                self.finalize_inner(field)?;
+            }
         }
         Ok(())
     }

@@ -31,10 +31,13 @@ impl Evaluator {
     #[inline]
     pub(crate) fn or_unknown(&mut self, val: Val) -> Val {
         match val.data {
-            Data::Vertex(v) if self.expects_answers() => match self.unknown_value(v, None) {
-                Some(unknown) => Val::bare(Data::Err(unknown)),
-                None => val,
-            },
+            Data::Vertex(v) if self.expects_answers() => {
+                let unknown = self.unknown_value(v, None);
+                // The fields of a struct can be read although one of its clauses waits.
+                let has_fields = !self.vx(self.deref(v)).structs.is_empty();
+                let unknown = unknown.or_else(|| self.stored_unknown(v).filter(|_| !has_fields));
+                unknown.map_or(val, |unknown| Val::bare(Data::Err(unknown)))
+            }
             _ => val,
         }
     }

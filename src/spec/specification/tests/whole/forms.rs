@@ -32,6 +32,7 @@ const FORMS: &[Form] = {
         Form(Texts, "@: [...string] | *[\"none\"]\n@: <l>", "@"),
         Form(Text, r#"_@: {"1": "one", "2": <t>}"#, r#"[*_@["\(<n>)"] | "many"][0]"#),
         Form(Text, "@: *{size: <3, tier: \"s\"} | {size: >=3, tier: <t>}\n@: size: <n>", "@.tier"),
+        Form(Text, "", r#""<\((string | *"unset") & strings.ToLower(<t>))>""#),
         // Modules and functions.
         Form(Text, "#@: {n: string | *\"x\", tag: \"t-\\(n)\"}\n@: #@ & {n: <t>}", "@.tag"),
         Form(Number, "#@: {n: int | *0, _twice: n * 2}", "(#@ & {n: <n>})._twice"),
