@@ -255,9 +255,7 @@ impl<'a> Extract<'a> {
         };
         // The node gets no answer before its configuration is known.
         self.met.own_answer = true;
-        let mut path = ev.address_path(node);
-        path.extend(Some(attribute).filter(|label| *label != Label::NONE));
-        let on = self.view.text(&path);
+        let on = self.view.text(&ev.attribute_path(node, attribute));
         Open::Depends { on, tag: false }
     }
 

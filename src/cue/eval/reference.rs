@@ -83,10 +83,7 @@ impl Evaluator {
         path: &[Label],
     ) -> Vec<Reference> {
         let v = self.nearest(root, path);
-        let mut walk = walk::Walk::new(root, guards);
-        walk.by_round = true;
-        walk.arguments(self, v);
-        once(walk.out)
+        walk_by_round(guards, root, |walk| walk.arguments(self, v))
     }
 
     /// What the label of the value at a path is computed from; nothing where it is written out.
@@ -118,10 +115,7 @@ impl Evaluator {
         if base.is_some_and(|base| self.is_plain_scalar(base)) {
             return Vec::new();
         }
-        let mut walk = walk::Walk::new(root, guards);
-        walk.by_round = true;
-        walk.clauses_around(self, path);
-        once(walk.out)
+        walk_by_round(guards, root, |walk| walk.clauses_around(self, path))
     }
 
     /// Returns what chooses the value that the one at a path is built from: the indices of its
@@ -133,10 +127,7 @@ impl Evaluator {
         path: &[Label],
     ) -> Vec<Reference> {
         let v = self.nearest(root, path);
-        let mut walk = walk::Walk::new(root, guards);
-        walk.by_round = true;
-        walk.choosing(self, v);
-        once(walk.out)
+        walk_by_round(guards, root, |walk| walk.choosing(self, v))
     }
 
     /// Returns the paths of the structs of a package in which the conjuncts of a vertex are
@@ -221,6 +212,18 @@ impl Evaluator {
         }
         v
     }
+}
+
+/// Returns the references that `steps` finds. A loop counts by what its rounds read.
+fn walk_by_round(
+    guards: &Guards,
+    root: VId,
+    steps: impl FnOnce(&mut walk::Walk<'_>),
+) -> Vec<Reference> {
+    let mut walk = walk::Walk::new(root, guards);
+    walk.by_round = true;
+    steps(&mut walk);
+    once(walk.out)
 }
 
 /// References in the order they were found, each once.

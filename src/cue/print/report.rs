@@ -7,7 +7,6 @@ pub use brief::write_brief;
 use crate::eval::context::Evaluator;
 use crate::eval::error::{Arg, ErrId, MsgId};
 use crate::eval::kind::Code;
-use crate::eval::label::Label;
 use crate::eval::unknown::Cause;
 use crate::eval::vertex::VId;
 use crate::syntax::error::SyntaxError;
@@ -119,10 +118,7 @@ impl Evaluator {
         let path = match cause {
             Cause::Attribute {
                 node, attribute, ..
-            } => {
-                let attribute = Some(attribute).filter(|label| *label != Label::NONE);
-                [self.address_path(node), Vec::from_iter(attribute)].concat()
-            }
+            } => self.attribute_path(node, attribute),
             Cause::Tag(address) => self.address_path(address),
             Cause::Clause(clause) => {
                 let mut reports = clause.error.into_iter().flat_map(|e| self.reports(e));

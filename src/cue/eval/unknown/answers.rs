@@ -105,6 +105,13 @@ impl Evaluator {
         path
     }
 
+    /// Returns the path of an attribute of a node, or of the node for [`Label::NONE`].
+    pub fn attribute_path(&self, node: AddressId, attribute: Label) -> Vec<Label> {
+        let mut path = self.address_path(node);
+        path.extend(Some(attribute).filter(|label| *label != Label::NONE));
+        path
+    }
+
     /// Returns an expression for an attribute that the next answer of a node leaves unknown.
     pub fn data_unknown(&mut self, node: AddressId, attribute: Label) -> XId {
         let unknown = self.unknown(Cause::Attribute {
