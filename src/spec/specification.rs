@@ -19,6 +19,7 @@ mod show;
 mod transient;
 mod values;
 
+pub(crate) use build::text_of;
 pub(crate) use environment::Answers;
 pub use environment::Environment;
 pub use foreign::foreign_references;

@@ -17,6 +17,7 @@ use crate::body::Body;
 use crate::desired::{Subject, convert};
 use crate::fill::{self, Filling, overlay};
 use crate::generate::member_of;
+use crate::specification::text_of;
 use crate::specification::{Environment, LoadOptions, state_location};
 use crate::view::{Path, View};
 use pravo_cue::builtin::StandardLibrary;
@@ -208,8 +209,8 @@ impl PlainEvaluation {
 
     fn variable(&mut self, path: &[Label]) -> Option<Filling> {
         let v = self.view.vertex(path)?;
-        let value = (self.environment.variable)(&read::string(&mut self.view, v, "name")?).ok();
-        let value = value.or_else(|| read::string(&mut self.view, v, "default"));
+        let value = (self.environment.variable)(&text_of(&mut self.view, v, &["name"])?).ok();
+        let value = value.or_else(|| text_of(&mut self.view, v, &["default"]));
         value.map(Filling::String)
     }
 

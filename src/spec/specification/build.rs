@@ -305,7 +305,7 @@ pub(super) fn missing(view: &View, path: &[Label], top: VId) -> Vec<Path> {
 }
 
 /// The text of a field, where it is one.
-pub(super) fn text_of(view: &mut View, v: VId, names: &[&str]) -> Option<String> {
+pub(crate) fn text_of(view: &mut View, v: VId, names: &[&str]) -> Option<String> {
     let mut v = v;
     for name in names {
         let inner = view.composite(v)?;

@@ -287,12 +287,7 @@ impl Specification {
         let Some(block) = self.block_of(hit.node) else {
             return false;
         };
-        let labels: Vec<String> = self
-            .view
-            .attribute_of(hit)
-            .iter()
-            .map(|l| self.view.label(*l))
-            .collect();
+        let labels = self.view.attribute_names(hit);
         let names: Vec<&str> = labels.iter().map(String::as_str).collect();
         secret::reads_sensitive(&block, &names)
     }

@@ -8,8 +8,8 @@ use crate::desired::{Subject, convert};
 use crate::extract::{Extract, Met};
 use crate::fill::Filling;
 use crate::lifecycle::{self, IMPORT};
-use crate::view::{Path, View};
-use crate::{Mode, OutputValue, SpecErrors, Transient};
+use crate::view::View;
+use crate::{Mode, OutputValue, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use pravo_state::{Address, Block, Data, Entries, Name, Schema};
@@ -251,8 +251,7 @@ impl Specification {
         let path = self.links[number].path.clone();
         let body = self.extract(&path, Some(number), |e, path, v| e.body(path, v));
         // The type of an answer may be a struct or list, which is no answer yet.
-        let place = number.checked_sub(self.nodes.len());
-        let is_call = place.is_some_and(|p| matches!(self.transients[p].what, Transient::Call(_)));
+        let is_call = self.is_call(number);
         body.map(|body| match body {
             Body::Struct(mut entries) if is_call => {
                 entries.retain(|entry| entry.label != "result");
@@ -372,16 +371,9 @@ impl Specification {
             let Some(block) = self.block_of(hit.node) else {
                 continue;
             };
-            let labels: Vec<String> = self
-                .view
-                .attribute_of(&hit)
-                .iter()
-                .map(|l| self.view.label(*l))
-                .collect();
+            let labels = self.view.attribute_names(&hit);
             let names: Vec<&str> = labels.iter().map(String::as_str).collect();
-            let mut read: Path = self.links[hit.node].path.clone();
-            read.extend_from_slice(&hit.rest);
-            let (name, read) = (&output.address, self.view.text(&read));
+            let (name, read) = (&output.address, self.view.text(&self.path_of_hit(&hit)));
             if secret::reads_write_only(&block, &names) {
                 return Err(SpecErrors::at(
                     format!("{name} reads {read}, which is write-only and never recorded"),

@@ -78,6 +78,12 @@ impl View {
         }
     }
 
+    /// Returns the names on the path of the attribute that a hit reads.
+    pub(crate) fn attribute_names(&self, hit: &Hit<Label>) -> Vec<String> {
+        let labels = self.attribute_of(hit).iter();
+        labels.map(|label| self.label(*label)).collect()
+    }
+
     /// Returns true if a text of the specification contains `$state`.
     pub(crate) fn mentions_state(&self) -> bool {
         let mut texts = self.ev.sources.iter().map(|source| source.text().as_str());
@@ -112,20 +118,12 @@ impl View {
 
     /// Returns a part of the answer of a node as an expression of the evaluator.
     fn expression(&mut self, filling: &Filling, node: AddressId, attribute: Label) -> XId {
-        let scalar = match filling {
-            Filling::Unknown => return self.ev.data_unknown(node, attribute),
-            Filling::Open => Val::bare(Data::Kind(Kind::TOP)),
-            Filling::Null => Val::bare(Data::Null),
-            Filling::Bool(value) => Val::bare(Data::Bool(*value)),
-            Filling::Number(value) => {
-                let value = parse_decimal(value.as_str()).expect("a canonical number is a decimal");
-                self.ev.new_number(Number::from_result(value), Pos::NONE)
-            }
-            Filling::String(value) => self.ev.new_string(value),
+        match filling {
+            Filling::Unknown => self.ev.data_unknown(node, attribute),
             Filling::List(items) => {
                 let items = items.iter().map(|x| self.expression(x, node, attribute));
                 let items: Vec<XId> = items.collect();
-                return self.ev.data_list(&items);
+                self.ev.data_list(&items)
             }
             Filling::Struct(fields) => {
                 let fields = fields.iter().map(|(name, value)| {
@@ -141,8 +139,23 @@ impl View {
                     (label, self.expression(value, node, attribute))
                 });
                 let fields: Vec<(Label, XId)> = fields.collect();
-                return self.ev.data_struct(&fields);
+                self.ev.data_struct(&fields)
             }
+            _ => self.scalar_expression(filling),
+        }
+    }
+
+    /// Returns a scalar as an expression of the evaluator, and `_` for anything else.
+    pub(crate) fn scalar_expression(&mut self, filling: &Filling) -> XId {
+        let scalar = match filling {
+            Filling::Null => Val::bare(Data::Null),
+            Filling::Bool(value) => Val::bare(Data::Bool(*value)),
+            Filling::Number(value) => {
+                let value = parse_decimal(value.as_str()).expect("a canonical number is a decimal");
+                self.ev.new_number(Number::from_result(value), Pos::NONE)
+            }
+            Filling::String(value) => self.ev.new_string(value),
+            _ => Val::bare(Data::Kind(Kind::TOP)),
         };
         self.ev.data_scalar(scalar)
     }

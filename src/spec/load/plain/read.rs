@@ -1,6 +1,8 @@
 //! Reads values out of a plain evaluation, without asking why one is not concrete.
 
 use crate::body::{Body, Entry, Item, Open};
+use crate::discover::KIND;
+use crate::specification::text_of;
 use crate::view::{Path, Shape, View};
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
@@ -27,16 +29,7 @@ pub(super) fn kinds(view: &mut View) -> Vec<(Path, String)> {
 
 /// Returns the `$kind` of a struct.
 pub(super) fn kind(view: &mut View, v: VId) -> Option<String> {
-    string(view, v, "$kind")
-}
-
-/// Returns the value of a field if it is a string.
-pub(super) fn string(view: &mut View, v: VId, name: &str) -> Option<String> {
-    let field = view.named(view.composite(v)?, name)?;
-    match view.shape(field) {
-        Shape::String(text) => Some(text),
-        _ => None,
-    }
+    text_of(view, v, &[KIND])
 }
 
 /// Returns the undecided clauses of regular and hidden fields outside of nodes, each with the path

@@ -2,13 +2,9 @@
 
 use crate::fill::{Filling, STATE};
 use crate::view::{Path, View};
-use pravo_cue::eval::kind::Kind;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
 use pravo_cue::eval::unknown::AddressId;
-use pravo_cue::eval::value::{Data, Val};
-use pravo_cue::number::{Number, parse_decimal};
-use pravo_cue::syntax::source::Pos;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
@@ -61,22 +57,15 @@ fn list(view: &mut View, elements: &[(Label, XId)]) -> XId {
 }
 
 fn anything(view: &mut View) -> XId {
-    view.ev.data_scalar(Val::bare(Data::Kind(Kind::TOP)))
+    view.scalar_expression(&Filling::Open)
 }
 
 /// Returns the known parts of a value as an expression.
 fn expression(view: &mut View, filling: &Filling) -> XId {
-    let scalar = match filling {
-        Filling::Null => Val::bare(Data::Null),
-        Filling::Bool(value) => Val::bare(Data::Bool(*value)),
-        Filling::String(text) => view.ev.new_string(text),
-        Filling::Number(number) => {
-            let decimal = parse_decimal(number.as_str()).expect("a canonical number is a decimal");
-            view.ev.new_number(Number::from_result(decimal), Pos::NONE)
-        }
+    match filling {
         Filling::List(items) => {
             let items: Vec<XId> = items.iter().map(|item| expression(view, item)).collect();
-            return view.ev.data_list(&items);
+            view.ev.data_list(&items)
         }
         Filling::Struct(fields) => {
             let mut known = Vec::new();
@@ -87,9 +76,8 @@ fn expression(view: &mut View, filling: &Filling) -> XId {
                 };
                 known.push((label, expression(view, value)));
             }
-            return view.ev.data_struct(&known);
+            view.ev.data_struct(&known)
         }
-        _ => return anything(view),
-    };
-    view.ev.data_scalar(scalar)
+        _ => view.scalar_expression(filling),
+    }
 }

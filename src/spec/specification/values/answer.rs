@@ -48,7 +48,7 @@ impl Specification {
         if let Some(v) = v {
             self.keep_absent(v, body, &mut filling);
         }
-        if !self.view.keeps_states || self.is_call(number) || *data == Data::Unknown {
+        if !self.view.keeps_states || self.is_call(number) {
             return filling;
         }
         fill::with_state(filling, block, data)
