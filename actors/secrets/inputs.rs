@@ -4,7 +4,7 @@ use super::repeated::Search;
 use super::{each_secret, strings};
 use pravo_plan::decide::value_at;
 use pravo_spec::SensitiveInputs;
-use pravo_state::{AttributePath, Block, Data, PathStep, Record, sensitive};
+use pravo_state::{AttributePath, Block, Data, Record, sensitive};
 use std::collections::BTreeSet;
 
 /// The sensitive and the plain values that a node was given.
@@ -156,21 +156,7 @@ fn is_collection(value: &Data) -> bool {
 fn strings_outside_secrets(block: &Block, object: &Data) -> BTreeSet<String> {
     let (mut object, _) = pravo_plan::normal::without_write_only(block, object.clone());
     for path in sensitive(block, &object) {
-        clear(&mut object, &path.0);
+        pravo_plan::written::clear(&mut object, &path.0);
     }
     strings(&object).into_iter().collect()
-}
-
-fn clear(value: &mut Data, path: &[PathStep]) {
-    let inner = match (value, path.first()) {
-        (value, None) => return *value = Data::Null,
-        (Data::List(items), Some(PathStep::Index(index))) => items.get_mut(*index),
-        (Data::Map(entries), Some(PathStep::Attribute(name) | PathStep::Key(name))) => {
-            entries.get_mut(name)
-        }
-        _ => None,
-    };
-    if let Some(inner) = inner {
-        clear(inner, &path[1..]);
-    }
 }

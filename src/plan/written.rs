@@ -120,7 +120,8 @@ fn is_null(value: &Data) -> bool {
     value.means(&Data::Null)
 }
 
-fn clear(value: &mut Data, path: &[PathStep]) {
+/// Sets the value at a path to null, if there is one.
+pub fn clear(value: &mut Data, path: &[PathStep]) {
     let inner = match (path.first(), &mut *value) {
         (None, _) => {
             *value = Data::Null;
