@@ -118,7 +118,7 @@ impl Desk {
     ) -> Option<ReadCause> {
         let node = &self.estate.nodes[place];
         let address = &node.decl.address;
-        // What a read under another provider configuration found is in no record.
+        // A read under a changed provider configuration is not recorded, so it is repeated.
         if self.input.read.contains(address) && !is_other_config(record, provider_config) {
             return None;
         }

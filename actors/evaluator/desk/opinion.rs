@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// The most passes of a plain evaluation. Three are usually enough, whatever the size.
 const MAX_PASSES: usize = 12;
 
-/// What the normal evaluation has found.
+/// The results of a plan or an apply that the second opinion has to check.
 #[derive(Default)]
 pub(crate) struct Claims {
     /// Addresses at which the specification declares no node.
@@ -25,14 +25,14 @@ pub(crate) struct Claims {
     pub(crate) has_all_nodes: bool,
 }
 
-/// How a plain evaluation contradicts a claim.
+/// The ways in which the plain evaluation can disagree with a plan or an apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Objection {
-    /// It has a node that was claimed to be absent.
+    /// The specification declares a node that the plan takes to be absent.
     Declared,
-    /// It has such a node if a condition holds that is not decided.
+    /// The specification declares that node if an undecided condition turns out to be true.
     MayBeDeclared,
-    /// It does not have the node.
+    /// The specification does not declare a node that the plan takes to be declared.
     NotDeclared,
     /// The configuration or the output has another value.
     Differs,

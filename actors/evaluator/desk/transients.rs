@@ -13,7 +13,7 @@ pub(super) enum Passing {
     /// Nobody asked for it yet.
     #[default]
     Asleep,
-    /// What it is given is not known yet, or it depends on a change that is not applied yet.
+    /// Its arguments are not known yet, or it depends on a change that is not applied yet.
     Waits,
     /// Its value stands in the specification.
     Given,
@@ -31,7 +31,7 @@ pub(crate) struct Errand {
     pub(crate) pending: usize,
 }
 
-/// What has to be done for the value of an ephemeral resource or a function call.
+/// The next step in getting the value of an ephemeral resource or a function call.
 #[derive(Clone, Debug)]
 pub(crate) enum Next {
     /// Nothing: the value is in place, or is already known to wait.
