@@ -236,15 +236,15 @@ fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
         wait_until(|| estate.asked("apply").len() >= calls);
         kill(apply);
         estate.world.wait_for_silence();
-        let (mut made, doubted) = (asked_to_create(&estate), in_doubt(&estate));
-        made.retain(|name| estate.record(name).is_none());
-        assert!(made.is_subset(&doubted), "{made:?} {doubted:?}");
-        // A create is in doubt from the moment it has a permit until its record is written.
         let asked = asked_to_create(&estate);
-        assert!(
-            doubted.difference(&asked).count() <= 10,
-            "{made:?} {doubted:?}"
-        );
+        let doubted = in_doubt(&estate);
+        let mut unrecorded = asked.clone();
+        unrecorded.retain(|name| estate.record(name).is_none());
+        assert!(unrecorded.is_subset(&doubted), "{unrecorded:?} {doubted:?}");
+        // A create is in doubt from the moment it has one of the 10 permits until its record is
+        // written. The number of records that wait for the disk depends on the machine.
+        let not_asked: Vec<_> = doubted.difference(&asked).collect();
+        assert!(not_asked.len() <= 10, "{not_asked:?}");
         estate.apply();
         estate.ends(0, "plan -detailed-exitcode");
     }
