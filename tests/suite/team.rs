@@ -8,6 +8,7 @@ mod bucket;
 mod copies;
 mod cost;
 mod crowd;
+mod earlier;
 mod faults;
 mod format;
 mod intruder;

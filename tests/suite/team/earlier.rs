@@ -1,0 +1,122 @@
+//! States and plans that an earlier version wrote, from `tests/earlier`, open whole and work.
+
+use super::REKEY;
+use crate::world::{PRAVO, World, has, text};
+use pravo_archive::Archive;
+use pravo_test_bucket::Server;
+use serde_json::Value;
+use std::path::Path;
+
+/// The files of one archive, with those below `bucket/` on a server.
+struct Earlier {
+    world: World,
+    server: Server,
+}
+
+impl Earlier {
+    fn unpack(name: &str) -> Self {
+        let (world, server) = (World::new("earlier"), Server::start(&super::MINIO));
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/earlier");
+        for (path, text) in Archive::read(folder.join(format!("{name}.txtar"))).sections {
+            match path.strip_prefix("bucket/") {
+                Some(key) => drop(server.store().plant(key, text.into())),
+                None => world.write(&path, text),
+            }
+        }
+        let earlier = Self { world, server };
+        earlier.ok("init");
+        earlier
+    }
+
+    /// Runs a command line that must succeed, and returns its standard output.
+    #[track_caller]
+    fn ok(&self, line: &str) -> String {
+        let mut command = self.world.command(PRAVO);
+        command
+            .args(line.split(' '))
+            .env("PRAVO_CONFIG_DIR", "people/ada")
+            .env("AWS_ENDPOINT_URL_S3", self.server.endpoint());
+        let output = command.output().unwrap();
+        let (out, err) = (text(&output.stdout), text(&output.stderr));
+        assert!(output.status.success(), "{line}: {out}{err}");
+        out
+    }
+
+    #[track_caller]
+    fn json(&self, line: &str) -> Value {
+        serde_json::from_str(&self.ok(&format!("{line} --json"))).unwrap()
+    }
+
+    fn printed(&self, name: &str) -> Value {
+        serde_json::from_str(&self.world.read(&format!("printed/{name}.json"))).unwrap()
+    }
+
+    fn assert_opens_whole(&self) {
+        for (name, line) in [
+            ("resources", "state query resources"),
+            ("outputs", "output"),
+            ("log", "state log"),
+            ("plans", "plan list"),
+            ("plan", "show secret.plan"),
+        ] {
+            assert_contains(&self.json(line), &self.printed(name), name);
+        }
+    }
+
+    /// Applies the stored plan and the plan file, after which nothing is left to do.
+    fn assert_plans_apply(&self) {
+        let plans = self.printed("plans");
+        let id = plans["plans"][0]["id"].as_str().unwrap();
+        has(&self.ok(&format!("plan show {id}")), "pets[1]");
+        for plan in [id, "secret.plan"] {
+            has(
+                &self.ok(&format!("apply {plan}")),
+                "1 added, 0 changed, 1 destroyed",
+            );
+        }
+        assert_ne!(self.json("output")["hush"], self.printed("outputs")["hush"]);
+        self.ok("plan -detailed-exitcode");
+    }
+}
+
+/// Fails unless a document has all that an earlier one had. It may have more fields.
+#[track_caller]
+fn assert_contains(now: &Value, before: &Value, path: &str) {
+    match (now, before) {
+        (Value::Object(now), Value::Object(before)) => {
+            for (name, value) in before {
+                let path = format!("{path}.{name}");
+                assert_contains(now.get(name).expect(&path), value, &path);
+            }
+        }
+        (Value::Array(now), Value::Array(before)) if now.len() == before.len() => {
+            for (index, (now, before)) in now.iter().zip(before).enumerate() {
+                assert_contains(now, before, &format!("{path}[{index}]"));
+            }
+        }
+        _ => assert_eq!(now, before, "{path}"),
+    }
+}
+
+#[test]
+fn earlier_states_open_whole_and_their_plans_apply() {
+    for name in ["clear", "sealed", "bucket"] {
+        let earlier = Earlier::unpack(name);
+        earlier.assert_opens_whole();
+        earlier.assert_plans_apply();
+    }
+}
+
+#[test]
+fn earlier_states_match_their_specification() {
+    for name in ["clear", "sealed", "bucket"] {
+        Earlier::unpack(name).ok("plan -detailed-exitcode -full -refresh=all");
+    }
+}
+
+#[test]
+fn an_earlier_sealed_state_takes_a_new_key() {
+    let earlier = Earlier::unpack("sealed");
+    earlier.ok(REKEY);
+    earlier.assert_plans_apply();
+}
