@@ -17,7 +17,7 @@ pub(crate) fn checksum(file: &mut File) -> io::Result<String> {
 }
 
 /// The checksums over the files of a package, each with its scheme `h1:`. They differ where an
-/// archive names folders.
+/// archive names folders, or writes `./` before its names.
 pub(crate) struct Sums {
     /// As the files lie in a folder.
     pub(crate) unpacked: String,
@@ -35,28 +35,29 @@ pub(crate) fn unpack(file: &mut File, folder: &Path, kind: &str) -> Result<Sums,
     if archive.len() > LIMITS.0 {
         return Err(format!("it holds more than {} files", LIMITS.0));
     }
-    let (mut files, mut folders, mut room) = (Vec::new(), Vec::new(), LIMITS.1);
+    let (mut files, mut entries, mut room) = (Vec::new(), Vec::new(), LIMITS.1);
     for index in 0..archive.len() {
         let mut entry = archive.by_index(index).map_err(broken)?;
         let name = entry.name().map_err(broken)?.into_owned();
-        let inside = |part: Component<'_>| matches!(part, Component::Normal(_));
+        let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
         if !Path::new(&name).components().all(inside) || name.contains(['\\', '\0']) {
             return Err(format!(
                 "its entry {name:?} leaves the folder of the package"
             ));
         }
-        let path = folder.join(&name);
+        let parts = name.split('/').filter(|part| !matches!(*part, "" | "."));
+        let plain = Vec::from_iter(parts).join("/");
+        let path = folder.join(&plain);
         if entry.is_dir() {
             fs::create_dir_all(&path).map_err(|error| format!("{name}: {error}"))?;
             let nothing = sha256(io::empty()).map_err(|error| error.to_string())?;
-            folders.push((name, nothing));
+            entries.push((name, nothing));
         } else if entry.is_file() {
             let mode = entry.unix_mode().unwrap_or(0o644);
             let sum = store(&mut entry, &path, mode, &mut room);
-            files.push((
-                name.clone(),
-                sum.map_err(|error| format!("{name}: {error}"))?,
-            ));
+            let sum = sum.map_err(|error| format!("{name}: {error}"))?;
+            files.push((plain, sum));
+            entries.push((name, sum));
         } else {
             return Err(format!("its entry {name:?} is a link"));
         }
@@ -67,8 +68,8 @@ pub(crate) fn unpack(file: &mut File, folder: &Path, kind: &str) -> Result<Sums,
         .map_err(|error| format!("{}: {error}", program.display()))?;
     let sum = |files| checksum_of(files).map_err(|error| error.to_string());
     Ok(Sums {
-        unpacked: sum(files.clone())?,
-        packed: sum(files.into_iter().chain(folders).collect())?,
+        unpacked: sum(files)?,
+        packed: sum(entries)?,
     })
 }
 

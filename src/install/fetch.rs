@@ -48,6 +48,14 @@ impl Installer<'_> {
             }
             Found::Server(offer) => (self.download(source, version, &offer)?, Some(offer)),
         };
+        let size = archive.file.metadata().map_err(text)?.len();
+        if let Some(stated) = offer.as_ref().and_then(|offer| offer.size)
+            && stated != size
+        {
+            return Err(format!(
+                "the archive has {size} bytes, but the registry says {stated}; tell whoever runs it"
+            ));
+        }
         let shelf = self.shelf().map_err(text)?;
         let shared = self.shared().map_err(text)?;
         let desk = shelf.desk(shared.as_deref()).map_err(text)?;

@@ -2,6 +2,7 @@
 
 use crate::choose::Answers;
 use crate::error::Refusal;
+use crate::registry::ENFORCE_SIGNATURES;
 use crate::shelf::Shelf;
 use crate::tokens::Tokens;
 use crate::web::Web;
@@ -305,6 +306,12 @@ impl<'a> Installer<'a> {
         written.map_err(|error| InstallError::file(&path, error))?;
         self.lock = lock;
         Ok(())
+    }
+
+    /// Returns true if the environment refuses every provider that has no signing key.
+    pub(crate) fn enforces_signatures(&self) -> bool {
+        let mut variables = self.options.environment.iter();
+        variables.any(|(name, value)| name == ENFORCE_SIGNATURES && value == "true")
     }
 
     /// The connection to servers, made when the first is asked.

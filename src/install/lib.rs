@@ -58,9 +58,11 @@ pub(crate) struct Offer {
     pub(crate) address: Url,
     /// Whether the server may get its token for this, too.
     pub(crate) token: bool,
+    /// Its size in bytes, if the server states it.
+    pub(crate) size: Option<u64>,
     /// Checksums of which the package must have one; there may be none.
     pub(crate) wanted: BTreeSet<String>,
-    /// Signed checksums of the same version for all platforms.
+    /// Checksums of the same version for all platforms.
     pub(crate) known: BTreeSet<String>,
 }
 

@@ -80,6 +80,7 @@ impl<'a> Mirror<'a> {
         Ok(Some(Offer {
             address,
             token: true,
+            size: None,
             wanted: archive.hashes.into_iter().collect(),
             known: BTreeSet::new(),
         }))

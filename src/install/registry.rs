@@ -5,7 +5,7 @@ use crate::signature;
 use crate::web::{Fault, Web, is_safe, shown};
 use crate::{Event, Offer};
 use pravo_provider::package::platform;
-use pravo_provider::{Source, Version};
+use pravo_provider::{Constraint, Source, Version};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use url::Url;
@@ -13,18 +13,30 @@ use url::Url;
 /// The service that hands out providers.
 const SERVICE: &str = "providers.v1";
 
+/// The registry that has no signing key for many of its providers.
+const KEYLESS_HOST: &str = "registry.opentofu.org";
+
+/// The variable with which OpenTofu refuses providers without a signing key there too.
+pub(crate) const ENFORCE_SIGNATURES: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
+
 #[derive(Deserialize)]
 struct Versions {
-    versions: Vec<Entry>,
-    #[serde(default)]
+    versions: Option<Vec<Entry>>,
     warnings: Option<Vec<String>>,
 }
 
 #[derive(Deserialize)]
 struct Entry {
     version: String,
-    #[serde(default)]
+    protocols: Option<Vec<String>>,
     platforms: Option<Vec<Platform>>,
+}
+
+impl Entry {
+    fn runs_on(&self, platform: &str) -> bool {
+        let mut platforms = self.platforms.iter().flatten().peekable();
+        platforms.peek().is_none() || platforms.any(|p| format!("{}_{}", p.os, p.arch) == platform)
+    }
 }
 
 #[derive(Deserialize)]
@@ -35,19 +47,26 @@ struct Platform {
 
 #[derive(Deserialize)]
 struct Release {
+    protocols: Option<Vec<String>>,
     filename: String,
     download_url: String,
     shasum: String,
     shasums_url: String,
-    shasums_signature_url: String,
-    #[serde(default)]
-    signing_keys: Keys,
+    shasums_signature_url: Option<String>,
+    signing_keys: Option<Keys>,
+    /// The packages of all platforms. Only the OpenTofu registry lists them.
+    packages: Option<BTreeMap<String, Package>>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Deserialize)]
+struct Package {
+    hashes: Option<BTreeSet<String>>,
+    package_size: Option<u64>,
+}
+
+#[derive(Deserialize)]
 struct Keys {
-    #[serde(default)]
-    gpg_public_keys: Vec<Key>,
+    gpg_public_keys: Option<Vec<Key>>,
 }
 
 #[derive(Deserialize)]
@@ -98,16 +117,22 @@ pub(crate) struct Registry<'a> {
     web: &'a Web<'a>,
     /// Where the service is; it ends in a slash.
     base: Url,
+    /// Whether a provider without a signing key is refused on every host.
+    enforces_signatures: bool,
 }
 
 impl<'a> Registry<'a> {
     /// The registry whose service is at this address.
-    pub(crate) fn new(web: &'a Web<'a>, mut base: Url) -> Self {
+    pub(crate) fn new(web: &'a Web<'a>, mut base: Url, enforces_signatures: bool) -> Self {
         base.set_fragment(None);
         if !base.path().ends_with('/') {
             base.set_path(&format!("{}/", base.path()));
         }
-        Self { web, base }
+        Self {
+            web,
+            base,
+            enforces_signatures,
+        }
     }
 
     fn address(&self, source: &Source, rest: &str) -> Result<Url, Fault> {
@@ -127,21 +152,15 @@ impl<'a> Registry<'a> {
                 .tell(Event::Warning(&format!("{}: {warning}", source)));
         }
         let this = platform();
-        let fits = |entry: &Entry| {
-            let platforms = entry.platforms.iter().flatten();
-            let mut names = platforms.map(|p| format!("{}_{}", p.os, p.arch)).peekable();
-            names.peek().is_none() || names.any(|name| name == this)
-        };
-        let versions = answer.versions.into_iter().filter(fits);
+        let entries = answer.versions.into_iter().flatten();
+        let entries = entries.filter(|entry| entry.runs_on(&this));
         Ok(Some(
-            versions
-                .filter_map(|e| Version::parse(&e.version))
-                .collect(),
+            entries.filter_map(|e| Version::parse(&e.version)).collect(),
         ))
     }
 
-    /// Where the package of a version lies, with its signed checksums; nothing if there is none for
-    /// this machine.
+    /// Where the package of a version lies, with its checksums; nothing if there is none for this
+    /// machine.
     pub(crate) fn package(
         &self,
         source: &Source,
@@ -153,16 +172,14 @@ impl<'a> Registry<'a> {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?,
         };
+        if !is_supported(release.protocols.as_deref()) {
+            return Err(self.unsupported(source, &from, &release));
+        }
         let sums_url = address_in(&from, &release.shasums_url)?;
         let (_, sums) = self.web.bytes(&sums_url, false)?;
-        let signature_url = address_in(&from, &release.shasums_signature_url)?;
-        let (_, signature) = self.web.bytes(&signature_url, false)?;
-        let keys = release.signing_keys.gpg_public_keys.iter();
-        let keys: Vec<&str> = keys.map(|key| key.ascii_armor.as_str()).collect();
-        signature::verify(&keys, &signature, &sums)
-            .map_err(|problem| Fault::new(&sums_url, format!("can't be trusted: {problem}")))?;
+        self.authenticate(source, &from, &release, &sums)?;
         let sums = checksums(&String::from_utf8_lossy(&sums));
-        let wanted = release.shasum.to_lowercase();
+        let wanted = format!("zh:{}", release.shasum.to_lowercase());
         if sums.get(&release.filename) != Some(&wanted) {
             let problem = format!(
                 "holds another checksum of {} than {}",
@@ -171,15 +188,110 @@ impl<'a> Registry<'a> {
             );
             return Err(Fault::new(&sums_url, problem));
         }
-        let name = format!("terraform-provider-{}_{version}_", source.kind);
-        let platforms = sums.iter().filter(|(file, _)| file.starts_with(&name));
-        Ok(Some(Offer {
+        let mut offer = Offer {
             address: address_in(&from, &release.download_url)?,
             token: false,
-            wanted: BTreeSet::from([format!("zh:{wanted}")]),
-            known: platforms.map(|(_, sum)| format!("zh:{sum}")).collect(),
-        }))
+            size: None,
+            wanted: BTreeSet::from([wanted]),
+            known: sums.into_values().collect(),
+        };
+        if let Some(packages) = release.packages.filter(|packages| !packages.is_empty()) {
+            add_packages(&mut offer, packages).map_err(|problem| Fault::new(&from, problem))?;
+        }
+        Ok(Some(offer))
     }
+
+    /// Checks the signature of the checksums, or warns that the registry has no key for it.
+    fn authenticate(
+        &self,
+        source: &Source,
+        from: &Url,
+        release: &Release,
+        sums: &[u8],
+    ) -> Result<(), Fault> {
+        let keys = release.signing_keys.iter();
+        let keys = keys.flat_map(|keys| keys.gpg_public_keys.iter().flatten());
+        let keys: Vec<&str> = keys.map(|key| key.ascii_armor.as_str()).collect();
+        let sums_url = address_in(from, &release.shasums_url)?;
+        let untrusted =
+            |problem: &str| Fault::new(&sums_url, format!("can't be trusted: {problem}"));
+        if keys.is_empty() {
+            let problem = "the registry has no signing key for the provider";
+            if source.host != KEYLESS_HOST {
+                return Err(untrusted(problem));
+            }
+            if self.enforces_signatures {
+                return Err(untrusted(&format!(
+                    "{problem}, and {ENFORCE_SIGNATURES} is set"
+                )));
+            }
+            self.web.tell(Event::Warning(&format!(
+                "{source}: {problem}, so its signature is not checked, only its checksum; set \
+                 {ENFORCE_SIGNATURES}=true to refuse such providers"
+            )));
+            return Ok(());
+        }
+        let named = release.shasums_signature_url.as_deref().unwrap_or_default();
+        if named.is_empty() {
+            return Err(untrusted("the registry names a key but no signature"));
+        }
+        let (_, signature) = self.web.bytes(&address_in(from, named)?, false)?;
+        signature::verify(&keys, &signature, sums).map_err(|problem| untrusted(&problem))
+    }
+
+    /// The error about a release that pravo can't talk to. It names the newest one that it can.
+    fn unsupported(&self, source: &Source, from: &Url, release: &Release) -> Fault {
+        let listed = self.address(source, "versions");
+        let listed = listed.and_then(|url| self.web.json::<Versions>(&url));
+        let entries = listed.ok().and_then(|(_, listed)| listed.versions);
+        let this = platform();
+        let newest = entries
+            .iter()
+            .flatten()
+            .filter(|entry| entry.runs_on(&this) && is_supported(entry.protocols.as_deref()))
+            .filter_map(|entry| Version::parse(&entry.version))
+            .filter(|version| Constraint::default().allows(version))
+            .max();
+        let advice = newest.map_or_else(String::new, |version| {
+            format!(
+                "; the newest version that pravo can use is {version}, so ask for it with $version"
+            )
+        });
+        let protocols = release.protocols.as_deref().unwrap_or_default().join(", ");
+        let problem = format!("needs plugin protocol {protocols}, and pravo has 5 and 6{advice}");
+        Fault::new(from, problem)
+    }
+}
+
+/// Returns true if a release has a plugin protocol that pravo has too, or does not name any.
+fn is_supported(protocols: Option<&[String]>) -> bool {
+    let protocols = protocols.unwrap_or_default();
+    let is_known = |protocol: &String| matches!(protocol.split('.').next(), Some("5" | "6"));
+    protocols.is_empty() || protocols.iter().any(is_known)
+}
+
+/// Adds the size of this platform's package to an offer, and the checksums of the other platforms.
+/// With those, the lock file also fits a machine that installs from a mirror or a cache.
+fn add_packages(offer: &mut Offer, mut packages: BTreeMap<String, Package>) -> Result<(), String> {
+    let this = platform();
+    let own = packages.remove(&this);
+    let own = own.ok_or_else(|| format!("lists packages, but none for {this}"))?;
+    if own.hashes.unwrap_or_default().is_disjoint(&offer.wanted) {
+        return Err(format!("lists two different checksums for {this}"));
+    }
+    offer.size = own.package_size;
+    for hashes in packages.into_values().filter_map(|package| package.hashes) {
+        // Only for an archive that the checksum file names.
+        if !hashes.is_disjoint(&offer.known) {
+            let is_h1 = |hash: &String| {
+                let is_base64 = |c: char| c.is_ascii_alphanumeric() || "+/=".contains(c);
+                let digest = hash.strip_prefix("h1:");
+                digest.is_some_and(|digest| digest.chars().all(is_base64))
+            };
+            offer.known.extend(hashes.into_iter().filter(is_h1));
+        }
+    }
+    Ok(())
 }
 
 /// An address that a document names, which may be relative to that of the document.
@@ -194,12 +306,15 @@ pub(crate) fn address_in(document: &Url, named: &str) -> Result<Url, Fault> {
     })
 }
 
-/// The checksums of a document with lines `SUM  FILE`, by file.
+/// The checksums of a document with lines `SUM  FILE`, by file, each with the scheme `zh:`.
 fn checksums(text: &str) -> BTreeMap<String, String> {
+    let is_sha256 = |sum: &&str| sum.len() == 64 && sum.chars().all(|c| c.is_ascii_hexdigit());
     let line = |line: &str| {
         let mut words = line.split_whitespace();
-        let sum = words.next()?.to_lowercase();
-        Some((words.next()?.to_owned(), sum))
+        let sum = words.next().filter(is_sha256)?.to_lowercase();
+        // "sha256sum --binary" puts a star before the name.
+        let file = words.next()?.trim_start_matches('*');
+        Some((file.to_owned(), format!("zh:{sum}")))
     };
     text.lines().filter_map(line).collect()
 }

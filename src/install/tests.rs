@@ -1,11 +1,11 @@
 //! Installations from servers and folders on this machine. None asks any other.
 
+mod registry;
 mod server;
 mod shop;
 
 use crate::Taken;
 use crate::tokens::Tokens;
-use pgp::composed::SignedSecretKey;
 use pravo_provider::find::config::{Config, Secret};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivatePkcs8KeyDer;
@@ -190,21 +190,6 @@ fn what_a_server_does_not_mend_is_one_clear_error() {
             root.installed()
         );
     }
-}
-
-#[test]
-fn a_signature_counts_if_a_key_of_the_registry_made_it() {
-    let (key, other) = (shop::new_key(), shop::new_key());
-    let signature = shop::sign(&key, b"text");
-    let verify = |keys: &[&SignedSecretKey], text: &[u8]| {
-        let keys: Vec<String> = keys.iter().map(|key| shop::armored(key)).collect();
-        let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
-        crate::signature::verify(&keys, &signature, text)
-    };
-    verify(&[&other, &key], b"text").unwrap();
-    verify(&[&key], b"other text").unwrap_err();
-    verify(&[&other], b"text").unwrap_err();
-    verify(&[], b"text").unwrap_err();
 }
 
 #[test]

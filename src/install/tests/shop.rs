@@ -235,12 +235,20 @@ impl Root {
 
     /// Installs the provider as a command would, with one constraint.
     pub(super) fn install(&self, constraint: &str) -> Result<Taken, InstallError> {
+        self.install_from(THING, constraint)
+    }
+
+    pub(super) fn install_from(
+        &self,
+        source: &str,
+        constraint: &str,
+    ) -> Result<Taken, InstallError> {
         let tell = |event: Event<'_>| match event {
             Event::Download { .. } => {}
             Event::Waiting { why, .. } => self.told.lock().unwrap().push(why.to_owned()),
             Event::Warning(text) => self.told.lock().unwrap().push(text.to_owned()),
         };
-        Installer::new(self.options.clone(), &tell)?.install(THING, constraint)
+        Installer::new(self.options.clone(), &tell)?.install(source, constraint)
     }
 
     /// The plugin that a later command finds, whose package was compared with the lock file.
