@@ -1,7 +1,5 @@
 //! What the files of a directory say about themselves, whether they load or not.
 
-mod asked;
-
 use crate::disk::Disk;
 use crate::file;
 use crate::module::{self, Module};
@@ -24,8 +22,6 @@ pub struct Head {
     pub package: Option<String>,
     /// The paths it imports, as far as it can be read.
     pub imports: Vec<String>,
-    /// What it asks of the versions of providers: import paths, each with a constraint.
-    pub versions: Vec<(String, String)>,
     /// Whether it has errors in its syntax, or is no text as it should be.
     pub broken: bool,
 }
@@ -95,11 +91,6 @@ fn head(ev: &mut Evaluator, Unparsed { name, path, bytes }: &Unparsed) -> Option
     // What such a file says of itself may not be what it was meant to say.
     let garbled = decoded.bad.is_some() || text.contains('\r');
     let source = file::parse(ev, path, text, &module::newest()).ok()?;
-    // A file with a condition may take no part.
-    let versions = match source.conditions.is_empty() {
-        true => asked::versions(&source.tree, &ev.names),
-        false => Vec::new(),
-    };
     let imports = source.tree.imports();
     let imports = imports.filter_map(|(_, s)| unquote_string(source.tree.text(s.path)).ok());
     Some(Head {
@@ -107,7 +98,6 @@ fn head(ev: &mut Evaluator, Unparsed { name, path, bytes }: &Unparsed) -> Option
         bytes: bytes.clone(),
         package: source.package.clone(),
         imports: imports.collect(),
-        versions,
         broken: garbled || !source.errors.is_empty(),
     })
 }

@@ -177,7 +177,8 @@ impl Set {
             .iter()
             .find(|(path, _)| *path == parts.path)
         {
-            return self.import_given(ev, &parts, name, given);
+            let given = given.clone();
+            return self.import_given(ev, &parts, name, &given);
         }
         let found = self.find_package(ev, &parts, &name);
         let found = found.map_err(|problems| self.by_importers(problems))?;

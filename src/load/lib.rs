@@ -40,6 +40,7 @@ pub use text::{Decoded, decode};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::print::Report;
 use problem::Problem;
+use std::borrow::Cow;
 use std::path::PathBuf;
 
 /// What to load, and with which values from outside.
@@ -81,7 +82,7 @@ pub fn load(ev: &mut Evaluator, request: &Request) -> Result<Set, Vec<Report>> {
 #[derive(Clone, Debug, Default)]
 pub struct Generated {
     /// Packages that are not taken from disk: import path and text of each, whatever lies there.
-    pub given: Vec<(&'static str, &'static str)>,
+    pub given: Vec<(Cow<'static, str>, Cow<'static, str>)>,
     /// Says which files are read only where something refers to what they hold.
     pub member_of: Option<MemberOf>,
 }

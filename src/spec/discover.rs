@@ -116,6 +116,12 @@ pub(crate) struct Discovery {
 /// # Errors
 /// A `$kind` that is not known; a found struct inside another; what pravo does not do yet.
 pub(crate) fn discover(view: &mut View) -> Result<Discovery, SpecErrors> {
+    let (discovery, errors) = discover_despite_errors(view);
+    errors.into_result().map(|()| discovery)
+}
+
+/// Like [`discover`], but also returns what was found beside the errors.
+pub(crate) fn discover_despite_errors(view: &mut View) -> (Discovery, SpecErrors) {
     let (mut found, mut open) = (Vec::new(), Vec::new());
     let mut errors = SpecErrors::default();
     let root = view.root();
@@ -151,8 +157,7 @@ pub(crate) fn discover(view: &mut View) -> Result<Discovery, SpecErrors> {
             Err(error) => errors.append(error),
         }
     }
-    errors.into_result()?;
-    Ok(Discovery { found, gaps, open })
+    (Discovery { found, gaps, open }, errors)
 }
 
 /// A value that is built from a type that its provider does not have. The language takes it for a

@@ -34,8 +34,8 @@ mod waits;
 pub use error::{Position, SpecErrors};
 pub use lifecycle::{Ignored, Lifecycle};
 pub use load::{
-    Answer, PlainEvaluation, formatted, module_folder, provider_imports, provider_versions,
-    root_package,
+    Answer, PlainEvaluation, Versions, formatted, module_folder, provider_imports,
+    provider_versions, root_package,
 };
 pub use node::{
     AttributeReads, Counts, Needs, NodeDecl, NodeExtras, Offered, OpenContainer, OutputDecl,

@@ -3,8 +3,10 @@
 mod hint;
 mod plain;
 mod tags;
+mod versions;
 
 pub use plain::{Answer, PlainEvaluation};
+pub use versions::{Versions, provider_versions};
 
 use crate::error::SpecErrors;
 use crate::fingerprint::Fingerprint;
@@ -74,6 +76,19 @@ fn package(
     options: &LoadOptions,
     member_of: Option<MemberOf>,
 ) -> Result<(PackageId, Set), SpecErrors> {
+    let generated = Generated {
+        given: vec![(PRAVO_IMPORT.into(), PRAVO_TEXT.into())],
+        member_of,
+    };
+    package_with(ev, disk, options, &generated)
+}
+
+fn package_with(
+    ev: &mut Evaluator,
+    disk: &Disk,
+    options: &LoadOptions,
+    generated: &Generated,
+) -> Result<(PackageId, Set), SpecErrors> {
     let directory = options.root.to_string_lossy();
     let request = Request {
         dir: options.root.clone(),
@@ -83,11 +98,7 @@ fn package(
         strict: true,
         ..Request::default()
     };
-    let generated = Generated {
-        given: vec![(PRAVO_IMPORT, PRAVO_TEXT)],
-        member_of,
-    };
-    let mut set = pravo_load::load_with(ev, &request, &generated, disk)
+    let mut set = pravo_load::load_with(ev, &request, generated, disk)
         .map_err(|reports| loading(ev, &reports, &directory))?;
     if set.instances.is_empty() {
         return Err(SpecErrors::with_detail("loading .:", "no CUE files in ."));
@@ -117,25 +128,6 @@ pub fn module_folder(root: &Path) -> PathBuf {
         Some(folder) if folder != absolute => folder,
         _ => root.to_owned(),
     }
-}
-
-/// What the files of a root ask of the versions of providers, by source, as far as that can be read
-/// before the providers are there.
-pub fn provider_versions(root: &Path) -> BTreeMap<String, String> {
-    let heads = pravo_load::heads(&Disk::default(), root).into_iter();
-    let mut all = BTreeMap::<String, String>::new();
-    for (path, version) in heads
-        .filter(Head::takes_part)
-        .flat_map(|head| head.versions)
-    {
-        let Some(source) = source_of_import(&path) else {
-            continue;
-        };
-        all.entry(source)
-            .and_modify(|asked| *asked = format!("{asked}, {version}"))
-            .or_insert(version);
-    }
-    all
 }
 
 /// The name of the package in a root, from the first file that has one.

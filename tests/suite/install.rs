@@ -147,6 +147,56 @@ fn an_installed_plugin_needs_no_server_any_more() {
 }
 
 #[test]
+fn only_the_pinned_version_is_installed_however_it_is_written() {
+    let pet = "pet: $r.#Resource.random_pet\nname: pet.id";
+    for (number, text) in [
+        "versions: r: \"1.0.0\"\n$r: rnd.#Provider & {$version: versions.r}",
+        "$r: rnd.#Provider\n$r: $version: \"1.0.0\"",
+        "_base: $version: \"1.0.0\"\n$r: rnd.#Provider & _base",
+        "v: *\"2.0.0\" | string @tag(v)\n$r: rnd.#Provider & {$version: v}",
+        "v: pravo.#Env & {name: \"UNSET\", default: \"1.0\"}\n$r: rnd.#Provider & {$version: \"~> \\(v.value).0\"}",
+        "$r: rnd.#Provider\n#S: {p: rnd.#Provider & {$version: \"< 2\"}, a: p.#Resource.random_pet}\ns: #S",
+        "$r: rnd.#Provider & {$version: \"1.0\" + \".0\"}\nbroken: nowhere",
+        "$r: rnd.#Provider & {$version: \"1.0\" + \".0\"}\nbroken: 1 & 2",
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let world = World::new(&format!("pinned{number}"));
+        mirror(&world.dir.join("m"), &["1.0.0", "2.0.0"]);
+        let address = format!("http://127.0.0.1:{}/", serve(world.dir.join("m")));
+        let config = format!("provider_installation {{ network_mirror {{ url = \"{address}\" }} }}");
+        world.write(".tofurc", config);
+        let mut head = "package main\nimport rnd \"pravo.dev/providers/localhost/acme/random\"\n".to_owned();
+        if text.contains("pravo.") {
+            head.push_str("import \"pravo.dev/pravo\"\n");
+        }
+        world.write("a.cue", format!("{head}{text}\n{pet}\n"));
+        let mut command = world.command(PRAVO);
+        command.env_remove("PRAVO_OFFLINE").arg("init");
+        if text.contains("@tag") {
+            command.args(["-t", "v=1.0.0"]);
+        }
+        let output = command.output().unwrap();
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{text}: {said}");
+        assert!(said.contains("random 1.0.0") && !said.contains("2.0.0"), "{text}: {said}");
+    }
+}
+
+#[test]
+fn a_new_module_has_the_newest_language_only_if_it_needs_it() {
+    for (list, version) in [("[1, 2]", "v0.16.0"), ("[\n1\n2\n]", "v0.17.0")] {
+        let world = World::new(&format!("language-{version}"));
+        world.write("a.cue", format!("package main\nlist: {list}\n"));
+        world.ok(&["init"]);
+        let module = fs::read_to_string(world.dir.join("cue.mod/module.cue")).unwrap();
+        assert!(module.contains(version), "{module}");
+        world.ok(&["validate"]);
+    }
+}
+
+#[test]
 fn files_of_types_that_a_provider_no_longer_has_are_removed() {
     let world = World::new("gone");
     world.write(

@@ -38,7 +38,18 @@ pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> 
         wrote: Vec::new(),
     };
     let early = context.load().is_err() && !imports.is_empty();
-    work.install(imports.into_keys(), provider_versions(Path::new(".")))?;
+    let versions = provider_versions(&context.load_options())?;
+    for instance in &versions.undecided {
+        context.screen.warn(&format!(
+            "{instance}.$version has no value, so it does not limit the version; if it comes from \
+             a tag, give that to \"pravo init\" too"
+        ));
+    }
+    work.install(imports.into_keys(), versions.constraints)?;
+    if made {
+        work.module
+            .lower_language(|| context.load().err().map(|broken| broken.errors))?;
+    }
     let loads = match context.load() {
         Ok(specification) => {
             work.meet(&specification)?;

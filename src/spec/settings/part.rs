@@ -30,6 +30,14 @@ impl Specification {
     /// # Errors
     /// What is wrong with the part, or with a file in which it may stand.
     pub fn load_part(options: &LoadOptions, part: Part) -> Result<Self, SpecErrors> {
+        let (disk, options) = part.cut_out(options)?;
+        Self::load_from(&disk, &options)
+    }
+}
+
+impl Part {
+    /// Returns a disk whose files hold only this part, and the options to load them with.
+    pub(crate) fn cut_out(self, options: &LoadOptions) -> Result<(Disk, LoadOptions), SpecErrors> {
         let folders = folders(&options.root);
         let mut files: Vec<File> = Vec::new();
         for folder in &folders {
@@ -42,7 +50,7 @@ impl Specification {
                     .map(|h| File::new(folder, &h)),
             );
         }
-        keep(&mut files, part);
+        keep(&mut files, self);
         let package = package(&files, &options.root);
         let mut given: BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>> = BTreeMap::new();
         for folder in folders {
@@ -63,7 +71,7 @@ impl Specification {
         }
         let mut options = options.clone();
         options.tags.retain(|tag| takes(&kept, tag));
-        Self::load_from(&Disk::with_files(given), &options)
+        Ok((Disk::with_files(given), options))
     }
 }
 

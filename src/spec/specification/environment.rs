@@ -79,7 +79,7 @@ impl Environment {
     ///
     /// # Errors
     /// A variable that is not set and has no default.
-    pub(super) fn fill(
+    pub(crate) fn fill(
         self,
         view: &mut View,
         found: &[Found],

@@ -11,6 +11,12 @@ use std::path::{Path, PathBuf};
 /// The module file, from the folder of the module.
 pub(super) const MODULE: &str = "cue.mod/module.cue";
 
+/// The newest version of the language that pravo knows.
+const NEWEST_LANGUAGE: &str = "v0.17.0";
+
+/// A version that is enough for pravo's own packages.
+const OLDER_LANGUAGE: &str = "v0.16.0";
+
 /// Whether a folder above this root, inside the module, has files of the root's package.
 fn has_namesake_above(module: &Path) -> bool {
     let Ok(here) = outside::current_dir() else {
@@ -46,8 +52,27 @@ impl Module {
         if self.0.join(MODULE).exists() {
             return Ok(false);
         }
+        self.write_module(NEWEST_LANGUAGE)
+    }
+
+    /// Gives a new module the older language version, which more releases of `cue` accept, unless
+    /// that changes the errors of the specification.
+    pub(super) fn lower_language<T: PartialEq>(
+        &self,
+        errors: impl Fn() -> T,
+    ) -> Result<(), Failure> {
+        let before = errors();
+        self.write_module(OLDER_LANGUAGE)?;
+        if errors() != before {
+            self.write_module(NEWEST_LANGUAGE)?;
+        }
+        Ok(())
+    }
+
+    fn write_module(&self, language: &str) -> Result<bool, Failure> {
         let package = root_package(Path::new(".")).unwrap_or_else(|| "estate".to_owned());
-        let text = format!("module: \"pravo.local/{package}\"\nlanguage: version: \"v0.17.0\"\n");
+        let text =
+            format!("module: \"pravo.local/{package}\"\nlanguage: version: \"{language}\"\n");
         self.write(&GeneratedFile {
             path: MODULE.to_owned(),
             bytes: text.into_bytes(),

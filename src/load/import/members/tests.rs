@@ -32,7 +32,7 @@ fn read(root: &Path, text: &str) -> Vec<String> {
         ..Request::default()
     };
     let generated = Generated {
-        given: vec![("x.y/own", "package own\n#Thing: {...}\n")],
+        given: vec![("x.y/own".into(), "package own\n#Thing: {...}\n".into())],
         member_of: Some(member_of),
     };
     let mut set = load_with(&mut ev, &request, &generated, &Disk::default()).unwrap();
