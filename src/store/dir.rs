@@ -11,6 +11,7 @@
 
 mod batch;
 mod blocking;
+mod git;
 mod index;
 mod journal;
 mod links;

@@ -4,7 +4,7 @@ use super::batch::Batches;
 use super::queue::Queue;
 use super::swap::{self, Swap, is_leftover};
 use super::sync::{self, Folders};
-use super::{IndexOptions, index, lock, owner, unnamed};
+use super::{IndexOptions, git, index, lock, owner, unnamed};
 use crate::{Error, Lasting, META, Object, Version, Written};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
@@ -115,6 +115,7 @@ impl Root {
         for made in missing.into_iter().rev() {
             owner::keep_folder(made).map_err(failed)?;
         }
+        git::ignore_if_new(&self.path).map_err(failed)?;
         self.prepared.store(true, Ordering::Relaxed);
         let left = std::mem::take(&mut *lock(&self.leftovers));
         left.iter().for_each(|path| self.clean(path));

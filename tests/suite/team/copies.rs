@@ -1,7 +1,7 @@
 //! `state pull` and `state push`.
 
-use super::{Site, assert_unlocked, keep_at};
-use crate::plans::{edit, standing};
+use super::{APPLY, Site, assert_unlocked, keep_at, shell};
+use crate::plans::{edit, fresh, standing};
 use crate::world::has;
 use pravo_test_bucket::{Fault, Server};
 
@@ -121,4 +121,17 @@ fn a_plan_on_an_empty_bucket_points_to_the_directory_that_was_left_behind() {
             .ends(0, "plan -detailed-exitcode")
             .contains("Warning")
     );
+}
+
+#[test]
+fn a_new_state_in_a_git_work_tree_ignores_itself_once() {
+    let estate = fresh("a: T");
+    shell(&estate, "git init -q .");
+    estate.ends(0, APPLY);
+    estate.ends(0, "state pull copies/first");
+    let staged = "git add -A; git ls-files pravo.state copies";
+    shell(&estate, &format!("test -z \"$({staged})\""));
+    shell(&estate, "rm pravo.state/.gitignore");
+    estate.ends(0, "apply -auto-approve -replace a");
+    shell(&estate, &format!("{staged} | grep -q resources/a.json"));
 }
