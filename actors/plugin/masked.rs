@@ -9,6 +9,7 @@ use pravo_provider::{
     Applied, ApplyRequest, CallError, Imported, Opened, PlanRequest, Planned, Read, ReadData,
     ReadRequest, Renewed, Upgraded,
 };
+use pravo_state::text::verbatim;
 use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -64,7 +65,7 @@ impl Masked {
             secrets.join(&known);
         }
         for text in texts(&mut answer, told) {
-            *text = secrets.mask(text);
+            *text = verbatim(&secrets.mask(text));
         }
         answer
     }

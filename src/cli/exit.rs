@@ -103,7 +103,17 @@ pub(crate) fn diagnostic(diagnostic: &Diagnostic, paint: Paint) -> String {
         Severity::Error => paint.red("Error:"),
         Severity::Warning => paint.yellow("Warning:"),
     };
-    let mut out = format!("{word} {}\n", runnable(&diagnostic.summary));
+    let mut out = word;
+    for (index, line) in runnable(&diagnostic.summary).lines().enumerate() {
+        // Only the first line begins at the margin, so no other can pass for a message of its own.
+        let indent = match index {
+            0 => " ",
+            _ if line.starts_with(' ') => "\n",
+            _ => "\n  ",
+        };
+        out.extend([indent, line]);
+    }
+    out.push('\n');
     if !diagnostic.detail.is_empty() {
         out.push_str(runnable(&diagnostic.detail).trim_end_matches('\n'));
         out.push('\n');

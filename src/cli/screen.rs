@@ -1,5 +1,9 @@
 //! What is printed where: results and progress on standard output, warnings and errors on
 //! standard error; with `--json` standard output holds the document alone.
+//!
+//! Control characters are escaped here, so no text from a state, a plan or a provider can control
+//! the terminal. Line breaks are escaped where text is put into a line, by
+//! [`pravo_state::text::one_line`].
 
 use crate::exit::{self, Code};
 use crate::render::events;
@@ -43,6 +47,11 @@ impl Screen {
 
     /// Prints a result. A write that fails ends nothing here; [`Screen::end`] tells it.
     pub(crate) fn result(self, text: &str) {
+        self.raw(&self.paint.printable(text));
+    }
+
+    /// Prints to standard output without escaping anything.
+    pub(crate) fn raw(self, text: &str) {
         let mut out = io::stdout().lock();
         remember(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
     }
@@ -110,7 +119,7 @@ impl Screen {
     /// Prints a line that is neither result nor progress.
     pub(crate) fn note(self, line: &str) {
         let mut out = io::stderr().lock();
-        let _ = writeln!(out, "{line}");
+        let _ = writeln!(out, "{}", self.paint.printable(line));
     }
 
     /// Prints an error or a warning.
@@ -118,7 +127,7 @@ impl Screen {
         self.emit([events::diagnostic(diagnostic)]);
         let text = exit::diagnostic(diagnostic, self.error_paint);
         let mut out = io::stderr().lock();
-        let _ = out.write_all(text.as_bytes());
+        let _ = out.write_all(self.error_paint.printable(&text).as_bytes());
     }
 
     /// Prints a warning of one line.

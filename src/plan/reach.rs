@@ -191,7 +191,7 @@ pub enum ReadCause {
 
 /// What a lock says that an apply left behind; nothing for the lock of a plan.
 pub fn lock_left(lock: &Lock) -> Option<Reason> {
-    let holder = &lock.holder;
+    let holder = lock.holder.escaped();
     let (who, host) = (holder.who().to_owned(), holder.host.name().to_owned());
     let txn = lock.txn.as_ref()?.to_string();
     Some(Reason::LockLeft(Box::new([txn, who, host])))

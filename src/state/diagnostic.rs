@@ -1,5 +1,7 @@
 //! What a person is told: an error or a warning, its details and its place.
 
+pub mod text;
+
 use crate::Address;
 
 /// How grave a diagnostic is.

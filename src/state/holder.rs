@@ -1,5 +1,6 @@
 //! Who acts: the person, the process and the run behind a lock or a transaction.
 
+use crate::text::one_line;
 use crate::{Outside, Time};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -136,6 +137,18 @@ impl Holder {
     /// Who acts, for people and for reservations: the actor, else the user.
     pub fn who(&self) -> &str {
         self.actor.as_deref().unwrap_or(&self.user)
+    }
+
+    /// Returns a copy for messages, with each text escaped to stay on one line.
+    pub fn escaped(&self) -> Self {
+        Self {
+            user: one_line(&self.user),
+            host: Host(one_line(&self.host.0)),
+            command: one_line(&self.command),
+            actor: self.actor.as_deref().map(one_line),
+            reason: self.reason.as_deref().map(one_line),
+            ..self.clone()
+        }
     }
 }
 

@@ -89,18 +89,32 @@ impl Lock {
     /// The clause of a refusal that names it: `web is locked by COMMAND (pid P on HOST, HOLDER,
     /// since TIME)` or `web is reserved by WHO (COMMAND until TIME, since TIME)`.
     pub fn refusal(&self) -> String {
-        let Holder { command, pid, .. } = &*self.holder;
-        let (who, since) = (self.holder.who(), self.since);
+        let holder = self.holder.escaped();
+        let Holder { command, pid, .. } = &holder;
+        let (who, since) = (holder.who(), self.since);
         let addr = &self.addr;
         match (self.kind, self.expires) {
             (LockKind::Reservation, Some(expires)) => {
                 format!("{addr} is reserved by {who} ({command} until {expires}, since {since})")
             }
             _ => {
-                let host = self.holder.host.name();
+                let host = holder.host.name();
                 format!("{addr} is locked by {command} (pid {pid} on {host}, {who}, since {since})")
             }
         }
+    }
+
+    /// The warning that the apply which left this lock had begun to create an object.
+    pub fn cut_off_create(&self) -> String {
+        let holder = self.holder.escaped();
+        format!(
+            "{}: an apply (txn {}, {} on host {}) stopped while it was being created; look for an \
+             object nobody manages",
+            self.addr,
+            self.txn.clone().unwrap_or_else(TransactionId::unknown),
+            holder.who(),
+            holder.host.name()
+        )
     }
 
     /// The canonical text of the lock.

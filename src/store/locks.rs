@@ -166,8 +166,9 @@ impl fmt::Display for LockLost {
         match self {
             Self::Lost { addr, by: None } => write!(f, "lock lost: {addr} is not held any more"),
             Self::Lost { addr, by: Some(by) } => {
-                let Holder { command, pid, .. } = &*by.holder;
-                let (host, who) = (by.holder.host.name(), by.holder.who());
+                let holder = by.holder.escaped();
+                let Holder { command, pid, .. } = &holder;
+                let (host, who) = (holder.host.name(), holder.who());
                 write!(
                     f,
                     "lock lost: {addr} is now held by {command} (pid {pid} on {host}, {who})"

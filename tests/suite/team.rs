@@ -18,6 +18,7 @@ mod races;
 mod remote;
 mod sealed;
 mod stored;
+mod text;
 
 use crate::estate::Estate;
 use crate::plans::fresh;

@@ -17,9 +17,9 @@ pub(in crate::planner) async fn stopped_creates(
 ) -> Vec<Lock> {
     let mut settled = Vec::new();
     for lock in &findings.locks {
-        let Some(txn) = world.locker.trace(lock) else {
+        if world.locker.trace(lock).is_none() {
             continue;
-        };
+        }
         let record = findings.records.get(&lock.addr).map(|kept| &kept.value);
         let is_marked = world.locker.is_create_in_doubt(lock, record).await;
         // A read of this plan removes the lock if the record showed the create until then.
@@ -33,18 +33,11 @@ pub(in crate::planner) async fn stopped_creates(
             settled.push(lock.value.clone());
             continue;
         }
-        let text = format!(
-            "{}: an apply (txn {txn}, {} on host {}) stopped while it was being created; look for \
-             an object nobody manages",
-            lock.addr,
-            lock.holder.who(),
-            lock.holder.host.name()
-        );
         findings
             .warnings
             .entry(lock.addr.clone())
             .or_default()
-            .push(text);
+            .push(lock.cut_off_create());
     }
     settled
 }

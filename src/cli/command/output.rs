@@ -15,7 +15,11 @@ pub(super) fn run(context: &Context, arguments: &args::Output) -> Result<Code, F
         (None, false) => list(&outputs)?,
         (Some(name), json) => one(&outputs, name, arguments.raw, json)?,
     };
-    context.screen.result(&shown);
+    if arguments.raw && arguments.name.is_some() {
+        context.screen.raw(&shown);
+    } else {
+        context.screen.result(&shown);
+    }
     Ok(Code::Done)
 }
 

@@ -8,6 +8,7 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render;
 use pravo_plan::{Header, Shown};
+use pravo_state::text::one_line;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Failure> {
@@ -26,6 +27,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
             .as_ref()
             .map_or_else(String::new, |actor| format!(", actor {actor}"));
         let text = render::plan::plan(&plan, context.screen.style());
+        let (command, actor) = (one_line(command), one_line(&actor));
         format!("Saved plan created {created} by \"{command}\"{actor}\n\n{text}")
     });
     Ok(Code::Done)

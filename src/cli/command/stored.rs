@@ -17,6 +17,7 @@ use pravo_plan::{Plan, Shown};
 use pravo_state::Address;
 use pravo_state::diagnostic::shell_word;
 use pravo_state::policy::Role;
+use pravo_state::text::one_line;
 use pravo_store::plans::{ClaimKind, Collection, PlanStatus, Summary, Unclaimed};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -45,7 +46,8 @@ fn show(context: &Context, shelf: &Shelf, summary: &Summary, redact: bool) -> Re
     let (id, saved) = (&summary.id, shelf.read(context, summary, &stored.progress)?);
 
     let mut head = format!(
-        "Stored plan {id} by {author}, {} ({})\n",
+        "Stored plan {id} by {}, {} ({})\n",
+        one_line(&author),
         list::ago(context, summary.created),
         stored.status
     );
@@ -130,7 +132,7 @@ fn remove(context: &Context, shelf: &Shelf, summary: &Summary) -> Result<(), Fai
     if !may {
         return Err(Failure::new(format!(
             "{id} was stored by {}; only {who} can drop it",
-            shelf.author(summary)?
+            one_line(&shelf.author(summary)?)
         )));
     }
     context.wait(async {
@@ -184,8 +186,9 @@ pub(super) fn quote_warnings(context: &Context, plan: &Plan) {
     }
     for warning in &plan.warnings {
         context.screen.result(&format!(
-            "{} {warning}\n",
-            context.screen.paint.yellow("Warning:")
+            "{} {}\n",
+            context.screen.paint.yellow("Warning:"),
+            warning.replace('\n', "\n  ")
         ));
     }
 }

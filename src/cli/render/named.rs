@@ -3,6 +3,7 @@
 
 use crate::args::Global;
 use pravo_state::diagnostic::shell_word;
+use pravo_state::text::SUGGESTION;
 use std::sync::{Mutex, PoisonError};
 
 /// The flags of this command line. A process has one command line, so there is one of these.
@@ -51,12 +52,13 @@ pub(crate) fn runnable(message: &str) -> String {
 }
 
 fn with_flags(message: &str, flags: &Flags) -> String {
-    const START: &str = "\"pravo ";
-    let mut parts = message.split(START);
+    let mut parts = message.split(SUGGESTION);
     let mut out = parts.next().unwrap_or_default().to_owned();
     for part in parts {
-        out.push_str(START);
+        let is_in_string = out.ends_with('\\');
+        out.push_str(SUGGESTION);
         match part.split([' ', '"']).next() {
+            _ if is_in_string => {}
             // It stands for an earlier command line of the user, which had more flags than these.
             Some("plan") if part.starts_with("plan\" again:") => {}
             Some("cue") => out.push_str(&flags.root),
@@ -93,6 +95,7 @@ mod tests {
             ),
             ("run \"pravo --help\"", "run \"pravo --help\""),
             ("\"pravo -C dev plan\"", "\"pravo -C dev plan\""),
+            (r#""a \"pravo plan\"""#, r#""a \"pravo plan\"""#),
             ("pravo is fine", "pravo is fine"),
         ] {
             assert_eq!(with_flags(message, &flags), want);

@@ -1,5 +1,12 @@
 //! Colours for a terminal. Nothing is said by colour alone.
 
+use pravo_state::text::printable;
+
+/// The ends of the escape sequences that [`Paint`] writes.
+const STYLES: [&str; 8] = [
+    "[0m", "[1m", "[31m", "[32m", "[33m", "[36m", "[1;31m", "[1;33m",
+];
+
 /// Puts colours around text, or not.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Paint {
@@ -33,6 +40,18 @@ impl Paint {
     /// The first word of a warning.
     pub(crate) fn yellow(self, text: &str) -> String {
         self.wrap("1;33", text)
+    }
+
+    /// Escapes the control characters of finished output, except for its colours.
+    pub(crate) fn printable(self, text: &str) -> String {
+        let mut parts = text.split('\u{1b}');
+        let mut out = printable(parts.next().unwrap_or_default()).into_owned();
+        for part in parts {
+            let is_colour = self.on && STYLES.iter().any(|style| part.starts_with(style));
+            out.push_str(if is_colour { "\u{1b}" } else { "\\u001b" });
+            out.push_str(&printable(part));
+        }
+        out
     }
 
     fn wrap(self, colour: &str, text: &str) -> String {

@@ -1,5 +1,6 @@
 //! What happens during a run, as lines of progress.
 
+use pravo_state::text::one_line;
 use pravo_state::{Event, Operation};
 
 /// What a person reads while something runs and once it is done.
@@ -49,7 +50,7 @@ pub(super) fn running(operation: Operation) -> &'static str {
 /// The line of progress for an event; nothing for one that is not shown.
 pub(crate) fn line(event: &Event) -> Option<String> {
     let bracket = |id: &Option<String>| match id {
-        Some(id) => format!(" [id={id}]"),
+        Some(id) => format!(" [id={}]", one_line(id)),
         None => String::new(),
     };
     match event {

@@ -2,7 +2,7 @@
 
 use super::{Locker, lock_key, locked_by};
 use crate::{Error, Kept};
-use pravo_state::{Address, Lock, LockKind, Standing};
+use pravo_state::{Address, Lock, LockKind, Record, Standing};
 
 /// A node that nobody holds any more.
 #[derive(Clone, Debug, PartialEq)]
@@ -11,15 +11,8 @@ pub struct Released {
     pub addr: Address,
     /// What held it; nothing when that could not be read.
     pub lock: Option<Box<Lock>>,
-}
-
-impl Released {
-    fn from(lock: Lock) -> Self {
-        Self {
-            addr: lock.addr.clone(),
-            lock: Some(Box::new(lock)),
-        }
-    }
+    /// If true, the lock was the only trace of a create that may have left an object.
+    pub is_create_in_doubt: bool,
 }
 
 /// What became of a lock that a person wanted released.
@@ -52,9 +45,9 @@ impl Locker {
         if live && !force {
             return Ok(Unlocked::Live(Box::new(found.value)));
         }
-        if self.drop_lock(&found).await? {
+        if let Some(released) = self.drop_lock(&found).await? {
             self.state.remove_journals(&found.txn).await;
-            return Ok(Unlocked::Released(Released::from(found.value)));
+            return Ok(Unlocked::Released(released));
         }
         Err(self.state.conflict(&lock_key(addr)))
     }
@@ -75,8 +68,8 @@ impl Locker {
             }
         }
         for found in locks.found {
-            if self.standing(&found) == Standing::Stale && self.drop_lock(&found).await? {
-                released.push(Released::from(found.value));
+            if self.standing(&found) == Standing::Stale {
+                released.extend(self.drop_lock(&found).await?);
             }
         }
         let locks = released.iter().filter_map(|one| one.lock.as_ref());
@@ -85,24 +78,38 @@ impl Locker {
         Ok(released)
     }
 
-    /// Deletes a lock as it was read; whether it was still that one. The record of an apply that
-    /// stopped is first told to be read again.
-    async fn drop_lock(&self, found: &Kept<Lock>) -> Result<bool, Error> {
+    /// Deletes a lock, or returns `None` if it changed since it was read. The record of an apply
+    /// that stopped is first marked to be read again.
+    async fn drop_lock(&self, found: &Kept<Lock>) -> Result<Option<Released>, Error> {
+        let mut is_create_in_doubt = false;
         if found.txn.is_some() {
-            self.forget_refresh(&found.addr).await?;
+            let record = self.readable_record(&found.addr).await?;
+            // A lock without the start of its process is from a version that set no marks.
+            is_create_in_doubt = self.is_create_in_doubt(found, record.as_deref()).await
+                || record.is_none() && found.holder.pid_start.is_none();
+            self.forget_refresh(record).await?;
         }
-        self.state
-            .delete(&lock_key(&found.addr), &found.version)
-            .await
+        let key = lock_key(&found.addr);
+        let is_deleted = self.state.delete(&key, &found.version).await?;
+        Ok(is_deleted.then(|| Released {
+            addr: found.addr.clone(),
+            lock: Some(Box::new(found.value.clone())),
+            is_create_in_doubt,
+        }))
     }
 
-    async fn forget_refresh(&self, addr: &Address) -> Result<(), Error> {
-        let Some(kept) = self.state.record(addr).await? else {
+    /// Returns `None` also for a damaged record, whose lock would otherwise prevent its repair.
+    async fn readable_record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
+        match self.state.record(addr).await {
+            Err(Error::Broken { .. }) => Ok(None),
+            found => found,
+        }
+    }
+
+    async fn forget_refresh(&self, record: Option<Kept<Record>>) -> Result<(), Error> {
+        let Some(kept) = record.filter(|kept| kept.refreshed_at.is_some()) else {
             return Ok(());
         };
-        if kept.refreshed_at.is_none() {
-            return Ok(());
-        }
         let mut record = kept.value;
         record.refreshed_at = None;
         record.updated_at = Some(self.outside.now());
@@ -112,7 +119,8 @@ impl Locker {
 
     /// A lock nobody can read says nothing of its duty, so the record is read again in any case.
     async fn unlock_broken(&self, addr: &Address) -> Result<Unlocked, Error> {
-        self.forget_refresh(addr).await?;
+        self.forget_refresh(self.readable_record(addr).await?)
+            .await?;
         let key = lock_key(addr);
         let Some(object) = self.state.objects().get(&key).await? else {
             return Ok(Unlocked::Free);
@@ -123,6 +131,7 @@ impl Locker {
         Ok(Unlocked::Released(Released {
             addr: addr.clone(),
             lock: None,
+            is_create_in_doubt: false,
         }))
     }
 }

@@ -2,6 +2,7 @@
 
 use pravo_state::json::{Fields, Writer};
 use pravo_state::policy::Approval;
+use pravo_state::text::one_line;
 use pravo_state::{Address, Host, Revision, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -87,7 +88,9 @@ impl Claim {
             ..
         } = self;
         let (host, who) = (self.host.name(), self.actor.as_ref().unwrap_or(&self.user));
-        format!("{command} (pid {pid} on {host}, {who}, since {since})")
+        one_line(&format!(
+            "{command} (pid {pid} on {host}, {who}, since {since})"
+        ))
     }
 }
 

@@ -181,6 +181,17 @@ fn a_killed_create_is_warned_of_until_an_apply_or_an_unlock() {
 }
 
 #[test]
+fn an_unlock_passes_on_the_warning_of_a_killed_create_and_of_no_other_lock() {
+    for line in ["state unlock x", "state unlock -stale"] {
+        let mut estate = fresh("x: T; later: T & {note: x.id}");
+        kill_create(&mut estate, "x");
+        for told in [estate.ends(0, line), estate.ends(0, "state log")] {
+            assert_eq!(told.matches(IN_DOUBT).count(), 1, "{told}");
+        }
+    }
+}
+
+#[test]
 fn a_killed_create_outlives_a_move_and_a_second_kill() {
     let mut estate = standing("x: T & {$lifecycle: create_before_destroy: true}");
     edit(&estate, "x: T & {name: \"new\"}");

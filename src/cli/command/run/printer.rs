@@ -139,14 +139,14 @@ impl Printer {
         if lines.is_empty() {
             self.erase();
         } else {
-            self.screen.result(&live::below_cursor(&lines));
+            self.screen.raw(&live::below_cursor(&lines));
             self.drawn = true;
         }
     }
 
     fn erase(&mut self) {
         if std::mem::take(&mut self.drawn) {
-            self.screen.result(live::ERASE);
+            self.screen.raw(live::ERASE);
         }
     }
 }

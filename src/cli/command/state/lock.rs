@@ -39,12 +39,8 @@ fn line(lock: &Lock, standing: Standing) -> String {
         Standing::Stale => " [stale]",
         Standing::ClockAhead => " [clock ahead]",
     };
-    let Lock {
-        addr,
-        holder,
-        since,
-        ..
-    } = lock;
+    let Lock { addr, since, .. } = lock;
+    let holder = lock.holder.escaped();
     if lock.is_lost() {
         return format!("{addr} locked by a command that ended with a power cut{standing}\n");
     }
@@ -80,6 +76,13 @@ pub(super) fn unlock(
         let text = "No stale locks or expired reservations.\n";
         context.report(text, &document);
         return Ok(Code::Done);
+    }
+    let cut_off = released.iter().filter(|one| one.is_create_in_doubt);
+    for lock in cut_off.filter_map(|one| one.lock.as_ref()) {
+        let warning = lock.cut_off_create();
+        context.screen.warn(&format!(
+            "{warning}, and import or delete it: plans will not warn of it again"
+        ));
     }
     record(context, &locker, &released)?;
     let lines = released.iter().map(|released| match &released.lock {
@@ -124,7 +127,10 @@ fn record(context: &Context, locker: &Locker, released: &[Released]) -> Result<(
     let mut edit = Transaction::new(id, TransactionKind::Edit, locker.holder().clone(), now);
     edit.changes = released
         .iter()
-        .map(|released| Touched::new(released.addr.clone(), Action::Unlock, 0, 0))
+        .map(|released| Touched {
+            unknown: released.is_create_in_doubt,
+            ..Touched::new(released.addr.clone(), Action::Unlock, 0, 0)
+        })
         .collect();
     let summary = match released.len() {
         1 => "1 lock released".to_owned(),

@@ -3,6 +3,7 @@
 use super::warn;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use pravo_state::text::one_line;
 use pravo_state::{Action, Status, Step, Touched, Transaction, json};
 
 /// Runs the command.
@@ -101,7 +102,7 @@ fn is_silent(touched: &Touched) -> bool {
 }
 
 fn push(out: &mut String, transaction: &Transaction, interrupted: bool, wanted: &Wanted) {
-    let holder = &transaction.holder;
+    let holder = transaction.holder.escaped();
     let status = match transaction.status {
         Status::Running if interrupted => "interrupted",
         status => status.as_str(),
@@ -120,7 +121,7 @@ fn push(out: &mut String, transaction: &Transaction, interrupted: bool, wanted: 
         holder.command
     ));
     if !transaction.summary.is_empty() {
-        out.push_str(&format!("  {}\n", transaction.summary));
+        out.push_str(&format!("  {}\n", one_line(&transaction.summary)));
     }
     if let Some(reason) = &holder.reason {
         out.push_str(&format!("  reason: {reason}\n"));
@@ -131,7 +132,7 @@ fn push(out: &mut String, transaction: &Transaction, interrupted: bool, wanted: 
             .iter()
             .map(|approval| approval.name.as_str())
             .collect();
-        out.push_str(&format!("  approved: {}\n", names.join(", ")));
+        out.push_str(&format!("  approved: {}\n", one_line(&names.join(", "))));
     }
     for line in transaction.error.iter().flat_map(|error| error.lines()) {
         out.push_str(&format!("  error: {line}\n"));
@@ -155,6 +156,10 @@ fn change(touched: &Touched) -> String {
         _ if *action == pravo_state::Action::MoveFrom => String::new(),
         (before, after) => format!(" r{before} -> r{after}"),
     };
-    let unknown = if *unknown { " (result not known)" } else { "" };
-    format!("{action} {addr}{revisions}{unknown}")
+    let unknown = match action {
+        _ if !unknown => "",
+        Action::Unlock => " (a create was cut off; look for an object nobody manages)",
+        _ => " (result not known)",
+    };
+    one_line(&format!("{action} {addr}{revisions}{unknown}"))
 }

@@ -6,6 +6,7 @@ use crate::exit::Failure;
 use crate::render::text::counted;
 use pravo_state::Time;
 use pravo_state::diagnostic::few;
+use pravo_state::text::one_line;
 use pravo_store::plans::{Counts, PlanStatus, Stored, Summary};
 use serde_json::json;
 use std::time::Duration;
@@ -32,7 +33,7 @@ pub(super) fn run(context: &Context, shelf: &Shelf, all: bool) -> Result<(), Fai
         match judged.and_then(|stored| Ok((stored, shelf.author(summary)?))) {
             Err(failure) => troubles.push(failure),
             Ok((stored, author)) => {
-                text.push_str(&lines(context, summary, &stored, &author));
+                text.push_str(&lines(context, summary, &stored, &one_line(&author)));
                 plans.push(json!({
                     "id": summary.id,
                     "status": stored.status.to_string(),

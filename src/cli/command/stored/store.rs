@@ -6,6 +6,7 @@ use crate::exit::Failure;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Plan};
 use pravo_state::diagnostic::few;
+use pravo_state::text::one_line;
 use pravo_state::{Address, Holder, Time, hash};
 use pravo_store::Locker;
 use pravo_store::plans::{self, Collection, Counts, Entry, Summary, Tags};
@@ -149,7 +150,7 @@ pub(crate) fn warn_of_overlaps(context: &Context, locker: &Locker, plan: &Plan) 
                 context.screen.warn(&format!(
                     "{} by {} also changes {}",
                     summary.id,
-                    summary.author,
+                    one_line(&summary.author),
                     few(shared, 20)
                 ));
             }

@@ -319,6 +319,7 @@ async fn a_lock_that_cannot_be_read_is_named_and_removed_by_hand() {
     );
     assert!(refusal.ends_with("pravo state unlock 'a'"), "{refusal}");
     let released = Released {
+        is_create_in_doubt: false,
         addr: address("a"),
         lock: None,
     };
