@@ -85,10 +85,23 @@ pub struct Store {
     pub clock_ahead: i64,
     /// Each request, such as `GET meta.json`, with the bytes of both bodies.
     pub log: Vec<(String, usize)>,
+    /// The time that each request takes.
+    pub latency: Duration,
+    /// The length of the longest chain of requests in which each came after the answer to the one
+    /// before. It needs a latency, or requests that are sent together are counted one by one.
+    pub rounds: usize,
     /// The access key of the last request.
     pub access_key: String,
     listings: BTreeMap<String, Response>,
     is_stopped: bool,
+}
+
+impl Store {
+    /// Forgets the requests so far.
+    pub fn clear_counts(&mut self) {
+        self.log.clear();
+        self.rounds = 0;
+    }
 }
 
 /// A server that runs until it is dropped.
@@ -162,6 +175,7 @@ fn serve(mut stream: &TcpStream, store: &Mutex<Store>) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let mut reader = BufReader::new(stream);
     while let Some(request) = Request::read(&mut reader)? {
+        delay(store);
         let (answer, fault) = answer(store, &request);
         let (most, last) = answer.split_at(answer.len() - 3);
         match fault {
@@ -176,6 +190,16 @@ fn serve(mut stream: &TcpStream, store: &Mutex<Store>) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+/// Waits for the latency of the store, and counts the round of the request.
+fn delay(shared: &Mutex<Store>) {
+    let store = shared.lock().unwrap();
+    let (latency, round) = (store.latency, store.rounds + 1);
+    drop(store);
+    sleep(latency);
+    let mut store = shared.lock().unwrap();
+    store.rounds = store.rounds.max(round);
 }
 
 fn answer(shared: &Mutex<Store>, request: &Request) -> (Vec<u8>, Option<Fault>) {
@@ -207,5 +231,9 @@ fn answer(shared: &Mutex<Store>, request: &Request) -> (Vec<u8>, Option<Fault>) 
         format!("{} {}", request.method, request.key),
         request.body.len() + response.body.len(),
     ));
-    (response.to_bytes(store.clock_ahead), fault)
+    let mut bytes = response.to_bytes(store.clock_ahead);
+    if request.method == "HEAD" {
+        bytes.truncate(bytes.len() - response.body.len());
+    }
+    (bytes, fault)
 }

@@ -66,7 +66,7 @@ impl Store {
     pub(crate) fn carry_out(&mut self, request: &Request) -> Response {
         match request.method.as_str() {
             "LIST" => self.list(request),
-            "GET" => match self.objects.get(&request.key) {
+            "GET" | "HEAD" => match self.objects.get(&request.key) {
                 Some(object) => Response {
                     body: object.bytes.clone(),
                     ..head(object)

@@ -2,6 +2,10 @@
 //!
 //! `cargo bench --bench team [-- SIZE…]` (100 and 10,000 records without sizes). Requests are
 //! counted by the test store. The applies use the server at `PRAVO_TEST_S3` where that is set.
+//!
+//! The last part adds 30 ms to each request, with 2,000 resources. `-- latency [SIZE…]` runs it
+//! alone. `PRAVO_BENCH_PLUGINS` names a directory with the released `terraform-provider-null`; with
+//! that and `tofu` on the path, OpenTofu is measured in the same run.
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(
     clippy::disallowed_methods,
@@ -9,11 +13,17 @@
 )]
 #![allow(unreachable_pub, reason = "what benches share is theirs alone")]
 
-mod common;
+#[path = "../common/estate.rs"]
+mod estate;
+mod latency;
+#[path = "../common/process.rs"]
+#[allow(dead_code, reason = "no bench uses all of it")]
+mod process;
+#[path = "../common/together.rs"]
+mod together;
 
-use common::process::{middle, sizes};
-use common::together;
 use pravo_test_bucket::{BUCKET, Server};
+use process::{middle, sizes};
 use std::error::Error;
 use std::fs;
 use std::path::Path;
@@ -34,6 +44,18 @@ for n in list.Range(3, size, 1) {"t\(n)": #Thing & {triggers: by: "\(n)"}}
 "#;
 
 fn main() -> Result<()> {
+    if !std::env::args().any(|word| word == "latency") {
+        without_latency()?;
+    }
+    let plugins = std::env::var_os("PRAVO_BENCH_PLUGINS").map(std::path::absolute);
+    let plugins = plugins.transpose()?;
+    for size in sizes(&[2000]) {
+        latency::run(size, plugins.as_deref())?;
+    }
+    Ok(())
+}
+
+fn without_latency() -> Result<()> {
     for size in sizes(&[100, 10_000]) {
         let dir = tempfile::tempdir()?;
         traffic(dir.path(), size)?;
