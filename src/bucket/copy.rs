@@ -7,10 +7,16 @@ use crate::requests::Listed;
 use crate::{Store, lock};
 use pravo_store::cache::{Key, write_file};
 use pravo_store::{Error, Folder, META, Object, RECORDS, Version};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fs;
 use std::io::{self, Write};
 use std::path::PathBuf;
+
+/// The number of keys in one page of a listing.
+const KEYS_PER_PAGE: usize = 1000;
+
+/// The number of single reads that are preferred to one page of a listing.
+const READS_PER_PAGE: usize = 8;
 
 /// The tag and the text of each record, by key.
 type Entries = BTreeMap<String, (String, String)>;
@@ -21,7 +27,7 @@ pub(crate) struct LocalCopy {
     key: Option<Key>,
     /// The head was written by another program, which gave it no nonce.
     lacks_nonce: bool,
-    /// Nothing until the records are first listed.
+    /// `None` until the records are first needed.
     entries: Option<Entries>,
     is_changed: bool,
 }
@@ -45,6 +51,14 @@ impl LocalCopy {
             entries.insert(key, (object.version.to_string(), text.to_owned()));
             self.is_changed = true;
         }
+    }
+
+    /// Returns the number of records at the last listing, or 0 if there was none.
+    fn len(&mut self) -> usize {
+        if self.entries.is_none() {
+            self.entries = self.read();
+        }
+        self.entries.as_ref().map_or(0, Entries::len)
     }
 
     /// Keeps the entries that a listing confirms. Returns them, and the keys that have to be read.
@@ -96,8 +110,30 @@ impl LocalCopy {
 impl Store {
     /// All records: from the copy where the listing confirms it, else from the bucket.
     pub(crate) async fn records(&self) -> Result<Folder, Error> {
+        self.records_where(|_| true).await
+    }
+
+    /// Returns the records of some keys. Many are taken from the copy where the listing confirms
+    /// it, and a few are read one by one, which is quicker than listing a large state.
+    pub(crate) async fn listed_records(
+        &self,
+        keys: Vec<String>,
+    ) -> Result<Vec<Option<Object>>, Error> {
+        let pages = lock(&self.copy).len() / KEYS_PER_PAGE + 1;
+        if keys.len() <= READS_PER_PAGE * pages {
+            return self.get_many(keys).await;
+        }
+        let wanted: HashSet<&str> = keys.iter().map(String::as_str).collect();
+        let found = self.records_where(|key| wanted.contains(key)).await?;
+        let found: HashMap<String, Object> = found.into_iter().collect();
+        Ok(keys.iter().map(|key| found.get(key).cloned()).collect())
+    }
+
+    async fn records_where(&self, is_wanted: impl Fn(&str) -> bool) -> Result<Folder, Error> {
         let listing = self.list(RECORDS).await?;
-        let (mut all, unknown) = lock(&self.copy).confirm(listing);
+        let (mut all, mut unknown) = lock(&self.copy).confirm(listing);
+        all.retain(|(key, _)| is_wanted(key));
+        unknown.retain(|key| is_wanted(key));
         let read = self.get_many(unknown.clone()).await?;
         let mut copy = lock(&self.copy);
         for (key, object) in unknown.into_iter().zip(read) {

@@ -239,6 +239,11 @@ impl Objects for Bucket {
         self.run(async move |store| store.get_many(keys).await)
     }
 
+    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+        let keys = keys.to_owned();
+        self.run(async move |store| store.listed_records(keys).await)
+    }
+
     fn get_folder<'a>(&'a self, folder: &'a str) -> Answer<'a, Option<Folder>> {
         match folder {
             RECORDS => self.run(async |store| store.records().await.map(Some)),

@@ -193,6 +193,25 @@ pub(crate) fn acting_as(
     Err(stored.unfit(format!("needs the role {role} for this, and {has}")))
 }
 
+impl Sealed {
+    /// Opens the objects that were read for these keys, and keeps their order.
+    async fn open_each(
+        &self,
+        keys: &[String],
+        read: Answer<'_, Vec<Option<Object>>>,
+    ) -> Result<Vec<Option<Object>>, Error> {
+        let found = keys.iter().zip(read.await?);
+        let found = found
+            .filter_map(|(key, object)| Some((key.clone(), object?)))
+            .collect();
+        let mut opened = self.open_all(found).await?.into_iter().peekable();
+        Ok(keys
+            .iter()
+            .map(|key| Some(opened.next_if(|(next, _)| next == key)?.1))
+            .collect())
+    }
+}
+
 impl Objects for Sealed {
     fn place(&self) -> &str {
         self.stored.place()
@@ -242,17 +261,11 @@ impl Objects for Sealed {
     }
 
     fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
-        Box::pin(async move {
-            let found = keys.iter().zip(self.stored.objects().get_many(keys).await?);
-            let found = found
-                .filter_map(|(key, object)| Some((key.clone(), object?)))
-                .collect();
-            let mut opened = self.open_all(found).await?.into_iter().peekable();
-            Ok(keys
-                .iter()
-                .map(|key| Some(opened.next_if(|(next, _)| next == key)?.1))
-                .collect())
-        })
+        Box::pin(self.open_each(keys, self.stored.objects().get_many(keys)))
+    }
+
+    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+        Box::pin(self.open_each(keys, self.stored.objects().get_listed(keys)))
     }
 
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {

@@ -159,6 +159,12 @@ pub trait Objects: Send + Sync + 'static {
         })
     }
 
+    /// Like [`Objects::get_many`] for records, but the place may answer from a local copy that a
+    /// listing confirms. A listing can lag behind, so this is not for checks under a lock.
+    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+        self.get_many(keys)
+    }
+
     /// Protects the bytes of a file that holds values of this place, as its objects are protected.
     ///
     /// # Errors

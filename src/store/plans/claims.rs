@@ -1,14 +1,22 @@
 //! Changes the progress of a stored plan: claims, applied changes and approvals.
 
 use super::{Claim, ClaimKind, Done, PROGRESS, PlanStatus, Progress, Stored, Summary, key};
-use crate::{Error, Locker, Version, Written};
+use crate::{Error, Locker, Written};
 use pravo_state::policy::Approval;
 use pravo_state::{Address, Revision, TransactionId};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// How often a change starts over when other commands come between.
 const ROUNDS: u32 = 100;
+
+/// The longest pause after the first lost race, as a multiple of the time of one attempt.
+const SPREAD: u32 = 12;
+
+/// The bounds of the window from which a pause is drawn.
+const MIN_PAUSE: Duration = Duration::from_millis(10);
+const MAX_PAUSE: Duration = Duration::from_secs(3);
 
 /// The reason why a plan was not claimed.
 #[derive(Debug)]
@@ -36,22 +44,24 @@ impl Locker {
         &self,
         summary: &Summary,
         addrs: Vec<Address>,
-    ) -> Result<(Claim, Stored), Unclaimed> {
+    ) -> Result<(Claim, Progress), Unclaimed> {
         let txn = Some(TransactionId::make(self.outside.as_ref()));
         let claim = Claim {
             addrs,
             txn,
             ..self.draft_claim(ClaimKind::Apply)
         };
-        let stored = self
-            .change_judged(summary, |stored| match stored.status {
-                status @ (PlanStatus::Applied(_) | PlanStatus::Expired) => {
-                    Err(Unclaimed::Closed(status))
-                }
-                _ => stored.progress.add(&claim),
-            })
-            .await?;
-        Ok((claim, stored))
+        // The apply checks the records of its own part, so they are not read here.
+        let read = async || {
+            let mut stored = self.read_progress(summary).await?;
+            if !stored.status.is_open() {
+                return Err(Unclaimed::Closed(stored.status));
+            }
+            stored.progress.add(&claim)?;
+            Ok(stored)
+        };
+        let stored = self.swap_progress(&summary.id, read).await?;
+        Ok((claim, stored.progress))
     }
 
     /// Shows that the command of a claim lives.
@@ -151,17 +161,11 @@ impl Locker {
         summary: &Summary,
         change: impl Fn(&mut Stored) -> Result<(), Unclaimed>,
     ) -> Result<Stored, Unclaimed> {
-        for round in 0..ROUNDS {
+        let read = async || {
             let mut stored = self.judge_plan(summary).await?;
-            change(&mut stored)?;
-            if self
-                .swap(&summary.id, &stored.progress, &stored.version, round)
-                .await?
-            {
-                return Ok(stored);
-            }
-        }
-        Err(self.state().conflict(&key(&summary.id, PROGRESS)).into())
+            change(&mut stored).map(|()| stored)
+        };
+        self.swap_progress(&summary.id, read).await
     }
 
     async fn change_progress(
@@ -169,32 +173,36 @@ impl Locker {
         id: &str,
         change: impl Fn(&mut Progress),
     ) -> Result<Progress, Error> {
-        for round in 0..ROUNDS {
-            let mut kept = self.state().progress(id).await?;
-            change(&mut kept.value);
-            if self.swap(id, &kept.value, &kept.version, round).await? {
-                return Ok(kept.value);
-            }
-        }
-        Err(self.state().conflict(&key(id, PROGRESS)))
+        let read = async || {
+            let mut stored = Stored::new(self.state().progress(id).await?);
+            change(&mut stored.progress);
+            Ok::<_, Error>(stored)
+        };
+        Ok(self.swap_progress(id, read).await?.progress)
     }
 
-    /// Writes the progress over a version; whether it did. The loser of a race pauses.
-    async fn swap(
+    /// Writes the progress that `read` returns, and starts over if another command wrote first.
+    ///
+    /// The loser of a race pauses for a random multiple of the time that its attempt took. Many
+    /// commands then spread out after a round or two, whatever the latency of the store.
+    async fn swap_progress<E: From<Error>>(
         &self,
         id: &str,
-        progress: &Progress,
-        over: &Version,
-        round: u32,
-    ) -> Result<bool, Error> {
-        let written = self
-            .state()
-            .put(&key(id, PROGRESS), progress.to_text(id), Some(over))
-            .await?;
-        if written == Written::Refused {
-            tokio::time::sleep(self.jittered(Duration::from_millis(5) * round)).await;
+        read: impl AsyncFn() -> Result<Stored, E>,
+    ) -> Result<Stored, E> {
+        let (state, key) = (self.state(), key(id, PROGRESS));
+        for round in 1..=ROUNDS {
+            let started = Instant::now();
+            let stored = read().await?;
+            let text = stored.progress.to_text(id);
+            if state.put(&key, text, Some(&stored.version)).await? != Written::Refused {
+                return Ok(stored);
+            }
+            let window = (started.elapsed() * SPREAD * round).clamp(MIN_PAUSE, MAX_PAUSE);
+            let [byte, ..] = self.outside.random();
+            tokio::time::sleep(window.mul_f64(f64::from(byte) / 255.0)).await;
         }
-        Ok(written != Written::Refused)
+        Err(state.conflict(&key).into())
     }
 }
 

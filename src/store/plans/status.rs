@@ -1,7 +1,7 @@
 //! Judges a stored plan by the state, change by change.
 
 use super::{Claim, Done, Entry, Progress, Summary};
-use crate::{Error, Locker, Records, Version};
+use crate::{Error, Kept, Locker, Records, Version};
 use pravo_state::holder::standing;
 use pravo_state::{Address, Fit, Record, Revision, Standing, Time, TransactionId};
 use std::collections::{BTreeSet, HashMap};
@@ -64,47 +64,45 @@ impl Locker {
     /// # Errors
     /// Fails if its progress or one of its records can't be read.
     pub async fn judge_plan(&self, summary: &Summary) -> Result<Stored, Error> {
-        let (state, now) = (self.state(), self.outside.now());
-        let kept = state.progress(&summary.id).await?;
-        let mut plan = Stored {
-            status: PlanStatus::Pending,
-            progress: kept.value,
-            conflicts: Vec::new(),
-            live: Vec::new(),
-            version: kept.version,
-        };
-        let dead: Vec<Claim> = plan
-            .progress
-            .claims
-            .extract_if(.., |claim| self.is_dead(claim))
-            .collect();
-        if let Some(at) = plan.progress.finished {
-            return Ok(Stored {
-                status: PlanStatus::Applied(at),
-                ..plan
-            });
+        let mut plan = self.read_progress(summary).await?;
+        if plan.progress.finished.is_some() {
+            return Ok(plan);
         }
-        let addrs = summary
-            .changes
-            .iter()
-            .map(|entry| &entry.addr)
-            .chain(summary.reads.keys());
-        let records = state.some_records(&Vec::from_iter(addrs.cloned())).await?;
-        for claim in &dead {
-            plan.take_over(claim, summary, &records);
-        }
+        let written = summary.changes.iter().map(|entry| &entry.addr);
+        let addrs = Vec::from_iter(written.chain(summary.reads.keys()).cloned());
+        let records = self.state().listed_records(&addrs).await?;
         plan.split(summary, &records);
-        let last = plan.progress.applied.values().map(|done| done.at).max();
-        plan.status = match last.filter(|_| summary.ends_with(&plan.progress)) {
-            Some(at) => PlanStatus::Applied(at),
-            None if now >= summary.expires => PlanStatus::Expired,
-            None => match self.why_all_is_stale(summary, &records).await? {
+        if plan.status.is_open() {
+            plan.status = match self.why_all_is_stale(summary, &records).await? {
                 Some(reason) => PlanStatus::Stale(reason),
                 None => plan.by_changes(),
-            },
-        };
+            };
+        }
         if !plan.status.is_open() {
             plan.live.clear();
+        }
+        Ok(plan)
+    }
+
+    /// Reads the progress of a plan without comparing the plan with the state. The status is
+    /// applied, expired or else pending, and the lists of changes are empty.
+    pub(super) async fn read_progress(&self, summary: &Summary) -> Result<Stored, Error> {
+        let mut plan = Stored::new(self.state().progress(&summary.id).await?);
+        let claims = &mut plan.progress.claims;
+        let dead: Vec<Claim> = claims.extract_if(.., |claim| self.is_dead(claim)).collect();
+        if let Some(at) = plan.progress.finished {
+            plan.status = PlanStatus::Applied(at);
+            return Ok(plan);
+        }
+        for claim in &dead {
+            let records = self.state().some_records(&claim.addrs).await?;
+            plan.take_over(claim, summary, &records);
+        }
+        let last = plan.progress.applied.values().map(|done| done.at).max();
+        if let Some(at) = last.filter(|_| summary.ends_with(&plan.progress)) {
+            plan.status = PlanStatus::Applied(at);
+        } else if self.outside.now() >= summary.expires {
+            plan.status = PlanStatus::Expired;
         }
         Ok(plan)
     }
@@ -144,6 +142,16 @@ impl Locker {
 }
 
 impl Stored {
+    pub(super) fn new(progress: Kept<Progress>) -> Self {
+        Self {
+            status: PlanStatus::Pending,
+            progress: progress.value,
+            conflicts: Vec::new(),
+            live: Vec::new(),
+            version: progress.version,
+        }
+    }
+
     /// Marks the changes that a killed apply had finished.
     fn take_over(&mut self, claim: &Claim, summary: &Summary, records: &Records) {
         let Some(txn) = &claim.txn else { return };

@@ -71,6 +71,20 @@ impl State {
         self.records_of(&keys).await
     }
 
+    /// Like [`State::some_records`], with fewer requests where the place keeps a local copy. The
+    /// result may lag behind as a listing does.
+    ///
+    /// # Errors
+    /// As [`State::record`], for the first broken one.
+    pub(crate) async fn listed_records(&self, addrs: &[Address]) -> Result<Records, Error> {
+        let keys: Vec<String> = addrs.iter().map(record_key).collect();
+        let objects = self.objects.get_listed(&keys).await?;
+        let found = keys.iter().zip(objects);
+        found
+            .filter_map(|(key, object)| Some(self.parse_listed(key, &object?)))
+            .collect()
+    }
+
     async fn records_of(&self, keys: &[String]) -> Result<Records, Error> {
         let mut pieces = keys.chunks(PIECE).map(<[String]>::to_vec).enumerate();
         let mut running = JoinSet::new();

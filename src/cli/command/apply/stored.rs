@@ -41,7 +41,7 @@ pub(super) fn run(context: &Context, word: &str, request: Request) -> Result<Cod
             .map(|entry| entry.addr.clone())
             .collect(),
     };
-    let (claim, stored) = match context
+    let (claim, progress) = match context
         .wait(async { Ok::<_, Failure>(shelf.locker.claim_plan(summary, addrs).await) })?
     {
         Err(Unclaimed::Closed(PlanStatus::Applied(_))) => {
@@ -49,7 +49,7 @@ pub(super) fn run(context: &Context, word: &str, request: Request) -> Result<Cod
         }
         claimed => claimed.map_err(|why| unclaimed(id, why))?,
     };
-    let approvals = shelf.approvals(context, summary, &stored.progress);
+    let approvals = shelf.approvals(context, summary, &progress);
     let mut claimed = Claimed {
         shelf,
         summary,
@@ -70,7 +70,7 @@ pub(super) fn run(context: &Context, word: &str, request: Request) -> Result<Cod
         saved::run(
             context,
             &mut claimed,
-            &shelf.read(context, summary, &stored.progress)?,
+            &shelf.read(context, summary, &progress)?,
             &request,
         )
     });
