@@ -86,6 +86,9 @@ pub struct Options {
     pub explain: bool,
     /// The plan is going to be saved, so it says which changes need each other.
     pub save: bool,
+    /// The same command is going to apply the plan. A read that finds nothing new is then recorded
+    /// only if its time is of use to later plans.
+    pub apply_follows: bool,
     /// For a session that makes no plan: the values that decide which nodes exist. The records
     /// stand in for all others, as they do in a destroy.
     pub deciding_values: Option<BTreeMap<Address, DecidingValue>>,
@@ -139,6 +142,7 @@ impl Default for Options {
             selection: Selection::All,
             explain: false,
             save: false,
+            apply_follows: false,
             deciding_values: None,
             tags: Vec::new(),
             inject_vars: false,
@@ -342,7 +346,7 @@ fn cast(job: Job, estate: CurrentEstate) -> Addr<Planner> {
         installed: job.installed,
         evaluator: evaluator.clone(),
     });
-    let loaded = job.loaded;
+    let (loaded, apply_follows) = (job.loaded, job.options.apply_follows);
     let (events, root, permits) = (job.events, job.root, job.options.parallelism.max(1));
     let equip = Equip(Box::new(move |planner| World {
         estate,
@@ -356,6 +360,7 @@ fn cast(job: Job, estate: CurrentEstate) -> Addr<Planner> {
         events,
         parallelism: permits,
         permits: Arc::new(Semaphore::new(permits)),
+        apply_follows,
         root,
         halt: Rc::new(Halt::default()),
         providers: RefCell::default(),

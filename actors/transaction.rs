@@ -167,6 +167,7 @@ impl Transaction {
 
     /// Writes to a file what the state did not take, and says how to go on.
     fn recover(&mut self, refused: Refused, error: &Error) -> RunError {
+        let address = refused.addr.clone();
         self.refused.push(refused);
         let recovery = Recovery {
             txn: self.id.clone(),
@@ -183,19 +184,20 @@ impl Transaction {
             _ => RunError::failed(format!("the state did not take a record: {error}")),
         };
         let place = self.locker.state().objects().as_ref();
-        failure.diagnostics[0].detail = match recovery.save(&self.root, place) {
+        failure.diagnostics[0].detail = match recovery.save_anywhere(&self.root, place) {
             Ok(path) => {
-                let name = path.file_name().unwrap_or_default().to_string_lossy();
+                let name = path.strip_prefix(&self.root).unwrap_or(&path).display();
                 format!(
                     "  What was done is kept in {name}; when the state can be written again, run: \
                      pravo state recover {name}"
                 )
             }
+            // The records hold secrets, so they are not printed.
             Err(problem) => format!(
-                "  Nor could {} be written ({problem}); keep this text in a file and run pravo \
-                 state recover with it:\n{}",
+                "  {} could not be written either ({problem}), so the last change of {address} is \
+                 not recorded. When the state can be written again, run pravo plan, and import \
+                 the object if it was created.",
                 Recovery::file_name(&self.id),
-                String::from_utf8_lossy(&recovery.to_bytes(place).unwrap_or_default())
             ),
         };
         failure
@@ -324,15 +326,14 @@ async fn write_back(locker: &Locker, read: Kept<Record>, next: Record) -> Result
 
 /// Writes a record if the state still holds the version that was read.
 async fn write_if_same(state: &State, read: &Version, next: Record) -> Result<Back, Error> {
-    let found = state.record(&next.addr).await?;
-    if found.is_none_or(|found| found.version != *read) {
-        return Ok(Back::Moved);
+    match state.put_record(&next, Some(read)).await {
+        Ok(version) => Ok(Back::Written(Box::new(Kept {
+            value: next,
+            version,
+        }))),
+        Err(Error::Conflict { .. }) => Ok(Back::Moved),
+        Err(error) => Err(error),
     }
-    let version = state.put_record(&next, Some(read)).await?;
-    Ok(Back::Written(Box::new(Kept {
-        value: next,
-        version,
-    })))
 }
 
 impl Handler<ClearLock> for Transaction {

@@ -37,6 +37,8 @@ pub(crate) struct World {
     /// Operations at once, and the permits for them.
     pub(crate) parallelism: usize,
     pub(crate) permits: Arc<Semaphore>,
+    /// True if the command applies its own plan.
+    pub(crate) apply_follows: bool,
     pub(crate) root: PathBuf,
     pub(crate) halt: Rc<Halt>,
     pub(crate) providers: RefCell<Providers>,

@@ -6,6 +6,7 @@ mod look_up;
 mod protect;
 mod read;
 mod work;
+mod write_back;
 
 pub(crate) use work::{Aim, Entry, PlanWork, Planned, Report, Ticket};
 
@@ -38,6 +39,8 @@ struct Refreshed {
     /// The configuration that was written after it.
     written: Option<Data>,
     kept: Option<Arc<Kept<Record>>>,
+    /// The entry for the log, while `kept` is still to be written.
+    unwritten: Option<pravo_state::Action>,
     warnings: Vec<String>,
     unrecorded: Option<String>,
     is_lost: bool,
@@ -54,6 +57,8 @@ pub(crate) async fn run(world: &World, work: PlanWork) -> Report {
             work.address
         ))),
     };
+    let written = refreshed.write_back(world, &work, result.as_ref().ok());
+    result = written.await.and(result);
     if let Err(error) = &mut result {
         name_places(world, &work.address, error).await;
     }

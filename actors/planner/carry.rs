@@ -25,8 +25,8 @@ use pravo_plan::order::{Fate, Order as Steps, Step, Task, apply_order};
 use pravo_plan::stale::stale;
 use pravo_plan::{Action, Plan};
 use pravo_state::{
-    Action as Did, Address, Event, OutputChanges, Revision, Status, Touched, TransactionId,
-    TransactionKind,
+    Action as Did, Address, Event, OutputChanges, Outputs, Revision, Status, Touched,
+    TransactionId, TransactionKind,
 };
 use pravo_store::Marks;
 use std::collections::{BTreeMap, HashMap};
@@ -213,10 +213,9 @@ impl Carry<'_> {
         };
         self.carry_out(Course::new(order)).await;
         let mut applied = self.count();
-        let outputs = self.outputs().await;
-        match outputs {
-            Ok(outputs) => applied.outputs = outputs,
-            Err(error) => fail(&mut applied, error),
+        let has_outputs = !self.plan.outputs.is_empty();
+        if has_outputs {
+            take_outputs(&mut applied, self.outputs().await);
         }
         if applied.error.is_none()
             && let Err(error) = self.write_policies().await
@@ -232,7 +231,19 @@ impl Carry<'_> {
             Status::Failed
         };
         let error = applied.error.clone();
-        if let Err(error) = self.close(status, &applied, error.as_ref()).await {
+        // Outputs that the plan does not change are only read, so the log need not wait for them.
+        let unchanged = async {
+            if has_outputs {
+                return None;
+            }
+            Some(self.outputs().await)
+        };
+        let (closed, unchanged) =
+            tokio::join!(self.close(status, &applied, error.as_ref()), unchanged);
+        if let Some(outputs) = unchanged {
+            take_outputs(&mut applied, outputs);
+        }
+        if let Err(error) = closed {
             fail(&mut applied, error);
         }
         if let Err(error) = self.release().await {
@@ -247,12 +258,12 @@ impl Carry<'_> {
     /// Begins the transaction and checks that every record is as the plan expects it. Answers the
     /// steps.
     async fn begin(&mut self) -> Result<Steps, RunError> {
-        let begun = self.transaction.send(Begin).await;
+        let begin = self.transaction.send(Begin);
+        let (begun, checked) = tokio::join!(begin, self.check());
         begun.map_err(|_| ended("the transaction"))??;
         self.world.tell(Event::TransactionBegun {
             txn: self.txn.clone(),
         });
-        let checked = self.check().await;
         let order = checked.and_then(|()| self.order());
         if let Err(error) = &order {
             self.close(Status::Rejected, &Applied::default(), Some(error))
@@ -262,10 +273,12 @@ impl Carry<'_> {
     }
 
     async fn check(&mut self) -> Result<(), RunError> {
-        self.check_policies().await?;
         let named = self.plan.expects.keys().chain(self.plan.reads.keys());
         let named: Vec<Address> = named.cloned().collect();
-        let mut records = self.world.state.some_records(&named).await?;
+        let records = self.world.state.some_records(&named);
+        let (policies, records) = tokio::join!(self.check_policies(), records);
+        policies?;
+        let mut records = records?;
         let moved = stale(&self.plan, |address| {
             records.get(address).map(|kept| &kept.value)
         });
@@ -545,6 +558,13 @@ fn lost(address: &Address) -> Report {
     let mut report = Report::new(Was::Failed(RunError::failed(text)));
     report.keep_lock = true;
     report
+}
+
+fn take_outputs(applied: &mut Applied, outputs: Result<Outputs, RunError>) {
+    match outputs {
+        Ok(outputs) => applied.outputs = outputs,
+        Err(error) => fail(applied, error),
+    }
 }
 
 fn fail(applied: &mut Applied, error: RunError) {

@@ -97,8 +97,7 @@ impl<'a> Walk<'a> {
         options: Options,
     ) -> Result<Self, RunError> {
         let Loaded { records, took } = world.records().await?;
-        let locks = world.state.locks().await?;
-        let outputs = world.state.outputs().await?;
+        let (locks, outputs) = tokio::try_join!(world.state.locks(), world.state.outputs())?;
         world.tell(Event::PhaseCompleted {
             name: "state",
             took,

@@ -364,6 +364,20 @@ fn a_record_that_the_state_does_not_take_goes_to_a_file() {
 }
 
 #[test]
+fn a_root_that_takes_no_recovery_file_is_no_reason_to_print_records() {
+    let mut world = World::new();
+    world.root = "/dev/null/root".into();
+    world.refuses = Some("resources/b.json".to_owned());
+    let applied = world.apply(&chain()).unwrap();
+    let name = format!("pravo.recovery-{}.json", applied.txn.unwrap());
+    let path = std::env::temp_dir().join(name);
+    std::fs::remove_file(&path).unwrap();
+    let text = applied.error.unwrap().to_string();
+    let advice = format!("pravo state recover {}", path.display());
+    assert!(text.ends_with(&advice), "{text}");
+}
+
+#[test]
 fn a_create_over_a_gone_object_starts_without_its_private_data() {
     let world = World::new();
     let sketch = Sketch::new([Sketched::thing("a").aged("always")]);

@@ -77,19 +77,36 @@ impl Recovery {
         place.protect(self.to_text().into_bytes())
     }
 
+    /// Writes the file into the root. If that is read-only or its disk is full, the file goes to
+    /// the temporary directory or to shared memory.
+    ///
+    /// # Errors
+    /// Returns the error of the root if no directory takes the file.
+    pub fn save_anywhere(&self, root: &Path, place: &dyn Objects) -> std::io::Result<PathBuf> {
+        self.save(root, place).or_else(|error| {
+            let others = [std::env::temp_dir(), PathBuf::from("/dev/shm")];
+            let saved = others.iter().find_map(|dir| self.save(dir, place).ok());
+            saved.ok_or(error)
+        })
+    }
+
     /// Writes the file into a directory, for its user alone, and replaces one of the same run.
     ///
     /// # Errors
-    /// What the system answers; then the text has to be shown, or it is lost.
+    /// Fails if the directory can't be written.
     pub fn save(&self, directory: &Path, place: &dyn Objects) -> std::io::Result<PathBuf> {
         let path = directory.join(Self::file_name(&self.txn));
         let part = path.with_extension("json.part");
         let mut options = OpenOptions::new();
-        options.write(true).create(true).truncate(true).mode(0o600);
+        // In a shared directory an existing file may belong to somebody else.
+        options.write(true).create_new(true).mode(0o600);
+        let bytes = self.to_bytes(place)?;
         let mut file = options.open(&part)?;
-        file.write_all(&self.to_bytes(place)?)?;
-        file.sync_all()?;
-        std::fs::rename(&part, &path)?;
+        let written = file.write_all(&bytes).and_then(|()| file.sync_all());
+        if let Err(error) = written.and_then(|()| std::fs::rename(&part, &path)) {
+            let _ = std::fs::remove_file(&part);
+            return Err(error);
+        }
         std::fs::File::open(directory)?.sync_all()?;
         Ok(path)
     }

@@ -193,8 +193,8 @@ impl State {
         })
     }
 
-    /// Makes an object that must not exist. When the answer is lost or is no, the object is read
-    /// back: if it holds these very bytes they are ours.
+    /// Makes an object that must not exist. When the answer is lost, the object is read back:
+    /// if it holds these very bytes they are ours.
     pub(crate) async fn create(
         &self,
         key: &str,
@@ -241,7 +241,7 @@ impl State {
         bytes: &[u8],
         answer: Result<Written, Error>,
     ) -> Result<Written, Error> {
-        if let Ok(Written::Done(_)) = answer {
+        if answer.is_ok() {
             return answer;
         }
         match self.objects.get(key).await {

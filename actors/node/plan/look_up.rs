@@ -1,6 +1,5 @@
 //! A data source in the plan wave: it is asked, and its answer compared with its record.
 
-use super::read::write;
 use super::{Entry, PlanWork, Planned, Refreshed, refuse_other_kind, shown_id, tell_warnings};
 use crate::evaluator::desk::Task;
 use crate::node::ask::Asked;
@@ -54,7 +53,7 @@ pub(super) async fn look_up(
             next.refreshed_at = Some(work.now);
             next.updated_at = Some(work.now);
             next.txn = Some(work.txn.clone());
-            write(work, kept, next, Done::Refresh, refreshed).await?;
+            refreshed.update_record(kept, next, Done::Refresh);
         }
         let read = match &task.read {
             Some(ReadCause::Forced(reason)) => reason.clone(),

@@ -3,14 +3,11 @@
 use super::{Aim, PlanWork, Refreshed, ignored, shown_id, tell_warnings};
 use crate::node::ask::{Asked, Object, Proposal, kept_identity};
 use crate::plugin::Problem;
-use crate::transaction::{Back, WriteBack};
 use crate::world::World;
 use pravo_plan::Action;
 use pravo_plan::drift::{Found, ReadBack, is_put_back, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
-use pravo_state::{Action as Done, Data, Operation, Record, Touched};
-use pravo_store::Kept;
-use std::sync::Arc;
+use pravo_state::{Action as Done, Data, Operation, Record};
 
 /// The object that the plan of a resource starts from.
 #[derive(Default)]
@@ -87,7 +84,7 @@ impl Prior {
         self.read.as_ref().map(|(_, found)| *found)
     }
 
-    /// Writes what the read found to the record. `proposal` is the provider's plan for the object,
+    /// Puts what the read found into the record. `proposal` is the provider's plan for the object,
     /// if there is one.
     ///
     /// Under a changed provider configuration the record is written only if the provider has
@@ -140,7 +137,8 @@ impl Prior {
         } else {
             Done::Refresh
         };
-        write(work, kept, next, done, refreshed).await
+        refreshed.update_record(kept, next, done);
+        Ok(())
     }
 
     /// Warns of a resource that is not found under a changed provider configuration.
@@ -155,49 +153,4 @@ impl Prior {
             )
         })
     }
-}
-
-/// Writes a record back to the state. A plan goes on if the state does not take it.
-pub(super) async fn write(
-    work: &PlanWork,
-    kept: &Kept<Record>,
-    next: Record,
-    done: Done,
-    refreshed: &mut Refreshed,
-) -> Result<(), Problem> {
-    let touched = Touched::new(work.address.clone(), done, kept.revision, next.revision);
-    let message = WriteBack {
-        read: kept.clone(),
-        next: next.clone(),
-        touched,
-    };
-    match work.transaction.send(message).await {
-        Ok(Ok(Back::Written(kept))) => refreshed.kept = Some(Arc::from(kept)),
-        Ok(Ok(Back::Held)) => refreshed.kept = Some(unwritten(kept, next)),
-        Ok(Ok(Back::Moved)) => {
-            refreshed.kept = Some(unwritten(kept, next));
-            let text = format!(
-                "{} was written by another command while the plan read it; its record is left as \
-                 it is",
-                work.address
-            );
-            refreshed.warnings.push(text);
-        }
-        Ok(Err(error)) => {
-            // A plan is as good without it: it goes on with what was read.
-            refreshed.kept = Some(unwritten(kept, next));
-            refreshed.unrecorded = Some(error.to_string());
-        }
-        Err(_) => return Err(Problem::refused("the transaction ended")),
-    }
-    Ok(())
-}
-
-/// A record that could not be written. The plan goes on with it; if the read changed its
-/// revision, the apply will find the plan stale.
-fn unwritten(kept: &Kept<Record>, next: Record) -> Arc<Kept<Record>> {
-    Arc::new(Kept {
-        value: next,
-        version: kept.version.clone(),
-    })
 }

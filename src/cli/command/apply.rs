@@ -57,6 +57,10 @@ fn plan_and_apply(
         )));
     }
     let given = policies::given(context, &arguments.policy)?;
+    let options = Options {
+        apply_follows: true,
+        ..options
+    };
     let run = Run::start(context, options)?;
     let planned = run.plan_with_policies(context)?;
     run.settle(screen);

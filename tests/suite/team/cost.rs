@@ -6,6 +6,7 @@ use crate::plans::{edit, standing, things};
 use crate::world::has;
 use pravo_test_bucket::Server;
 use serde_json::json;
+use std::time::Duration;
 
 /// The requests of a command other than listings, sorted, and their bytes.
 fn cost(estate: &Estate, server: &Server, line: &str) -> (Vec<String>, usize) {
@@ -38,6 +39,56 @@ fn estates_of_two_sizes_differ_by_the_listing_alone() {
         assert_eq!(small.0, large.0);
         assert!(small.1.abs_diff(large.1) < 100, "{small:?} {large:?}");
     }
+}
+
+#[test]
+fn a_create_takes_five_requests_and_a_delete_four() {
+    let [small, large] = [10, 30].map(|size| {
+        let (estate, server) = served(&[], &things(size, 1));
+        [APPLY, "destroy -auto-approve"].map(|line| cost(&estate, &server, line).0.len())
+    });
+    assert_eq!([large[0] - small[0], large[1] - small[1]], [20 * 5, 20 * 4]);
+}
+
+#[test]
+fn an_apply_of_one_change_makes_at_most_15_requests_in_a_row() {
+    let (estate, server) = served(&[], "a: T; b: T & {note: a.id}");
+    estate.apply();
+    server.store().clear_counts();
+    server.store().latency = Duration::from_millis(300);
+    estate.ends(0, "apply -auto-approve -replace b");
+    let store = server.store();
+    assert!(store.rounds <= 15, "{} in {:#?}", store.rounds, store.log);
+}
+
+#[test]
+fn an_apply_records_a_read_if_its_time_or_its_news_matter() {
+    let text = "old: T & {$lifecycle: refresh: \"1s\"}; drifted: T; same: T
+        user: T & {note: old.id + drifted.id + same.id}";
+    let (mut estate, server) = served(&[], text);
+    estate.apply();
+    std::thread::sleep(Duration::from_secs(2));
+    estate.rules = json!([{"call": "read", "name": "drifted", "set": {"note": "edited"}}]);
+    let (requests, _) = cost(&estate, &server, "apply -auto-approve -replace user");
+    let is_written = |name| requests.contains(&format!("PUT resources/{name}.json"));
+    assert_eq!(
+        ["old", "drifted", "same"].map(is_written),
+        [true, true, false]
+    );
+}
+
+#[test]
+fn stored_plans_cost_no_request_for_each_of_their_changes() {
+    let [small, large] = [20, 60].map(|size| {
+        let (estate, server) = served(&[], &things(size, 1));
+        estate.apply();
+        edit(&estate, &things(size, 2));
+        let stored = estate.ends(0, "plan --store -refresh=false");
+        let id = stored.split_whitespace().last().unwrap();
+        let part = format!("apply {id} -only t1");
+        ["plan list", "plan -only t0", &part].map(|line| cost(&estate, &server, line).0.len())
+    });
+    assert_eq!(small, large);
 }
 
 #[test]

@@ -1,0 +1,77 @@
+//! Writes what a plan read to the state, once the node has given its permit back.
+
+use super::{PlanWork, Planned, Refreshed};
+use crate::run::RunError;
+use crate::transaction::{Back, WriteBack};
+use crate::world::World;
+use pravo_plan::Age;
+use pravo_plan::reach::ReadCause;
+use pravo_state::{Action as Done, Record, Touched};
+use pravo_store::Kept;
+use std::sync::Arc;
+
+impl Refreshed {
+    /// Notes the record that a read gives. The plan goes on with it even if it can't be written; if
+    /// the read changed its revision, the apply then finds the plan stale.
+    pub(super) fn update_record(&mut self, read: &Kept<Record>, next: Record, done: Done) {
+        let version = read.version.clone();
+        self.kept = Some(Arc::new(Kept {
+            value: next,
+            version,
+        }));
+        self.unwritten = Some(done);
+    }
+
+    /// Writes the record that [`Self::update_record`] noted, if there is one.
+    pub(super) async fn write_back(
+        &mut self,
+        world: &World,
+        work: &PlanWork,
+        planned: Option<&Planned>,
+    ) -> Result<(), RunError> {
+        let (Some(done), Some(read), Some(next)) =
+            (self.unwritten.take(), &work.record, &self.kept)
+        else {
+            return Ok(());
+        };
+        if world.apply_follows && !is_time_needed(work, planned) && differs_only_in_time(read, next)
+        {
+            return Ok(());
+        }
+        let message = WriteBack {
+            read: Kept::clone(read),
+            next: next.value.clone(),
+            touched: Touched::new(work.address.clone(), done, read.revision, next.revision),
+        };
+        let written = work.transaction.send(message).await;
+        match written.map_err(|_| RunError::failed("the transaction ended"))? {
+            Ok(Back::Written(kept)) => self.kept = Some(Arc::from(kept)),
+            Ok(Back::Held) => {}
+            Ok(Back::Moved) => self.warnings.push(format!(
+                "{} was written by another command while the plan read it; its record is left as \
+                 it is",
+                work.address
+            )),
+            Err(error) => self.unrecorded = Some(error.to_string()),
+        }
+        Ok(())
+    }
+}
+
+/// Returns true if the time of this read can spare a later plan from reading again. It can't if
+/// the resource is read by every plan anyway, or if the apply writes its record.
+fn is_time_needed(work: &PlanWork, planned: Option<&Planned>) -> bool {
+    let is_forced = work.aim.read_cause() != Some(&ReadCause::Older);
+    let is_changed = matches!(planned, Some(Planned::Entry(entry)) if entry.action.is_change());
+    is_forced || matches!(*work.age, Age::Every(..)) && !is_changed
+}
+
+fn differs_only_in_time(old: &Record, new: &Record) -> bool {
+    let undated = Record {
+        refreshed_at: old.refreshed_at,
+        updated_at: old.updated_at,
+        txn: old.txn.clone(),
+        ..new.clone()
+    };
+    old.refreshed_at.is_some() && undated == *old
+}
