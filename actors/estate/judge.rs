@@ -149,7 +149,12 @@ impl Judge {
                         by: vec![name.clone()],
                         ..demand
                     }));
-                    verdict.warnings.extend(found.unmatched.map(|path| {
+                    let mistakes = found.mistakes.iter();
+                    verdict.warnings.extend(
+                        mistakes.map(|mistake| format!("policy {name} has a mistake: {mistake}")),
+                    );
+                    let unmatched = found.unmatched.filter(|_| found.mistakes.is_empty());
+                    verdict.warnings.extend(unmatched.map(|path| {
                         format!(
                             "policy {name} checks nothing at {}, as the plan has no such field; \
                          mark it with ! if it must be there, or with ? if it need not",

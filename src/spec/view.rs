@@ -6,7 +6,7 @@ mod causes;
 mod declarations;
 mod references;
 
-pub(crate) use advice::meant;
+pub(crate) use advice::{meant, nearest};
 pub(crate) use causes::evaluating;
 
 use crate::fill::{Ambiguous, Filling};

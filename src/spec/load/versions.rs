@@ -7,9 +7,9 @@
 use super::{package_with, provider_imports};
 use crate::discover::{Found, Kind, discover_despite_errors};
 use crate::generate::{PRAVO_IMPORT, PRAVO_TEXT, package_name};
+use crate::settings::Part;
 use crate::specification::{Answers, text_of};
 use crate::view::View;
-use crate::settings::Part;
 use crate::{LoadOptions, SpecErrors};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;

@@ -1,11 +1,16 @@
 //! Takes the rules out of a specification, each as CUE that stands alone.
 
+mod check;
+mod file;
 mod judge;
+mod schema;
+mod scopes;
+mod unused;
 
+pub use file::load_rules;
 pub use judge::{Judgement, judge};
 
 use super::build::{has_value, text_of, vertex};
-use super::{LoadOptions, Specification};
 use crate::SpecErrors;
 use crate::discover::{Found, Kind};
 use crate::graph::Graph;
@@ -13,9 +18,7 @@ use crate::view::View;
 use pravo_cue::eval::label::Label;
 use pravo_cue::print::{Profile, print_open};
 use pravo_cue::syntax::format::Style;
-use pravo_load::{Disk, decode};
 use pravo_state::policy::{Rule, Rules};
-use std::path::Path;
 
 pub(super) fn declared(
     view: &mut View,
@@ -62,6 +65,11 @@ pub(super) fn declared(
         let source =
             print_open(&mut view.ev, rule, &profile, style).map_err(|error| view.errors(error))?;
         let source = source.trim().to_owned();
+        let mut mistakes = SpecErrors::default();
+        for mistake in check::mistakes(&source) {
+            mistakes.append(wrong(&mistake));
+        }
+        mistakes.into_result()?;
         judge::check(&source).map_err(|problem| wrong(&problem))?;
         let description = text_of(view, v, &["description"]).unwrap_or_default();
         rules.insert(
@@ -73,52 +81,4 @@ pub(super) fn declared(
         );
     }
     Ok(rules)
-}
-
-/// Loads the policies of a file, or of the package in a directory. The path is absolute.
-///
-/// # Errors
-/// Fails if it can't be read or evaluated, or declares no policy.
-pub fn load_rules(path: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {
-    let (root, disk) = match (path.parent(), path.file_name()) {
-        (Some(folder), Some(name)) if !path.is_dir() => {
-            let bytes = std::fs::read(path)
-                .map_err(|error| SpecErrors::outside(format!("cannot be read: {error}"), None))?;
-            let decoded = decode(&bytes);
-            let is_ready = decoded.bad.is_some()
-                || decoded
-                    .text
-                    .lines()
-                    .any(|line| line.starts_with("package "));
-            let bytes = if is_ready {
-                bytes
-            } else {
-                format!("package policy, {}", decoded.text).into()
-            };
-            // A name that begins with `_` keeps the file out of the root's own package.
-            let name = name
-                .to_string_lossy()
-                .trim_start_matches(['_', '.'])
-                .to_owned();
-            (
-                folder.to_owned(),
-                Disk::with_files([(folder.to_owned(), [(name, bytes)].into())].into()),
-            )
-        }
-        _ => (path.to_owned(), Disk::default()),
-    };
-    let loaded = Specification::load_from(
-        &disk,
-        &LoadOptions {
-            root,
-            tags: Vec::new(),
-            ..options
-        },
-    )?;
-    match loaded.rules.is_empty() {
-        true => Err(SpecErrors::one(
-            "declares no policy; want a field such as name: pravo.#Policy & {rule: …}",
-        )),
-        false => Ok(loaded.rules),
-    }
 }

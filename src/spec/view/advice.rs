@@ -9,7 +9,8 @@ use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::Report;
 use pravo_cue::syntax::literal::unquote_string;
 use pravo_cue::syntax::source::Pos;
-use spelling::{is_transposition, nearest};
+use spelling::is_transposition;
+pub(crate) use spelling::nearest;
 
 /// Advice is looked for as often; nobody reads more errors at once.
 const MOST: usize = 50;

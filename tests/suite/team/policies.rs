@@ -10,7 +10,7 @@ fn policy(rule: &str) -> String {
 }
 
 /// Rules, the exit code of a plan that creates `a` and `b`, and a part of what it prints.
-const RULES: [(&str, i32, &str); 24] = [
+const RULES: [(&str, i32, &str); 21] = [
     ("summary: #Empty", 5, "summary.add: field not allowed"),
     (
         "summary: {#Empty, add: 2}",
@@ -77,7 +77,7 @@ const RULES: [(&str, i32, &str); 24] = [
         "is required",
     ),
     (
-        "changes: [...({gone!: _} | {after: tags: owner!: _})]",
+        "changes: [...({deferred!: _} | {after: tags: owner!: _})]",
         5,
         "is required",
     ),
@@ -91,17 +91,6 @@ const RULES: [(&str, i32, &str); 24] = [
         5,
         "_n: invalid",
     ),
-    (
-        "changes: [...], _n: len([for c in changes if c.nmae != \"\" {c}]) & <9",
-        5,
-        "nmae",
-    ),
-    (
-        "summary: destory: 0",
-        0,
-        "checks nothing at summary.destory",
-    ),
-    ("approvals: minimum: 1", 5, "approvals: want {min: N"),
     (
         "{} | {approvals: min: 2}",
         0,
@@ -215,8 +204,18 @@ fn policies_of_a_file_or_a_directory_judge_too() {
         format!("\u{feff}package rules\n{text}").replace('\n', "\r\n"),
     );
     estate.world.write("none/none.cue", "package none\n");
+    for name in ["a.CUE", "b", ".c_test.cue"] {
+        estate.world.write(name, &text);
+    }
     estate.ends(0, "plan -out p");
-    for path in ["_bare.cue", "rules", "rules/one.cue"] {
+    for path in [
+        "a.CUE",
+        "b",
+        ".c_test.cue",
+        "_bare.cue",
+        "rules",
+        "rules/one.cue",
+    ] {
         for line in ["plan", APPLY, "apply p"] {
             has(
                 &estate.ends(5, &format!("{line} --policy {path}")),
@@ -247,6 +246,14 @@ fn a_rule_that_can_never_work_is_an_error_of_the_specification() {
             "p: pravo.#Policy & {rule: true}".to_owned(),
             "no plan can satisfy it",
         ),
+        (
+            policy("summary: destory: 0"),
+            "p.rule: summary.destory: no plan has this field (did you mean destroy?)",
+        ),
+        (
+            policy("changes: [...#C]") + "#C: {action: !=verb, ...}; verb: \"destroy\"",
+            "changes[].action: it is never \"destroy\"",
+        ),
         ("p: pravo.#Policy".to_owned(), "p.rule: field is required"),
     ] {
         edit(&estate, &short);
@@ -266,4 +273,61 @@ fn a_state_without_keys_has_no_approvals() {
         &estate.ends(5, &format!("apply {id}")),
         "only a sealed state",
     );
+}
+
+#[test]
+fn errors_name_the_file_of_a_policy_as_it_was_given() {
+    let estate = fresh("");
+    estate.world.write("_p.cue", "q: nope\n");
+    estate.world.write("rules/one.cue", "package r\nq: nope\n");
+    for (path, position) in [
+        ("_p.cue", "_p.cue:1:4"),
+        ("rules", "rules/one.cue:2:4"),
+        ("rules/one.cue", "rules/one.cue:2:4"),
+    ] {
+        let told = estate.ends(6, &format!("plan --policy {path}"));
+        has(&told, &format!("\n    {position}\n"));
+    }
+}
+
+#[test]
+fn a_recorded_rule_with_a_mistake_is_warned_of_and_can_be_removed() {
+    let estate = standing(&(policy("summary: destroy: 0") + "a: T"));
+    estate.world.alter("pravo.state/policies/p.json", |record| {
+        record["rule"] = "changes: [...{action: !=\"destroy\"}]".into();
+    });
+    edit(&estate, "");
+    has(&estate.ends(0, APPLY), "policy p@1 has a mistake: changes");
+}
+
+#[test]
+fn the_schema_has_every_field_of_a_plan() {
+    let first = "$lifecycle: create_before_destroy: true";
+    let estate = standing(&format!("a: T; b: T; c: T & {{{first}}}; d: T; e: T"));
+    let declared = format!(
+        "a: T & {{note: f.id}}; b: T & {{$lifecycle: prevent_destroy: true}}; c: T & {{{first}}}
+         e: T; f: T; o: #Output & {{value: 1}}; q: pravo.#Policy & {{rule: _}};"
+    );
+    edit(&estate, &declared);
+    let document = estate.json("plan -replace c --include-skipped --actor a --reason b");
+    edit(&estate, &policy(""));
+    let rule = format!("package main\np: rule: {document}");
+    estate.world.write("rule.cue", rule);
+    estate.ends(0, "validate");
+}
+
+#[test]
+fn a_rule_that_builds_a_huge_list_is_an_error() {
+    let estate = fresh("a: T");
+    for (count, code) in [("9000000", 6), ("len([for c in changes {c}]) * 1000000", 5)] {
+        let text = format!(
+            "import \"list\"\nimport \"pravo.dev/pravo\"\n\
+             p: pravo.#Policy & {{rule: {{changes: _, _all: list.Range(0, {count}, 1)}}}}"
+        );
+        estate.world.write("_p.cue", text);
+        has(
+            &estate.ends(code, "plan --policy _p.cue"),
+            "takes more than",
+        );
+    }
 }

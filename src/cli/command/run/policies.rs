@@ -20,14 +20,15 @@ pub(crate) fn given(context: &Context, paths: &[PathBuf]) -> Result<Named, Failu
         let whole = path
             .canonicalize()
             .map_err(|error| format!("--policy {shown}: {error}"))?;
-        let rules =
-            pravo_spec::load_rules(&whole, context.load_options()).map_err(|mut errors| {
+        let rules = pravo_spec::load_rules(&whole, path, context.load_options()).map_err(
+            |mut errors| {
                 errors
                     .0
                     .iter_mut()
                     .for_each(|error| error.summary.insert_str(0, &format!("--policy {shown}: ")));
                 errors
-            })?;
+            },
+        )?;
         all.extend(
             rules
                 .into_iter()

@@ -46,6 +46,9 @@ const SOURCE: &str = "
 /// What an element of a result takes before it is evaluated.
 const ELEMENT_BYTES: usize = 32;
 
+/// What it takes at least once it is evaluated.
+const EVALUATED_BYTES: usize = 64;
+
 static MEMBERS: &[Member] = &[
     function("Drop", &[LIST, INT], Kind::LIST, |c| {
         let (list, n) = (c.list(0)?, index(c.int(1)?)?);
@@ -343,11 +346,14 @@ fn range(c: &mut Call<'_>) -> Outcome {
     } else {
         Ordering::Less
     };
+    let count = limit.sub(&start).and_then(|span| span.quo(&step));
+    let count = count.map_or(f64::MAX, |count| count.to_f64());
+    c.room(count as usize, EVALUATED_BYTES)?;
     let mut out = Vec::new();
     let mut at = start;
     while at.order(&limit) == before_end {
         let next = step.add(&at).or_else(|e| Failure::fatal(e.to_string()))?;
-        if next.order(&at) == Ordering::Equal || out.len() > 10_000_000 {
+        if next.order(&at) == Ordering::Equal {
             return Failure::fatal("list.Range has too many elements");
         }
         out.push(Data::Number(Number::from_result(at)));

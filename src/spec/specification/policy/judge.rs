@@ -1,11 +1,13 @@
 //! Unifies a rule with the document of a plan.
 
+use super::check::{DEMAND, mistakes};
 use crate::SpecErrors;
 use crate::specification::show::sound;
 use crate::view::{Shape, View, evaluating};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
+use pravo_cue::eval::limit::Limits;
 use pravo_cue::eval::package::PackageSource;
 use pravo_cue::eval::validate::Config;
 use pravo_cue::eval::value::{Data, Val};
@@ -21,6 +23,12 @@ const UNKNOWN: &str = r#"{"$unknown":true}"#;
 /// An unknown value that conflicts with a demand for fields as well.
 const CLOSED_UNKNOWN: &str = r#"__close({"$unknown":true})"#;
 
+/// The memory that a rule may take for the smallest plan.
+const BASE_BYTES: u64 = 256 << 20;
+
+/// What it may take besides for each byte of the plan's document.
+const BYTES_PER_BYTE: u64 = 1 << 10;
+
 /// The findings of a rule that lets a plan pass.
 #[derive(Debug, Default)]
 pub struct Judgement {
@@ -28,6 +36,8 @@ pub struct Judgement {
     pub demand: Option<Demand>,
     /// A field that it sets and the plan lacks. That is no conflict, and often a typing error.
     pub unmatched: Option<String>,
+    /// The mistakes of a rule that was recorded before rules were checked.
+    pub mistakes: Vec<String>,
 }
 
 /// Judges the document of a plan by the source of a rule.
@@ -52,6 +62,7 @@ pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
         unmatched: branches
             .iter()
             .find_map(|branch| unmatched(&view, *branch, document, "")),
+        mistakes: mistakes(source),
     })
 }
 
@@ -61,18 +72,24 @@ pub(super) fn check(source: &str) -> Result<(), String> {
     checked.map_err(|errors| format!("no plan can satisfy it: {}", lines(errors).join("; ")))
 }
 
-/// Unifies both at a field. At the top of a file the rule would be embedded, which opens the
-/// structs that it closes.
-fn evaluate(rule: &str, plan: &str) -> Result<(View, VId), SpecErrors> {
+/// Puts a rule at a field. At the top of a file it would be embedded, which opens the structs that
+/// it closes.
+pub(super) fn as_file(rule: &str) -> String {
     let (imports, rule) = rule
         .split_once("\n\n")
         .filter(|_| rule.starts_with("import "))
         .unwrap_or(("", rule));
-    let (rule, plan) = (
-        format!("{imports}\n\"plan\": {{\n{rule}\n}}"),
-        format!("\"plan\": {plan}"),
-    );
+    format!("{imports}\n\"plan\": {{\n{rule}\n}}")
+}
+
+/// Unifies a rule with a plan.
+fn evaluate(rule: &str, plan: &str) -> Result<(View, VId), SpecErrors> {
+    let (rule, plan) = (as_file(rule), format!("\"plan\": {plan}"));
     let (mut ev, mut files) = (Evaluator::new(Arc::new(StandardLibrary)), Vec::new());
+    // A recorded rule runs on everybody's machine, so it has to fail before the memory ends.
+    let limits = Limits::default();
+    let bytes = (BASE_BYTES + BYTES_PER_BYTE * plan.len() as u64).min(limits.bytes);
+    ev.set_limits(Limits { bytes, ..limits });
     for (name, text) in [("rule", rule), ("plan", plan)] {
         let file = ev
             .sources
@@ -144,9 +161,7 @@ fn demand(view: &mut View, top: VId) -> Result<Option<Demand>, Vec<String>> {
     });
     match text.and_then(|text| serde_json::from_str::<Demand>(&text).ok()) {
         Some(demand) if demand.role >= Role::Writer => Ok(Some(demand)),
-        _ => Err(vec![
-            r#"approvals: want {min: N, role?: "writer" | "admin", self?: bool}"#.to_owned(),
-        ]),
+        _ => Err(vec![format!("approvals: {DEMAND}")]),
     }
 }
 

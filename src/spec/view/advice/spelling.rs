@@ -2,7 +2,7 @@
 
 /// Returns the name that differs least from `wrong`, if the difference is small enough for a typing
 /// error. Case, `_`, `-` and `$` do not count, so `binaryData` leads to `binary_data`.
-pub(super) fn nearest<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn nearest<'a>(wrong: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let letters = letters_of(wrong);
     let limit = (wrong.chars().count() / 3).clamp(1, 3);
     let distances = names.filter(|name| *name != wrong).map(|name| {

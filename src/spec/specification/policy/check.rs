@@ -1,0 +1,395 @@
+//! Checks the text of a rule against the schema of the plan document.
+//!
+//! Unifying the rule with a schema would not do: it finds nothing in an optional field, in one of
+//! several alternatives, behind a condition or in a bound such as `!="destroy"`.
+
+use super::schema::{Place, Type};
+use super::scopes::{Meaning, Scopes, Term, sole_place};
+use crate::view::nearest;
+use pravo_cue::regexp::Regexp;
+use pravo_cue::syntax::names::Names;
+use pravo_cue::syntax::parser::{Options, parse_file};
+use pravo_cue::syntax::source::Sources;
+use pravo_cue::syntax::tree::{Constraint, Decl, Decls, Expr, ExprId, Field, LitKind, Op};
+use rustc_hash::FxHashSet;
+use std::collections::BTreeSet;
+
+pub(super) const DEMAND: &str = r#"want {min: N, role?: "writer" | "admin", self?: bool}"#;
+
+/// Returns a line for each mistake in a rule.
+pub(super) fn mistakes(source: &str) -> Vec<String> {
+    let (mut sources, mut names) = (Sources::default(), Names::new());
+    let Ok(file) = sources.add("rule", super::judge::as_file(source)) else {
+        return vec!["the rule is too large".to_owned()];
+    };
+    let tree = parse_file(&sources, file, &mut names, &Options::default()).tree;
+    let mut checker = Checker {
+        scopes: Scopes::new(&tree, &names),
+        open: Vec::new(),
+        seen: FxHashSet::default(),
+        mistakes: super::unused::helpers(&tree, &names),
+        asks: false,
+        has_minimum: false,
+    };
+    for id in tree.decl_list(tree.decls) {
+        if let Decl::Field(rule) = tree.decl(*id) {
+            checker.add(Scopes::top(rule.value), Some(Place::plan()));
+        }
+    }
+    checker.run()
+}
+
+struct Checker<'a> {
+    scopes: Scopes<'a>,
+    /// The expressions that are left to check, each with the place that it is unified with.
+    open: Vec<(Term, Option<Place>)>,
+    seen: FxHashSet<(Term, Option<Place>)>,
+    mistakes: BTreeSet<String>,
+    /// The rule has a field `approvals`.
+    asks: bool,
+    /// It gives `approvals.min` a value.
+    has_minimum: bool,
+}
+
+impl Checker<'_> {
+    fn run(mut self) -> Vec<String> {
+        while let Some((term, place)) = self.open.pop().filter(|_| self.scopes.step()) {
+            if let Some(place) = &place {
+                self.unify(term, place);
+            }
+            self.descend(term, place);
+        }
+        if !self.scopes.step() {
+            return vec!["it is too large to be checked; split it into several".to_owned()];
+        }
+        if self.asks && !self.has_minimum && self.mistakes.is_empty() {
+            self.mistakes.insert(format!("approvals: {DEMAND}"));
+        }
+        self.mistakes.into_iter().collect()
+    }
+
+    fn add(&mut self, term: Term, place: Option<Place>) {
+        let place = place.filter(|place| !matches!(place.kind, Type::Any));
+        if self.seen.insert((term, place.clone())) {
+            self.open.push((term, place));
+        }
+    }
+
+    fn report(&mut self, path: &str, problem: &str) {
+        self.mistakes.insert(format!("{path}: {problem}"));
+    }
+
+    /// Checks an expression itself against the place that it is unified with.
+    fn unify(&mut self, term: Term, place: &Place) {
+        let is_minimum = place.path == "approvals.min";
+        let found = match self.scopes.tree.expr(term.expr) {
+            Expr::Ident(_) | Expr::Selector(..) | Expr::Index(..) => {
+                let meanings = self.scopes.meanings(term);
+                self.has_minimum |= is_minimum && meanings.is_empty();
+                for meaning in meanings {
+                    match meaning {
+                        Meaning::Term(value) => self.add(value, Some(place.clone())),
+                        Meaning::Place(_) => self.has_minimum |= is_minimum,
+                    }
+                }
+                return;
+            }
+            Expr::Binary(Op::And | Op::Or, ..) | Expr::Paren(..) => return,
+            Expr::Unary(Op::Multiply, _) => return,
+            Expr::Unary(op, operand) => {
+                let operand = self.scopes.meanings(term.with(operand));
+                return self.compare(place, op, &operand);
+            }
+            Expr::Struct { decls, .. } if self.has_fields(decls) => "a struct",
+            Expr::List { .. } => "a list",
+            Expr::Literal(LitKind::Float, _) if is_minimum => return,
+            _ => {
+                self.has_minimum |= is_minimum;
+                return self.compare(place, Op::Equal, &[Meaning::Term(term)]);
+            }
+        };
+        self.expect(place, found);
+    }
+
+    /// Returns true if a struct has regular fields, other than the mark of an unknown value.
+    fn has_fields(&self, decls: Decls) -> bool {
+        let tree = self.scopes.tree;
+        tree.decl_list(decls).iter().any(|id| {
+            let Decl::Field(field) = tree.decl(*id) else {
+                return false;
+            };
+            let label = self.scopes.label(&field);
+            !self.scopes.is_helper(label) && self.scopes.name(label).as_deref() != Some("$unknown")
+        })
+    }
+
+    fn expect(&mut self, place: &Place, found: &str) {
+        let wanted = place.kind.words();
+        if place.path == "approvals" && found != wanted {
+            self.report(&place.path, DEMAND);
+        } else if found != wanted && !place.path.is_empty() && !matches!(place.kind, Type::Any) {
+            self.report(&place.path, &format!("it is {wanted}, not {found}"));
+        }
+    }
+
+    /// Checks the literals that a value of the plan is compared with.
+    fn compare(&mut self, place: &Place, op: Op, others: &[Meaning]) {
+        for other in others {
+            let Meaning::Term(term) = other else { continue };
+            match self.scopes.tree.expr(term.expr) {
+                Expr::Literal(LitKind::True | LitKind::False, _) => self.expect(place, "a bool"),
+                Expr::Literal(LitKind::Int | LitKind::Float, _) => self.expect(place, "a number"),
+                Expr::Literal(LitKind::String, _) => self.expect(place, "a string"),
+                _ => {}
+            }
+        }
+        let Type::Word(words) = place.kind else {
+            return;
+        };
+        for text in self.scopes.strings(others) {
+            let problem = match op {
+                Op::Equal | Op::NotEqual if !words.contains(&text.as_str()) => "it is never",
+                Op::Match | Op::NotMatch if matches_none(&text, words) => "it never matches",
+                _ => continue,
+            };
+            let all = Vec::from_iter(words.iter().map(|word| format!("{word:?}"))).join(", ");
+            let problem = format!("{problem} {text:?}; it is one of {all}");
+            self.report(&place.path, &problem);
+        }
+    }
+
+    /// Checks both sides of a comparison against each other.
+    fn compare_both(&mut self, left: &[Meaning], op: Op, right: &[Meaning]) {
+        for (one, other) in [(left, right), (right, left)] {
+            if let Some(place) = sole_place(one) {
+                self.compare(place, op, other);
+            }
+        }
+    }
+
+    /// Goes on with the parts of an expression.
+    fn descend(&mut self, term: Term, place: Option<Place>) {
+        let tree = self.scopes.tree;
+        match tree.expr(term.expr) {
+            Expr::Struct { decls, .. } => self.members(term, decls, place),
+            Expr::List { items, .. } => {
+                let element = place.as_ref().and_then(Place::element);
+                for item in tree.list(items) {
+                    self.add(term.with(*item), element.clone());
+                }
+            }
+            Expr::Comprehension {
+                clauses,
+                body,
+                orelse,
+            } => {
+                let (operands, inside) = self.scopes.clauses(term, clauses);
+                for operand in operands {
+                    self.add(operand, None);
+                }
+                self.add(inside.with(body), place.clone());
+                if let Some(orelse) = tree.else_part(orelse) {
+                    self.add(term.with(orelse.body), place);
+                }
+            }
+            Expr::Ellipsis(Some(inner))
+            | Expr::Paren(inner, _)
+            | Expr::Unary(Op::Multiply, inner)
+            | Expr::Open(inner, _)
+            | Expr::Optional(inner, _) => self.add(term.with(inner), place),
+            Expr::Alias(alias) => self.add(term.with(alias.expr), place),
+            Expr::Unary(_, inner) | Expr::Slice { x: inner, .. } => {
+                self.add(term.with(inner), None);
+            }
+            Expr::Binary(op, left, right, _) => {
+                self.binary(op, term.with(left), term.with(right), place);
+            }
+            Expr::Selector(base, label) => {
+                let name = self.scopes.name(label);
+                let name = name.filter(|_| !self.scopes.is_helper(label));
+                self.select(term.with(base), name);
+            }
+            Expr::Index(base, index, _) => {
+                self.add(term.with(index), None);
+                self.select(term.with(base), self.scopes.string(index));
+            }
+            Expr::Interpolation(parts) => {
+                for part in tree.list(parts) {
+                    self.add(term.with(*part), None);
+                }
+            }
+            Expr::Call { fun, args, .. } => self.call(term.with(fun), tree.args(args), place),
+            _ => {}
+        }
+    }
+
+    fn binary(&mut self, op: Op, left: Term, right: Term, place: Option<Place>) {
+        let place = place.filter(|_| matches!(op, Op::And | Op::Or));
+        self.add(left, place.clone());
+        self.add(right, place);
+        if op == Op::And {
+            for (one, other) in [(left, right), (right, left)] {
+                if let Some(place) = sole_place(&self.scopes.meanings(one)) {
+                    self.add(other, Some(place.clone()));
+                }
+            }
+        } else if is_comparison(op) {
+            let (left, right) = (self.scopes.meanings(left), self.scopes.meanings(right));
+            self.compare_both(&left, op, &right);
+        }
+    }
+
+    fn select(&mut self, base: Term, name: Option<String>) {
+        self.add(base, None);
+        let Some(name) = name else { return };
+        if let Some(place) = sole_place(&self.scopes.meanings(base)) {
+            self.field(place, &name);
+        }
+    }
+
+    /// Returns the field of a place, and reports it if no plan has it.
+    fn field(&mut self, place: &Place, name: &str) -> Option<Place> {
+        let found = place.field(name);
+        if found.is_none()
+            && name != "$unknown"
+            && let Some(names) = place.names()
+        {
+            let advice = match nearest(name, names.iter().copied()) {
+                Some(meant) => format!("did you mean {meant}?"),
+                None => format!(
+                    "the fields are {}; a helper's name begins with _",
+                    names.join(", ")
+                ),
+            };
+            let problem = format!("no plan has this field ({advice})");
+            self.report(&place.path_of(name), &problem);
+        }
+        found
+    }
+
+    fn call(&mut self, function: Term, arguments: &[ExprId], place: Option<Place>) {
+        let name = match self.scopes.tree.expr(function.expr) {
+            Expr::Selector(_, name) => self.scopes.name(name),
+            _ => self.scopes.name(function.expr),
+        };
+        let arguments = Vec::from_iter(arguments.iter().map(|expr| function.with(*expr)));
+        let element = place.as_ref().and_then(Place::element);
+        let name = name.unwrap_or_default();
+        let schemas = match (name.trim_start_matches('_'), &arguments[..]) {
+            ("or" | "and", [list]) | ("matchN", [_, list]) => self.scopes.elements(*list),
+            ("close" | "matchIf", all) => all.iter().copied().map(Meaning::Term).collect(),
+            ("MatchN", [_, schema]) | ("Contains", [schema]) => {
+                self.add(*schema, element);
+                Vec::new()
+            }
+            ("Contains", [list, value]) => {
+                let (list, value) = (self.scopes.elements(*list), self.scopes.meanings(*value));
+                self.compare_both(&list, Op::Equal, &value);
+                Vec::new()
+            }
+            _ => Vec::new(),
+        };
+        for schema in schemas {
+            if let Meaning::Term(schema) = schema {
+                self.add(schema, place.clone());
+            }
+        }
+        for argument in arguments {
+            self.add(argument, None);
+        }
+    }
+
+    fn members(&mut self, outer: Term, decls: Decls, place: Option<Place>) {
+        let (inside, tree) = (
+            self.scopes.inside(outer, decls, place.as_ref()),
+            self.scopes.tree,
+        );
+        for id in tree.decl_list(decls) {
+            match tree.decl(*id) {
+                Decl::Field(field) => self.member(inside, &field, place.as_ref()),
+                Decl::Let { value, .. } => self.add(inside.with(value), None),
+                Decl::Embed(inner) | Decl::Comprehension(inner) => {
+                    self.add(inside.with(inner), place.clone());
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn member(&mut self, inside: Term, field: &Field, parent: Option<&Place>) {
+        let (label, value) = (self.scopes.label(field), inside.with(field.value));
+        let parent = parent.filter(|_| !self.scopes.is_helper(label));
+        let names = match (self.scopes.name(label), self.scopes.tree.expr(label)) {
+            (Some(name), _) => vec![name],
+            (None, Expr::List { items, .. }) => {
+                if let (Some(parent), [pattern]) = (parent, self.scopes.tree.list(items)) {
+                    self.pattern(inside.with(*pattern), parent);
+                }
+                Vec::new()
+            }
+            (None, _) => {
+                self.add(inside.with(label), None);
+                let meanings = self.scopes.meanings(inside.with(label));
+                self.scopes.strings(&meanings)
+            }
+        };
+        let Some(parent) = parent.filter(|_| !names.is_empty()) else {
+            self.has_minimum |= parent.is_some_and(Place::is_demand);
+            return self.add(value, parent.and_then(Place::element));
+        };
+        for name in names {
+            let place = self.field(parent, &name);
+            let is_demand = place.as_ref().is_some_and(Place::is_demand);
+            if is_demand && field.constraint != Constraint::None {
+                self.marked_demand(&parent.path_of(&name), value);
+            }
+            self.asks |= is_demand;
+            self.add(value, place);
+        }
+    }
+
+    /// Reports a field of `approvals` that has a value although it is optional or required. A
+    /// type there only describes what another part of the rule sets.
+    fn marked_demand(&mut self, path: &str, value: Term) {
+        let meanings = self.scopes.meanings(value);
+        if let [Meaning::Term(only)] = meanings[..]
+            && matches!(
+                self.scopes.tree.expr(only.expr),
+                Expr::Literal(..) | Expr::Struct { .. }
+            )
+        {
+            self.report(path, "with ? or ! it asks for nothing; remove the mark");
+        }
+    }
+
+    /// Checks that the label of a pattern constraint can match a field.
+    fn pattern(&mut self, pattern: Term, parent: &Place) {
+        let Some(names) = parent.names() else { return };
+        for meaning in self.scopes.meanings(pattern) {
+            let Meaning::Term(term) = meaning else {
+                continue;
+            };
+            if let Some(name) = self.scopes.string(term.expr) {
+                self.field(parent, &name);
+            } else if let Expr::Unary(Op::Match, operand) = self.scopes.tree.expr(term.expr)
+                && let Some(text) = self.scopes.string(operand)
+                && matches_none(&text, &names)
+            {
+                let path = parent.path_of(&format!("[=~{text:?}]"));
+                self.report(&path, "no plan has such a field");
+            }
+        }
+    }
+}
+
+/// Returns true for the operators that compare two values.
+pub(super) fn is_comparison(op: Op) -> bool {
+    op.precedence() == Op::Equal.precedence()
+}
+
+fn matches_none(pattern: &str, words: &[&str]) -> bool {
+    Regexp::new(pattern).is_ok_and(|regexp| !words.iter().any(|w| regexp.is_match(w.as_bytes())))
+}
+
+#[cfg(test)]
+mod tests;
