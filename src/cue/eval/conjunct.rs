@@ -9,7 +9,7 @@ use super::node::{
 };
 use super::program::{Decl, Expr, Op, SId, XId};
 use super::value::{Data, Val};
-use super::vertex::{CloseInfo, Conjunct, Cyclic, Env, EnvId, Item, VId};
+use super::vertex::{CloseInfo, Conjunct, Cyclic, Env, EnvId, Item, Status, VId};
 
 /// A conjunct that enters a vertex is worth so many looks.
 const SCHEDULE_LOOKS: usize = 16;
@@ -405,6 +405,12 @@ impl Evaluator {
         if self.expects_answers() && self.copy_unknowns(v, arc, info)? {
             return Ok(());
         }
+        if self.copies_scalars
+            && let Some(value) = self.evaluated_scalar(arc)
+        {
+            self.unshare(v)?;
+            return self.insert_value(v, EnvId::NONE, value, info);
+        }
         let parent = self.vx(arc).parent;
         let x = self.vx(v);
         if parent.is_some() && (!x.non_rooted() || x.dynamic()) {
@@ -425,6 +431,13 @@ impl Evaluator {
             self.nm(v).to_complete = true;
         }
         Ok(())
+    }
+
+    /// Returns the value of a vertex that is evaluated, is a concrete scalar and has no fields.
+    fn evaluated_scalar(&self, v: VId) -> Option<Val> {
+        let x = self.vx(self.deref(v));
+        let is_final = x.status == Status::Finalized && x.arcs.is_empty();
+        (is_final && self.is_plain_scalar(x.base)).then_some(x.base)
     }
 
     fn add_notify(&mut self, arc: VId, v: VId, info: CloseInfo) {

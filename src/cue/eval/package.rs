@@ -116,6 +116,7 @@ impl Evaluator {
             exact: 0,
             eager_optional: false,
             partial: false,
+            copies_scalars: false,
             experiments: Vec::new(),
         };
         e.reserve();

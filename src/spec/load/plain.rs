@@ -67,6 +67,7 @@ impl PlainEvaluation {
         answers: Vec<Answer>,
     ) -> Result<Self, SpecErrors> {
         let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+        ev.copies_scalars = true;
         let (package, _) = package(&mut ev, disk, options, Some(member_of))?;
         let mut this = Self {
             view: View::new(ev, package, options.root.to_string_lossy().into_owned()),
