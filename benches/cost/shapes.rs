@@ -56,13 +56,18 @@ const fn repeated(name: &'static str, width: usize, line: &'static str) -> Shape
 }
 
 /// All shapes.
-pub static SHAPES: [Shape; 14] = [
+pub static SHAPES: [Shape; 15] = [
     repeated(
         "fields",
         2,
         "rTHIS: Thing, sTHIS: Thing & {triggers: up: rTHIS.id}",
     ),
     repeated("chain", 1, "rTHIS: Thing & {triggers: up: rLAST.id}"),
+    repeated(
+        "chain-of-copies",
+        1,
+        "r0: triggers: up: root.id, rTHIS: Thing & {triggers: up: rLAST.triggers.up}",
+    ),
     repeated("depends-on", 1, "rTHIS: Thing & {$depends_on: [rLAST]}"),
     repeated(
         "conditions",

@@ -445,13 +445,30 @@ impl<S: Step> Graph<S> {
         {
             return Arc::new([hit]);
         }
-        if let Some(hits) = self.plain.get(read) {
+        self.search(read, true, source)
+    }
+
+    /// Returns what a path leads to, and keeps the answer.
+    ///
+    /// Every field that a loop makes reads the shape of what it ranges over, and finding that
+    /// takes as long as there are fields. With `keeps_shapes` the answers for such reads are kept
+    /// too.
+    fn search(
+        &mut self,
+        start: &(Vec<S>, bool),
+        keeps_shapes: bool,
+        source: &mut dyn References<S>,
+    ) -> Arc<[Hit<S>]> {
+        if let Some(hits) = self.plain.get(start) {
             return Arc::clone(hits);
         }
         let mut hits = FxHashSet::default();
-        let mut seen = FxHashSet::from_iter([read.clone()]);
-        let mut stack = vec![(read.clone(), false)];
+        let mut seen = FxHashSet::from_iter([start.clone()]);
+        let mut stack = vec![(start.clone(), false)];
         while let Some((read, by_provider)) = stack.pop() {
+            if keeps_shapes && read.1 && read != *start {
+                self.search(&read, false, source);
+            }
             if let Some(known) = self.plain.get(&read) {
                 hits.extend(known.iter().cloned().map(|hit| Hit {
                     by_provider: hit.by_provider || by_provider,
@@ -504,7 +521,7 @@ impl<S: Step> Graph<S> {
         let mut hits: Vec<Hit<S>> = hits.into_iter().collect();
         hits.sort();
         let hits: Arc<[Hit<S>]> = hits.into();
-        self.plain.insert(read.clone(), Arc::clone(&hits));
+        self.plain.insert(start.clone(), Arc::clone(&hits));
         hits
     }
 

@@ -5,8 +5,11 @@ use pravo_cue::syntax::source::Rel;
 use pravo_state::{Address, Step as AddressStep};
 
 /// `PATH: TARGET, TARGET` a line: what the value at a path refers to; `=` before a target that it
-/// is built from.
-struct Written(FxHashMap<Vec<AddressStep>, Vec<Reference<AddressStep>>>);
+/// is built from, `~` before one of which only the shape is read.
+struct Written {
+    lines: FxHashMap<Vec<AddressStep>, Vec<Reference<AddressStep>>>,
+    shapes_asked: usize,
+}
 
 fn path(text: &str) -> Vec<AddressStep> {
     let steps = text
@@ -27,24 +30,28 @@ impl Written {
         let line = |(number, line): (usize, &str)| {
             let (from, targets) = line.split_once(": ").unwrap();
             let reference = |(column, target): (usize, &str)| Reference {
-                path: path(target.trim_start_matches('=')),
+                path: path(target.trim_start_matches(['=', '~'])),
                 own: target.starts_with('='),
-                shape: false,
+                shape: target.starts_with('~'),
                 position: Pos::new((100 * number + column) as u32, Rel::None),
             };
             let targets = targets.split(", ").enumerate().map(reference).collect();
             (path(from), targets)
         };
-        Self(text.lines().enumerate().map(line).collect())
+        Self {
+            lines: text.lines().enumerate().map(line).collect(),
+            shapes_asked: 0,
+        }
     }
 }
 
 impl References<AddressStep> for Written {
     fn references(&mut self, path: &[AddressStep]) -> Vec<Reference<AddressStep>> {
-        self.0.get(path).cloned().unwrap_or_default()
+        self.lines.get(path).cloned().unwrap_or_default()
     }
 
     fn shape_references(&mut self, path: &[AddressStep]) -> Vec<Reference<AddressStep>> {
+        self.shapes_asked += 1;
         self.references(path)
     }
 
@@ -61,7 +68,7 @@ impl References<AddressStep> for Written {
     }
 
     fn may_come(&self, path: &[AddressStep]) -> bool {
-        !self.0.contains_key(path)
+        !self.lines.contains_key(path)
     }
 
     fn builds(&self, step: &AddressStep) -> bool {
@@ -95,6 +102,18 @@ fn reads(written: &str, of: &str) -> Vec<String> {
 fn a_reference_ends_at_the_node_whose_address_is_a_prefix() {
     assert_eq!(reads("web: port.result", "web"), ["port.result"]);
     assert_eq!(reads("web: servers[0].id", "web"), ["servers[0].id"]);
+}
+
+#[test]
+fn a_shape_that_many_fields_read_is_looked_up_once() {
+    let field = |n| format!("reader{n}: ids.k{n}\nids.k{n}: ~names\n");
+    let written: String = (0..50).map(field).collect();
+    let (mut all, mut source) = (graph(), Written::new(&(written + "names: port.result")));
+    for n in 0..50 {
+        let (hits, _) = all.reads(&path(&format!("reader{n}")), &mut source);
+        assert_eq!(Vec::from_iter(hits.iter().map(|hit| hit.node)), [0]);
+    }
+    assert_eq!(source.shapes_asked, 1);
 }
 
 #[test]
