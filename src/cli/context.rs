@@ -2,7 +2,9 @@
 
 mod keys;
 mod remote;
+mod seen;
 mod state;
+mod trust;
 
 use crate::args::{Global, When};
 use crate::exit::{Code, Failure};
@@ -58,6 +60,8 @@ pub(crate) struct Context {
     system: Option<Vec<(String, String)>>,
     /// The buckets that the command has used.
     buckets: state::Buckets,
+    /// The sealed states that the command has opened.
+    seals: seen::Seals,
     /// The warnings that [`Context::warn_once`] has told.
     told: Arc<Mutex<BTreeSet<String>>>,
 }
@@ -90,7 +94,7 @@ impl Context {
             verbose: global.verbose > 0,
             ..screen
         };
-        Ok(Self {
+        let context = Self {
             system: global.inject_vars.then(outside::system_variables),
             global,
             recorded,
@@ -98,8 +102,11 @@ impl Context {
             start,
             root,
             buckets: Arc::default(),
+            seals: Arc::default(),
             told: Arc::default(),
-        })
+        };
+        remote::read_as(&context);
+        Ok(context)
     }
 
     /// What a specification took from this machine, for a saved plan.

@@ -160,6 +160,7 @@ fn in_root(screen: Screen, global: Global, recorded: String, command: Command) -
     let code = match Context::enter(global, recorded, screen) {
         Ok(context) => {
             let ran = command::run(&context, command);
+            context.leave_seals();
             context.leave_buckets();
             ran.unwrap_or_else(|failure| fail(context.screen, &failure))
         }

@@ -4,21 +4,26 @@
 //! - The roster, an object in the state, wraps the store keys for all readers. It counts only if an
 //!   admin of the checkout's readers file has signed it.
 //! - [`Sealed`]: a place for objects that seals what it writes to another, and opens what it reads.
+//! - [`Seen`] and the signed list of policies: by these, older objects are refused.
 //! - [`protect`]: seals a state, changes its keys, or unseals it.
 
 mod envelope;
 pub mod file;
 mod identity;
 mod plans;
+mod policy_list;
 pub mod protect;
 mod readers;
 mod roster;
 mod sealed;
+mod seen;
 
+pub use envelope::is_envelope;
 pub use identity::Identity;
 pub use readers::{Member, READERS_FILE, Readers};
-pub use roster::{Access, Seen};
+pub use roster::{Access, roster_signer};
 pub use sealed::Sealed;
+pub use seen::Seen;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 

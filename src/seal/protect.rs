@@ -3,15 +3,21 @@
 //! Each first writes a roster that names the work, then rewrites one object after another, then
 //! ends the work in the roster. So the same command goes on after a kill at any point.
 
+mod admissions;
+
+pub use admissions::{Admissions, admissions};
+
+use crate::envelope::Opened;
+use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
 use crate::roster::{Keys, Phase, ROSTER, Roster};
-use crate::sealed::{FOLDERS, acting_as, no_roster};
+use crate::sealed::{FOLDERS, LOG, acting_as, no_roster};
 use crate::{Access, Member, READERS_FILE, Readers, envelope, file, random_key};
 use futures_util::{StreamExt, stream};
 use pravo_state::meta::{FORMAT, SEALED_FORMAT};
 use pravo_state::policy::Role;
-use pravo_state::{LockKind, Meta, Record};
+use pravo_state::{LockKind, Meta, Record, Transaction, json};
 use pravo_store::{
-    Ending, Error, Locker, META, OUTPUTS, Purpose, RECORDS, Refusal, State, Written,
+    Ending, Error, Locker, META, OUTPUTS, POLICIES, Purpose, RECORDS, Refusal, State, Written,
 };
 
 /// How many objects are rewritten at once.
@@ -48,6 +54,12 @@ pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome
     let old = Keys::read(state, access).await?;
     refuse_unfit(state, access, old.as_ref(), work)?;
     refuse_running(locker, work).await?;
+    if let Some(old) = old
+        .as_ref()
+        .filter(|old| work == Work::Rekey && !old.roster.policy_list)
+    {
+        list_policies(state, access, old).await?;
+    }
     let roster = next_roster(state, access, old.as_ref(), work)?;
     let keys = Keys::write(state, roster, access, old.as_ref().map(|old| &old.version)).await?;
     write_head(state, Some(&keys)).await?;
@@ -79,8 +91,14 @@ pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome
     }
     if work == Work::Off {
         write_head(state, None).await?;
+        if let Some(list) = state.objects().get(POLICY_LIST).await? {
+            state.objects().delete(POLICY_LIST, &list.version).await?;
+        }
         state.objects().delete(ROSTER, &keys.version).await?;
     } else {
+        if work == Work::Init {
+            list_policies(state, access, &keys).await?;
+        }
         let roster = Roster {
             version: version + 1,
             phase: Phase::Sealed,
@@ -164,6 +182,7 @@ fn next_roster(
             return Ok(Roster {
                 version,
                 phase,
+                policy_list: true,
                 ..roster.clone()
             });
         }
@@ -185,7 +204,48 @@ fn next_roster(
         members: access.readers.clone(),
         former,
         keys: String::from_utf8_lossy(&keys).into_owned(),
+        policy_list: true,
     })
+}
+
+/// Writes the first list of a state's policies, which takes them as they are.
+async fn list_policies(state: &State, access: &Access, keys: &Keys) -> Result<(), Error> {
+    let seen = access.seen.as_ref();
+    let seen = seen.filter(|seen| seen.origin == keys.seen().origin);
+    let mut list = seen.map(|seen| seen.policies.clone()).unwrap_or_default();
+    let stored = state.objects().get(POLICY_LIST).await?;
+    let earlier = stored.as_ref().and_then(|object| {
+        json::parse::<PolicyList>(&keys.open(POLICY_LIST, &object.bytes).ok()?.clear).ok()
+    });
+    list.merge(&earlier.unwrap_or_default());
+    let names = state.keys(POLICIES, ".json").await?;
+    for (key, object) in names.iter().zip(state.objects().get_many(&names).await?) {
+        let opened = object.map(|object| keys.open(key, &object.bytes));
+        let opened = opened.transpose().map_err(|why| state.broken(key, why))?;
+        let version = opened.and_then(|opened| version_of(&opened.clear));
+        list.raise(key, version.unwrap_or(0));
+    }
+    list.serial += 1;
+    let (clear, serial) = (json::pretty(&list).into(), list.serial);
+    let bytes = keys
+        .seal(&access.identity, POLICY_LIST, &Opened { clear, serial })
+        .map_err(|problem| state.broken(POLICY_LIST, problem))?;
+    let over = stored.as_ref().map(|object| &object.version);
+    match state.objects().put(POLICY_LIST, bytes, over).await? {
+        Written::Done(_) => Ok(()),
+        Written::Refused => Err(state.conflict(POLICY_LIST)),
+    }
+}
+
+/// Drops the signer that an object of a clear log claims, since nobody can verify it.
+fn without_signer(key: &str, clear: Vec<u8>) -> Vec<u8> {
+    match key.starts_with(LOG).then(|| Transaction::parse(&clear)) {
+        Some(Ok(mut claimed)) if claimed.signer.is_some() => {
+            claimed.signer = None;
+            claimed.to_text().into()
+        }
+        _ => clear,
+    }
 }
 
 /// Marks the head as sealed under a roster, or as clear.
@@ -221,6 +281,9 @@ struct Rewriter<'a> {
 impl Rewriter<'_> {
     async fn all(&self) -> Result<Outcome, Error> {
         let mut names = vec![OUTPUTS.to_owned()];
+        if self.work == Work::Rekey {
+            names.push(POLICY_LIST.to_owned());
+        }
         for folder in FOLDERS {
             names.extend(self.locker.state().keys(folder, ".json").await?);
         }
@@ -250,20 +313,23 @@ impl Rewriter<'_> {
         else {
             return Ok(false);
         };
-        let clear = match (self.work, envelope::epoch(&object.bytes)) {
-            (Work::Init, None) => object.bytes,
+        let opened = match (self.work, envelope::epoch(&object.bytes)) {
+            (Work::Init, None) => Opened {
+                clear: without_signer(key, object.bytes),
+                serial: 0,
+            },
             _ => keys.open(key, &object.bytes).map_err(broken)?,
         };
         let bytes = match self.work {
-            Work::Off => clear.clone(),
+            Work::Off => opened.clear.clone(),
             _ => keys
-                .seal(&self.access.identity, key, &clear)
+                .seal(&self.access.identity, key, &opened)
                 .map_err(broken)?,
         };
         // Applies go on during a rekey, and write over the very bytes that they have read.
         let mut held = Vec::new();
         if self.work == Work::Rekey && key.starts_with(RECORDS) {
-            let addr = Record::parse(&clear).map_err(broken)?.addr;
+            let addr = Record::parse(&opened.clear).map_err(broken)?.addr;
             held.push(self.locker.acquire(&addr, &Purpose::default()).await?);
         }
         let written = state.objects().put(key, bytes, Some(&object.version)).await;

@@ -2,6 +2,7 @@
 
 use crate::identity::Verifier;
 use pravo_state::policy::Role;
+use pravo_state::transaction::Signer;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -73,6 +74,12 @@ impl Member {
     }
 }
 
+impl From<Member> for Signer {
+    fn from(Member { name, key, .. }: Member) -> Self {
+        Self { name, key }
+    }
+}
+
 /// The members of a readers file or a roster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Readers(pub Vec<Member>);
@@ -107,6 +114,11 @@ impl Readers {
         }
         members.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(Self(members))
+    }
+
+    /// The members who are admins.
+    pub fn admins(&self) -> impl Iterator<Item = &Member> {
+        self.0.iter().filter(|member| member.role == Role::Admin)
     }
 
     /// The member with that verifying key.

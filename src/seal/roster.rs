@@ -1,7 +1,8 @@
 //! The roster, `access/roster.json`: the members of a state, and its keys wrapped for them.
 
 use crate::identity::Verifier;
-use crate::{Identity, Member, READERS_FILE, Readers, file};
+use crate::sealed::no_roster;
+use crate::{Identity, Member, READERS_FILE, Readers, Seen, file};
 use pravo_state::policy::Role;
 use pravo_state::{hash, json};
 use pravo_store::{Error, State, Version, Written};
@@ -17,18 +18,10 @@ pub struct Access {
     pub identity: Identity,
     /// The readers file of the checkout.
     pub readers: Readers,
-    /// The newest roster that this machine has seen of the state.
+    /// What this machine has seen of the state.
     pub seen: Option<Seen>,
     /// The file that keeps it, for messages.
     pub seen_file: String,
-}
-
-/// The marks by which an older or a foreign roster is known.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Seen {
-    version: u64,
-    /// A digest of the first store key, which every later roster holds too.
-    origin: String,
 }
 
 /// The work on the state's objects that has to be finished.
@@ -51,6 +44,9 @@ pub(crate) struct Roster {
     pub(crate) former: Readers,
     /// A file of `age` with the store keys of all epochs.
     pub(crate) keys: String,
+    /// If true, the state has a signed list of its policies.
+    #[serde(default)]
+    pub(crate) policy_list: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -162,6 +158,7 @@ impl Keys {
         Seen {
             version: self.roster.version,
             origin: hash::sha256_hex(&[b"pravo origin 1\n", &self.epochs[0][..]].concat()),
+            ..Seen::default()
         }
     }
 
@@ -174,6 +171,22 @@ impl Keys {
             ..member.clone()
         })
     }
+}
+
+/// Returns the member who claims to have signed the roster of a state. Nothing is verified.
+///
+/// # Errors
+/// Fails if the roster is missing or can't be read, or its signer is none of its members.
+pub async fn roster_signer(state: &State) -> Result<Member, Error> {
+    let object = state.objects().get(ROSTER).await?;
+    let object = object.ok_or_else(|| no_roster(state))?;
+    let find = || {
+        let signed: Signed<'_> = json::parse(&object.bytes)?;
+        let roster: Roster = json::parse(signed.roster.get().as_bytes())?;
+        let member = roster.members.find(&signed.signer).cloned();
+        member.ok_or_else(|| "is signed by none of its members".to_owned())
+    };
+    find().map_err(|problem| state.broken(ROSTER, problem))
 }
 
 fn verified(bytes: &[u8], readers: &Readers) -> Result<Roster, String> {

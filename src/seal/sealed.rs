@@ -1,17 +1,25 @@
 //! A place that seals what it writes to another place, and opens what it reads from there.
 
-use crate::roster::{Keys, Phase, ROSTER};
-use crate::{Access, Member, READERS_FILE, Seen, file};
-use pravo_state::policy::Role;
-use pravo_store::{
-    Answer, Error, Folder, Lasting, META, OUTPUTS, Object, Objects, RECORDS, State, Version,
-    Written,
-};
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+mod objects;
+mod policies;
+mod records;
 
-/// The folders whose objects are sealed, as the outputs are.
-pub(crate) const FOLDERS: [&str; 4] = [RECORDS, "policies/", "plans/", "txn/"];
+use crate::envelope::Opened;
+use crate::policy_list::{POLICY_LIST, PolicyList};
+use crate::roster::{Keys, Phase, ROSTER};
+use crate::{Access, Member, READERS_FILE, Seen};
+use pravo_state::Transaction;
+use pravo_state::policy::Role;
+use pravo_store::{Error, Folder, META, OUTPUTS, POLICIES, RECORDS, State, Version};
+use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::sync::OnceCell;
+
+pub(crate) const LOG: &str = "txn/";
+
+/// The folders whose objects are sealed, as the outputs and the list of policies are.
+pub(crate) const FOLDERS: [&str; 4] = [RECORDS, POLICIES, "plans/", LOG];
 
 /// How many objects one thread opens at a time.
 const PIECE: usize = 512;
@@ -23,6 +31,13 @@ pub struct Sealed {
     pub(crate) access: Access,
     /// The keys, and the version of the head at which they were read.
     current: Mutex<(Arc<Keys>, Option<Version>)>,
+    /// All that is known of the policies, and the records that this command saw change.
+    news: Mutex<Seen>,
+    /// The list of policies as it was last read or written.
+    listed: Mutex<Option<PolicyList>>,
+    ignores_list: AtomicBool,
+    /// The log, which is read only if a missing record comes back.
+    log: OnceCell<Vec<Transaction>>,
 }
 
 impl Sealed {
@@ -33,16 +48,36 @@ impl Sealed {
     pub async fn open(stored: State, access: Access) -> Result<Self, Error> {
         let head = stored.objects().get(META).await?.map(|head| head.version);
         let current = Mutex::new((usable_keys(&stored, &access).await?, head));
+        let policies = access.seen.as_ref().map(|seen| seen.policies.clone());
+        let news = Seen {
+            policies: policies.unwrap_or_default(),
+            ..Seen::default()
+        };
         Ok(Self {
             stored,
             access,
             current,
+            news: Mutex::new(news),
+            listed: Mutex::default(),
+            ignores_list: AtomicBool::default(),
+            log: OnceCell::new(),
         })
     }
 
-    /// The marks of the roster, for this machine to keep.
-    pub fn seen(&self) -> Seen {
-        self.keys().seen()
+    /// Returns what this machine has to add to what it has seen, if there is anything.
+    pub fn newly_seen(&self) -> Option<Seen> {
+        let Seen {
+            version, origin, ..
+        } = self.keys().seen();
+        let news = self.news().clone();
+        let is_known = self.access.seen.as_ref().is_some_and(|seen| {
+            seen.version == version && seen.policies == news.policies && news.records.is_empty()
+        });
+        (!is_known).then_some(Seen {
+            version,
+            origin,
+            ..news
+        })
     }
 
     /// The member that acts, if it has at least that role.
@@ -83,6 +118,33 @@ impl Sealed {
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn news(&self) -> MutexGuard<'_, Seen> {
+        self.news.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn listed(&self) -> MutexGuard<'_, Option<PolicyList>> {
+        self.listed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn outdated(&self, key: &str, problem: &str) -> Error {
+        Error::Outdated {
+            file: format!("{}/{key}", self.stored.place()),
+            problem: self.with_advice(problem),
+        }
+    }
+
+    fn with_advice(&self, problem: &str) -> String {
+        let advice = "put the newest one back, or let an admin restore a copy with \"pravo state \
+                      push DIR -force\"";
+        match self.access.seen {
+            Some(_) => format!(
+                "{problem}; {advice}. If an admin replaced the whole state, remove {}",
+                self.access.seen_file
+            ),
+            None => format!("{problem}; {advice}"),
+        }
+    }
+
     fn keys(&self) -> Arc<Keys> {
         Arc::clone(&self.current().0)
     }
@@ -106,14 +168,26 @@ impl Sealed {
         Ok(self.keys())
     }
 
-    async fn seal(&self, key: &str, bytes: Vec<u8>) -> Result<Vec<u8>, Error> {
+    async fn sealed(&self, key: &str, clear: Vec<u8>) -> Result<Vec<u8>, Error> {
         if !is_sealed(key) {
-            return self.acting_as(Role::Writer).map(|_| bytes);
+            return self.acting_as(Role::Writer).map(|_| clear);
         }
         let keys = self.newest_keys().await?;
         self.acting_as(Role::Writer)?;
-        keys.seal(&self.access.identity, key, &bytes)
+        let serial = self.news().policies.serial;
+        keys.seal(&self.access.identity, key, &Opened { clear, serial })
             .map_err(|problem| self.stored.broken(key, problem))
+    }
+
+    /// Reads so many of the newest transactions, and returns those whose seals hold.
+    async fn open_log(&self, limit: usize) -> Result<Vec<Opened>, Error> {
+        let (names, keys) = (self.stored.keys(LOG, ".json").await?, self.keys());
+        let names = &names[names.len().saturating_sub(limit)..];
+        let objects = names
+            .iter()
+            .zip(self.stored.objects().get_many(names).await?);
+        let opened = objects.filter_map(|(name, object)| keys.open(name, &object?.bytes).ok());
+        Ok(opened.collect())
     }
 
     /// Opens objects on several threads. A piece that fails is opened one by one, with the newest
@@ -129,17 +203,20 @@ impl Sealed {
         }
         let mut all = Folder::new();
         for piece in pieces {
-            let (is_open, mut piece) = piece
+            let (serial, mut piece) = piece
                 .await
                 .map_err(|stopped| self.stored.unfit(format!("was not opened: {stopped}")))?;
-            if !is_open {
+            let mut newest = serial.unwrap_or(0);
+            if serial.is_none() {
                 let keys = self.newest_keys().await?;
                 for (key, bytes) in sealed_in(&mut piece) {
-                    *bytes = keys
+                    let opened = keys
                         .open(key, bytes)
                         .map_err(|problem| self.stored.broken(key, problem))?;
+                    (*bytes, newest) = (opened.clear, newest.max(opened.serial));
                 }
             }
+            self.news().policies.raise_serial(newest);
             all.extend(piece);
         }
         Ok(all)
@@ -149,7 +226,8 @@ impl Sealed {
 /// Leaves out what editors and file managers put beside the objects.
 fn is_sealed(key: &str) -> bool {
     let name = FOLDERS.iter().find_map(|folder| key.strip_prefix(folder));
-    key == OUTPUTS || name.is_some_and(|name| name.ends_with(".json") && !name.starts_with('.'))
+    [OUTPUTS, POLICY_LIST].contains(&key)
+        || name.is_some_and(|name| name.ends_with(".json") && !name.starts_with('.'))
 }
 
 fn sealed_in(objects: &mut Folder) -> impl Iterator<Item = (&str, &mut Vec<u8>)> {
@@ -191,93 +269,4 @@ pub(crate) fn acting_as(
         None => format!("your key is not in {READERS_FILE}"),
     };
     Err(stored.unfit(format!("needs the role {role} for this, and {has}")))
-}
-
-impl Sealed {
-    /// Opens the objects that were read for these keys, and keeps their order.
-    async fn open_each(
-        &self,
-        keys: &[String],
-        read: Answer<'_, Vec<Option<Object>>>,
-    ) -> Result<Vec<Option<Object>>, Error> {
-        let found = keys.iter().zip(read.await?);
-        let found = found
-            .filter_map(|(key, object)| Some((key.clone(), object?)))
-            .collect();
-        let mut opened = self.open_all(found).await?.into_iter().peekable();
-        Ok(keys
-            .iter()
-            .map(|key| Some(opened.next_if(|(next, _)| next == key)?.1))
-            .collect())
-    }
-}
-
-impl Objects for Sealed {
-    fn place(&self) -> &str {
-        self.stored.place()
-    }
-
-    fn prepare(&self) -> Answer<'_, ()> {
-        self.stored.objects().prepare()
-    }
-
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
-        Box::pin(async move { Ok(self.get_many(&[key.to_owned()]).await?.pop().flatten()) })
-    }
-
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written> {
-        Box::pin(async move {
-            self.stored
-                .objects()
-                .create(key, self.seal(key, bytes).await?, lasting)
-                .await
-        })
-    }
-
-    fn replace<'a>(
-        &'a self,
-        key: &'a str,
-        bytes: Vec<u8>,
-        version: &'a Version,
-        lasting: Lasting,
-    ) -> Answer<'a, Written> {
-        Box::pin(async move {
-            self.stored
-                .objects()
-                .replace(key, self.seal(key, bytes).await?, version, lasting)
-                .await
-        })
-    }
-
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
-        Box::pin(async move {
-            self.acting_as(Role::Writer)?;
-            self.stored.objects().delete(key, version).await
-        })
-    }
-
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
-        self.stored.objects().list(prefix)
-    }
-
-    fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
-        Box::pin(self.open_each(keys, self.stored.objects().get_many(keys)))
-    }
-
-    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
-        Box::pin(self.open_each(keys, self.stored.objects().get_listed(keys)))
-    }
-
-    fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
-        file::seal(&self.keys().roster.members, &bytes)
-    }
-
-    fn get_folder<'a>(&'a self, folder: &'a str) -> Answer<'a, Option<Folder>> {
-        Box::pin(async move {
-            match self.stored.objects().get_folder(folder).await? {
-                Some(all) => self.open_all(all).await.map(Some),
-                None => Ok(None),
-            }
-        })
-    }
 }

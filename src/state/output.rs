@@ -125,7 +125,7 @@ impl Outputs {
             .get("$sealed")
             .is_some_and(|seal| seal.get("signature").is_some())
         {
-            return Err("is sealed, so only its own root can read it".to_owned());
+            return Err("is sealed, though the state is not".to_owned());
         }
         let outputs = entries.into_iter().map(|(name, value)| {
             let value = json::canonical(value);

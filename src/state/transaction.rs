@@ -174,6 +174,15 @@ pub struct Touched {
     pub unknown: bool,
 }
 
+/// The key that signed a transaction in a sealed state.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, Deserialize)]
+pub struct Signer {
+    /// Its name in the roster at that time.
+    pub name: String,
+    /// The public key.
+    pub key: String,
+}
+
 /// One recorded run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Transaction {
@@ -201,6 +210,8 @@ pub struct Transaction {
     pub plan: Option<String>,
     /// The approvals of that plan.
     pub approvals: Vec<Approval>,
+    /// The key that signed it, in a sealed state.
+    pub signer: Option<Signer>,
     /// Fields of a newer pravo.
     pub rest: Map<String, Value>,
 }
@@ -221,6 +232,7 @@ impl Transaction {
             error: None,
             plan: None,
             approvals: Vec::new(),
+            signer: None,
             rest: Map::new(),
         }
     }
@@ -268,6 +280,9 @@ impl Transaction {
         if !self.approvals.is_empty() {
             out.put("approvals", serde_json::json!(self.approvals));
         }
+        if let Some(signer) = &self.signer {
+            out.put("signer", serde_json::json!(signer));
+        }
         out.put_rest(&self.rest);
         let mut changes: Vec<&Touched> = self.changes.iter().collect();
         changes.sort_by(|a, b| a.addr.cmp(&b.addr));
@@ -307,6 +322,7 @@ impl Transaction {
             error: fields.optional("error")?,
             plan: fields.optional("plan")?,
             approvals: fields.optional("approvals")?.unwrap_or_default(),
+            signer: fields.optional("signer")?,
             rest: fields.rest(),
         })
     }

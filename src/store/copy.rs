@@ -1,16 +1,15 @@
 //! Copies a state to another place: `state pull` and `state push`.
 
+mod pull;
+mod push;
+
 use crate::state::{keys, read_meta};
-use crate::{
-    Error, Locker, META, OUTPUTS, Object, Objects, RECORDS, Refusal, State, Version, Written,
-};
+use crate::{Error, META, OUTPUTS, Object, Objects, POLICIES, RECORDS, State, Version, Written};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_state::diagnostic::few;
-use pravo_state::{Address, Fit, Record};
 use std::collections::BTreeMap;
 
 /// The folders that a copy has. Locks and stored plans belong to the place they were made in.
-const FOLDERS: [&str; 4] = ["access/", RECORDS, "policies/", LOG];
+const FOLDERS: [&str; 4] = ["access/", RECORDS, POLICIES, LOG];
 
 const LOG: &str = "txn/";
 
@@ -50,7 +49,8 @@ impl State {
     /// copy. The head comes last, so no command takes a first copy that was cut off for a state.
     ///
     /// # Errors
-    /// Fails if the place holds another state, or if either side can't be read or written.
+    /// Fails if the place holds another state or a newer copy, unless that is forced, or if either
+    /// side can't be read or written.
     pub async fn copy_to(
         &self,
         place: &dyn Objects,
@@ -73,96 +73,23 @@ impl State {
                 problem: format!("is no copy of {}; choose an empty place", self.place()),
             });
         }
+        if overwrite == Overwrite::Refuse
+            && let Some(part) = pull::newer_part(&from, &to)
+        {
+            return Err(Error::Unfit {
+                place: place.place().to_owned(),
+                problem: format!(
+                    "has {part}, which {} lacks, so it may be the better copy; choose an empty \
+                     place, or overwrite it with -force",
+                    self.place()
+                ),
+            });
+        }
         place.prepare().await?;
         let copied = mirror(&from, &to, place).await?;
         copy_head(source, place).await?;
         Ok(copied)
     }
-}
-
-impl Locker {
-    /// Makes the state hold what another one holds, under the locks of the nodes that differ.
-    ///
-    /// # Errors
-    /// Fails if the state has moved on from the source or is in use, unless that is forced. A lock
-    /// on a node that has to be written is never forced.
-    pub async fn push(&self, source: &State, overwrite: Overwrite) -> Result<Copied, Refusal> {
-        let state = self.state();
-        let (from, to) = (source.records().await?, state.records().await?);
-        if overwrite == Overwrite::Refuse {
-            let is_ahead = |kept: &Record| {
-                from.get(&kept.addr).is_none_or(|new| {
-                    new.revision < kept.revision || new.at().fit(&kept.at()) == Fit::Recreated
-                })
-            };
-            let ahead: Vec<&Address> = to.keys().filter(|addr| is_ahead(&to[*addr])).collect();
-            self.refuse_push(source, &ahead).await?;
-        }
-        let differ = from
-            .values()
-            .filter(|new| to.get(&new.addr).is_none_or(|kept| !is_same(kept, new)));
-        let written: Vec<_> = differ
-            .map(|new| (&new.value, to.get(&new.addr).map(AsRef::as_ref)))
-            .collect();
-        let removed = to.values().filter(|kept| !from.contains_key(&kept.addr));
-        let removed: Vec<_> = removed.map(|kept| kept.as_ref().clone()).collect();
-        self.push_records(&written, &removed).await?;
-
-        let (source, place) = (source.objects().as_ref(), state.objects().as_ref());
-        let rest = ["policies/", LOG];
-        let (mut from, to) = (
-            contents(source, &rest).await?,
-            contents(place, &rest).await?,
-        );
-        // A transaction that was running when it was pulled may have ended since.
-        from.retain(|key, _| !key.starts_with(LOG) || !to.contains_key(key));
-        let mut copied = mirror(&from, &to, place).await?;
-        // The seals of a sealed state are bound to its lineage.
-        if state.meta().is_some_and(|meta| !meta.sealed) {
-            copy_head(source, place).await?;
-        }
-        copied.written = written.len();
-        copied.removed.extend(
-            removed
-                .iter()
-                .map(|kept| crate::state::record_key(&kept.addr)),
-        );
-        Ok(copied)
-    }
-
-    async fn refuse_push(&self, source: &State, ahead: &[&Address]) -> Result<(), Refusal> {
-        let (state, from) = (self.state(), source.place());
-        let unfit = |problem: String| {
-            Err(state
-                .unfit(format!("{problem}; -force overwrites it"))
-                .into())
-        };
-        // A plan in an empty place makes a head, and nothing that could be lost.
-        let is_used =
-            state.outputs().await?.is_some() || !state.keys(RECORDS, ".json").await?.is_empty();
-        if is_used && source.lineage() != state.lineage() {
-            return unfit(format!("has another lineage than {from}"));
-        }
-        if !ahead.is_empty() {
-            let names = few(ahead.iter().copied(), 10);
-            return unfit(format!(
-                "has records that {from} lacks or has in an older form: {names}"
-            ));
-        }
-        self.refuse_if_held(|_| true).await
-    }
-}
-
-/// Compares records without what a refresh writes, which raises no revision either.
-fn is_same(kept: &Record, new: &Record) -> bool {
-    let (refreshed_at, updated_at) = (kept.refreshed_at, kept.updated_at);
-    *kept
-        == Record {
-            refreshed_at,
-            updated_at,
-            txn: kept.txn.clone(),
-            ..new.clone()
-        }
 }
 
 /// Reads the outputs and the objects of some folders.

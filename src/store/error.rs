@@ -32,6 +32,13 @@ pub enum Error {
         /// What is wrong, such as `is empty`.
         problem: String,
     },
+    /// A signed object that is older than one that is known to have been written.
+    Outdated {
+        /// Its path.
+        file: String,
+        /// The evidence, and what to do.
+        problem: String,
+    },
     /// Another command wrote, made or removed the object in the meantime.
     Conflict {
         /// Its path.
@@ -65,6 +72,13 @@ pub enum Error {
     },
 }
 
+impl Error {
+    /// Returns true if the place works and one object in it can't be used.
+    pub fn is_damage(&self) -> bool {
+        matches!(self, Self::Broken { .. } | Self::Outdated { .. })
+    }
+}
+
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -76,7 +90,9 @@ impl fmt::Display for Error {
                     "state at {place} was written by a newer pravo (format {format})"
                 )
             }
-            Self::Broken { file, problem } => write!(f, "{file} {problem}"),
+            Self::Broken { file, problem } | Self::Outdated { file, problem } => {
+                write!(f, "{file} {problem}")
+            }
             Self::Conflict { file } => {
                 write!(f, "{file} was written by another command in the meantime")
             }

@@ -6,6 +6,7 @@
 //! - [`State`]: the graph of records in such a place: head, records, outputs, transactions.
 //! - [`Locker`]: takes, renews and gives back the locks and reservations of a command.
 //! - [`Locker::remove_records`], [`Locker::move_records`], [`Locker::recover`]: edits by hand.
+//! - [`State::verify`]: compares records and policies with the log.
 //! - [`plans`]: plans that are stored in the state, their claims and their collection.
 //! - [`recovery`]: what a failing place did not take, in a file.
 //! - [`Processes`]: whether the process behind a lock still runs.
@@ -23,6 +24,7 @@ mod objects;
 pub mod plans;
 mod process;
 pub mod recovery;
+mod seal;
 mod state;
 #[cfg(test)]
 mod testing;
@@ -37,7 +39,11 @@ pub use locks::{
 pub use memory::{Fault, MemoryObjects};
 pub use objects::{Answer, Folder, Indexed, Journal, Lasting, Object, Objects, Version, Written};
 pub use process::{Processes, SystemProcesses};
-pub use state::{Kept, Listing, META, OUTPUTS, OpenTransaction, RECORDS, Records, State};
+pub use seal::Seal;
+pub use state::{
+    Finding, History, Kept, Listing, META, OUTPUTS, OpenTransaction, POLICIES, Problem, RECORDS,
+    Records, State, Verified, address_of,
+};
 
 /// Runs a piece of asynchronous work to its end on the calling thread, for callers without a
 /// runtime of their own.

@@ -1,6 +1,6 @@
 //! A place that keeps objects by key: what a directory and a bucket have in common.
 
-use crate::{Error, Records};
+use crate::{Error, Records, Seal};
 use pravo_state::Name;
 use std::fmt;
 use std::pin::Pin;
@@ -171,6 +171,11 @@ pub trait Objects: Send + Sync + 'static {
     /// Fails if they can't be encrypted.
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
         Ok(bytes)
+    }
+
+    /// The seal, if this place is a layer that signs its objects.
+    fn seal(&self) -> Option<&dyn Seal> {
+        None
     }
 
     /// How many writes are worth having under way at once; 0 where the place has no preference.

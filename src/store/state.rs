@@ -1,15 +1,23 @@
 //! The graph of records in a place: head, records, outputs, transactions.
 
+mod damage;
+mod history;
 mod outputs;
 mod policies;
 mod records;
 #[cfg(test)]
 mod tests;
 mod transactions;
+mod verify;
 
+pub use damage::address_of;
+pub use history::History;
+pub use policies::POLICIES;
+pub(crate) use policies::policy_key;
 pub use records::Records;
 pub(crate) use records::record_key;
 pub use transactions::OpenTransaction;
+pub use verify::{Finding, Problem, Verified};
 
 use crate::{Error, Lasting, Object, Objects, Version, Written};
 use pravo_state::meta::MetaError;
@@ -114,6 +122,11 @@ impl State {
     /// The head of the state; nothing where no command has written one yet.
     pub fn meta(&self) -> Option<&Meta> {
         self.meta.as_deref()
+    }
+
+    /// Returns true if the state exists and is sealed.
+    pub fn is_sealed(&self) -> bool {
+        self.meta().is_some_and(|meta| meta.sealed)
     }
 
     /// The name of the state for its whole life.

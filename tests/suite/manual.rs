@@ -91,6 +91,7 @@ fn the_examples_of_the_manual_print_what_it_says() {
     check("docs/plans.md");
     check("docs/review.md");
     check("docs/sealed.md");
+    check("docs/restore.md");
 }
 
 fn check(page: &str) {

@@ -93,16 +93,22 @@ pub(crate) enum State {
     Pull {
         /// A directory that is empty, missing, or an earlier copy
         dir: PathBuf,
+        /// Also overwrite a copy that is newer than the state, or a copy of another state
+        #[arg(long)]
+        force: bool,
     },
     /// Copy a directory into the state
     #[command(after_help = "Example:\n  pravo state push pravo.state")]
     Push {
         /// A directory that holds a state
         dir: PathBuf,
-        /// Also overwrite newer records and another lineage, and remove records that DIR lacks
+        /// Also overwrite what is newer, damaged or of another lineage, and remove what DIR lacks
         #[arg(long)]
         force: bool,
     },
+    /// Check all records and policies against the log, and name what was rolled back or removed
+    #[command(after_help = "Example:\n  pravo state verify")]
+    Verify,
     /// Test whether the directory or bucket keeps the conditions that locks need
     #[command(after_help = "Example:\n  pravo state check-store")]
     CheckStore,

@@ -6,9 +6,8 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::text::counted;
 use crate::{outside, screen};
-use pravo_seal::protect::{self, Outcome, Work};
-use pravo_seal::{Identity, READERS_FILE, Readers};
-use pravo_state::policy::Role;
+use pravo_seal::protect::{self, Admissions, Outcome, Work};
+use pravo_seal::{Identity, Member, READERS_FILE};
 use pravo_state::{Record, StateLocation, Status, Transaction, TransactionId, TransactionKind};
 use pravo_store::State;
 use serde_json::json;
@@ -62,32 +61,41 @@ pub(super) fn protect(context: &Context, command: &Protect) -> Result<Code, Fail
     let (access, stored) = (context.access(&place)?, context.open_as_stored(&place)?);
     let what = match work {
         Work::Off => "in the clear".to_owned(),
-        _ => format!("sealed for {}", listed(&access.readers)),
+        _ => format!("sealed for {}", listed(&access.readers.0)),
     };
+    let admissions = || match work {
+        Work::Rekey => context.wait(protect::admissions(&stored, &access)),
+        Work::Init | Work::Off => Ok(Admissions::default()),
+    };
+    let admitted = admissions()?;
+    context.screen.say(&gains(&admitted));
     if !yes {
         confirm(context, &format!("The state at {place} will be {what}."))?;
+        if admissions()? != admitted {
+            return Err(Failure::new(
+                "the readers of the state changed in the meantime; update the checkout and run \
+                 the command again",
+            ));
+        }
     }
-    let was_sealed = stored.meta().is_some_and(|meta| meta.sealed);
+    let was_sealed = stored.is_sealed();
     let stored = if work == Work::Init {
         stored
     } else {
         Context::existing(stored)?
     };
     if work == Work::Init && !was_sealed {
-        context.note_seen(&place, None);
+        context.forget_seen(&place);
     }
-    let outcome = context.wait(protect::run(&context.writer(stored)?, &access, work))?;
+    let outcome = context.wait(protect::run(
+        &context.writer_for_protect(stored)?,
+        &access,
+        work,
+    ))?;
     refuse_unfinished(&outcome)?;
     if work == Work::Off {
-        context.note_seen(&place, None);
-    } else if access
-        .readers
-        .0
-        .iter()
-        .filter(|member| member.role == Role::Admin)
-        .count()
-        == 1
-    {
+        context.forget_seen(&place);
+    } else if access.readers.admins().count() == 1 {
         context.screen.say(
             "There is one admin, and nobody can replace that key if it is lost. Add a second, \
              or one that is kept offline.\n",
@@ -95,7 +103,23 @@ pub(super) fn protect(context: &Context, command: &Protect) -> Result<Code, Fail
     }
     let state = context.open(&place)?;
     log(context, &state, &what)?;
-    report(context, &state, &what, &outcome)
+    report(context, &state, &what, &outcome, &admitted)
+}
+
+/// Names those who gain access, a line for each kind.
+fn gains(Admissions { added, promoted }: &Admissions) -> String {
+    let mut text = String::new();
+    if !added.is_empty() {
+        text.push_str(&format!(
+            "This adds {}, whose keys the state does not have. An older checkout may list people \
+             who were removed.\n",
+            listed(added)
+        ));
+    }
+    if !promoted.is_empty() {
+        text.push_str(&format!("This promotes {}.\n", listed(promoted)));
+    }
+    text
 }
 
 /// Prints the outcome, and the secrets that a removed reader knows.
@@ -104,6 +128,7 @@ fn report(
     state: &State,
     what: &str,
     outcome: &Outcome,
+    admitted: &Admissions,
 ) -> Result<Code, Failure> {
     let place = state.place();
     let mut text = format!(
@@ -131,17 +156,21 @@ fn report(
                 .map(|name| format!("  change the sensitive values of {name}\n")),
         );
     }
-    context.report(
-        &text,
-        &json!({"rewritten": outcome.rewritten, "removed": removed, "exposed": exposed}),
-    );
+    let names = |members: &[Member]| Vec::from_iter(members.iter().map(|m| m.name.clone()));
+    let document = json!({
+        "rewritten": outcome.rewritten,
+        "added": names(&admitted.added),
+        "promoted": names(&admitted.promoted),
+        "removed": removed,
+        "exposed": exposed,
+    });
+    context.report(&text, &document);
     Ok(Code::Done)
 }
 
-fn listed(readers: &Readers) -> String {
+fn listed(members: &[Member]) -> String {
     Vec::from_iter(
-        readers
-            .0
+        members
             .iter()
             .map(|member| format!("{} ({})", member.name, member.role)),
     )
@@ -182,7 +211,7 @@ fn refuse_unfinished(
 
 fn log(context: &Context, state: &State, summary: &str) -> Result<(), Failure> {
     let (locker, id, now) = (
-        context.writer(state.clone())?,
+        context.writer_for_protect(state.clone())?,
         TransactionId::make(context.outside().as_ref()),
         context.now(),
     );

@@ -10,6 +10,7 @@ mod log;
 mod query;
 mod show;
 mod tfstate;
+mod verify;
 
 use crate::args::State;
 use crate::context::Context;
@@ -37,8 +38,9 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         State::ImportTfstate { file, map, dry_run } => {
             tfstate::run(context, &file, map.as_deref(), dry_run)
         }
-        State::Pull { dir } => copy::pull(context, dir),
+        State::Pull { dir, force } => copy::pull(context, dir, force),
         State::Push { dir, force } => copy::push(context, dir, force),
+        State::Verify => verify::run(context),
         State::CheckStore => check::run(context),
         State::Locks => lock::list(context),
         State::Unlock {

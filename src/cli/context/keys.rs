@@ -1,10 +1,10 @@
-//! Finds the identity, the readers file and this machine's note of a state, and opens seals.
+//! Finds the identity and the readers file, and opens seals.
 
-use super::Context;
+use super::{Context, seen};
 use crate::exit::Failure;
 use crate::outside;
-use pravo_seal::{Access, Identity, READERS_FILE, Readers, Sealed, Seen, file};
-use pravo_state::{StateLocation, hash, json};
+use pravo_seal::{Access, Identity, READERS_FILE, Readers, Sealed, file};
+use pravo_state::StateLocation;
 use pravo_store::State;
 use std::fs::{self, DirBuilder};
 use std::io::{self, ErrorKind, Write};
@@ -15,6 +15,9 @@ use tempfile::NamedTempFile;
 
 const IDENTITY: &str = "identity.txt";
 
+/// The variable that lets a checkout with a readers file write a clear state.
+const ALLOW_CLEAR: &str = "PRAVO_ALLOW_CLEAR_STATE";
+
 impl Context {
     /// Opens a state to read it, through its seal if it has one.
     pub(crate) fn open_with_seal(
@@ -22,22 +25,54 @@ impl Context {
         place: &StateLocation,
     ) -> Result<(State, Option<Arc<Sealed>>), Failure> {
         let stored = self.open_as_stored(place)?;
-        if !stored.meta().is_some_and(|meta| meta.sealed) {
+        if !stored.is_sealed() {
             return self.accept_clear(place).map(|()| (stored, None));
         }
         let access = self
             .access(place)
             .map_err(|problem| format!("state at {place} is sealed, and {problem}"))?;
-        let seen = access.seen.clone();
         let sealed = Arc::new(self.wait(Sealed::open(stored.clone(), access))?);
-        if seen != Some(sealed.seen()) {
-            self.note_seen(place, Some(sealed.seen()));
-        }
+        self.watch(place, &sealed)?;
         sealed
             .warning()
             .into_iter()
             .for_each(|text| self.warn_once(text));
         Ok((stored.through(sealed.clone()), Some(sealed)))
+    }
+
+    /// Opens a copy of a state. It may be clear, or older than what this machine has seen.
+    pub(crate) fn open_copy(
+        &self,
+        place: &StateLocation,
+    ) -> Result<(State, Option<Arc<Sealed>>), Failure> {
+        let stored = Self::existing(self.open_as_stored(place)?)?;
+        if !stored.is_sealed() {
+            return Ok((stored, None));
+        }
+        let mut access = self
+            .access(place)
+            .map_err(|problem| format!("state at {place} is sealed, and {problem}"))?;
+        access.seen = None;
+        let sealed = Arc::new(self.wait(Sealed::open(stored.clone(), access))?);
+        Ok((stored.through(sealed.clone()), Some(sealed)))
+    }
+
+    /// Returns true if nothing may be written in the clear, because there is a readers file.
+    pub(crate) fn wants_seal(&self) -> bool {
+        let is_allowed = outside::variable(ALLOW_CLEAR).is_some_and(|value| value == "1");
+        Path::new(READERS_FILE).exists() && !is_allowed
+    }
+
+    /// Refuses to write to a place in the clear if there is a readers file.
+    pub(crate) fn refuse_clear(&self, place: &str) -> Result<(), Failure> {
+        if !self.wants_seal() {
+            return Ok(());
+        }
+        Err(Failure::new(format!(
+            "state at {place} is not sealed, and a checkout with {READERS_FILE} writes nothing in \
+             the clear; let an admin run \"pravo protect init --encrypt\", or set {ALLOW_CLEAR}=1 \
+             if this state is meant to be clear"
+        )))
     }
 
     /// Anybody who can write to the place can put a clear state there, to be given the next
@@ -54,7 +89,7 @@ impl Context {
             }
             (Some(_), false) => {
                 self.warn_once(format!("state at {place} is not sealed any more"));
-                self.note_seen(place, None);
+                self.forget_seen(place);
             }
             (None, true) => self.warn_once(format!(
                 "state at {place} is not sealed, though there is {READERS_FILE}; run \"pravo \
@@ -67,23 +102,29 @@ impl Context {
 
     /// The keys and the trust of this command for a state.
     pub(crate) fn access(&self, place: &StateLocation) -> Result<Access, String> {
-        let (identity, file) = (self.identity()?, self.seen_file(place)?);
+        let access = self.access_for(place, Readers::default())?;
         let readers = read(Path::new(READERS_FILE))?.ok_or_else(|| {
             format!(
                 "{READERS_FILE} is missing; it holds the last line of each reader's \"pravo id \
-             show\""
+                 show\""
             )
         })?;
-        let seen = read(&file)?
-            .map(|text| json::parse(text.as_bytes()))
-            .transpose();
-        let seen_file = file.display().to_string();
-        let seen = seen.map_err(|problem| format!("{seen_file} {problem}; remove it"))?;
+        let readers = Readers::parse(&readers)?;
+        Ok(Access { readers, ..access })
+    }
+
+    /// The keys of this command for a state, with trust in these readers.
+    pub(super) fn access_for(
+        &self,
+        place: &StateLocation,
+        readers: Readers,
+    ) -> Result<Access, String> {
+        let (identity, file) = (self.identity()?, self.seen_file(place)?);
         Ok(Access {
             identity,
-            readers: Readers::parse(&readers)?,
-            seen,
-            seen_file,
+            readers,
+            seen: seen::load(&file)?,
+            seen_file: file.display().to_string(),
         })
     }
 
@@ -135,37 +176,7 @@ impl Context {
         )
     }
 
-    /// Keeps the marks of a state's roster on this machine, or forgets them.
-    pub(crate) fn note_seen(&self, place: &StateLocation, seen: Option<Seen>) {
-        let Ok(path) = self.seen_file(place) else {
-            return;
-        };
-        let noted = match seen {
-            Some(seen) => beside(&path, &json::pretty(&seen))
-                .and_then(|file| Ok(file.persist(&path).map(drop)?)),
-            None if path.exists() => fs::remove_file(&path),
-            None => Ok(()),
-        };
-        if let Err(error) = noted {
-            self.warn_once(format!(
-                "cannot write {}, by which an older roster would be noticed: {error}",
-                path.display()
-            ));
-        }
-    }
-
-    fn seen_file(&self, place: &StateLocation) -> Result<PathBuf, String> {
-        let name = match place {
-            StateLocation::Local(path) => self.root.join(path).display().to_string(),
-            StateLocation::Bucket(_) => place.full_name(),
-        };
-        Ok(self
-            .config_dir()?
-            .join("seen")
-            .join(&hash::sha256_hex(name.as_bytes())[..32]))
-    }
-
-    fn config_dir(&self) -> Result<PathBuf, String> {
+    pub(super) fn config_dir(&self) -> Result<PathBuf, String> {
         let dir = outside::config_dir()
             .ok_or("there is no folder for an identity; set PRAVO_CONFIG_DIR")?;
         Ok(self.start.join(dir))
@@ -173,7 +184,7 @@ impl Context {
 }
 
 /// The text of a file in the encoding that it was saved in; nothing if it is not there.
-fn read(path: &Path) -> Result<Option<String>, String> {
+pub(super) fn read(path: &Path) -> Result<Option<String>, String> {
     match fs::read(path) {
         Ok(bytes) => Ok(Some(pravo_spec::decode(bytes).text)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -182,7 +193,7 @@ fn read(path: &Path) -> Result<Option<String>, String> {
 }
 
 /// Writes a temporary file beside a path, for its owner alone.
-fn beside(path: &Path, text: &str) -> io::Result<NamedTempFile> {
+pub(super) fn beside(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     let folder = path.parent().unwrap_or(path);
     DirBuilder::new()
         .recursive(true)

@@ -130,6 +130,14 @@ impl Context {
 
     /// The locks of this command for writing a state, which is made where there is none.
     pub(crate) fn writer(&self, state: State) -> Result<Locker, Failure> {
+        if !state.is_sealed() {
+            self.refuse_clear(state.place())?;
+        }
+        self.writer_for_protect(state)
+    }
+
+    /// Like [`Context::writer`], also for a clear state in a checkout with a readers file.
+    pub(crate) fn writer_for_protect(&self, state: State) -> Result<Locker, Failure> {
         Ok(self.locker(self.wait(state.for_writing(&Machine))?))
     }
 

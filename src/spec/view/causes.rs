@@ -26,7 +26,8 @@ pub(crate) fn evaluating(ev: &Evaluator, reports: Vec<Report>, directory: &str) 
         ..ReportStyle::default()
     };
     let is_own = |file: &str| !file.contains(MODULE);
-    let (mut text, hidden) = write_brief(&reports, &ev.sources, style, is_own);
+    let (text, hidden) = write_brief(&reports, &ev.sources, style, is_own);
+    let mut text = pravo_state::text::verbatim(&text);
     if hidden > FEW_LINES {
         text.push_str(&format!("{hidden} more lines of places: \"pravo cue vet\""));
     }

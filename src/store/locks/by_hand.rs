@@ -101,7 +101,7 @@ impl Locker {
     /// Returns `None` also for a damaged record, whose lock would otherwise prevent its repair.
     async fn readable_record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
         match self.state.record(addr).await {
-            Err(Error::Broken { .. }) => Ok(None),
+            Err(error) if error.is_damage() => Ok(None),
             found => found,
         }
     }

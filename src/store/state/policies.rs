@@ -5,13 +5,16 @@ use crate::{Error, Object, Written};
 use pravo_state::policy::{Policies, Policy, PolicyChange};
 use pravo_state::{Address, Time, TransactionId, json, name};
 
+/// The folder of the policies.
+pub const POLICIES: &str = "policies/";
+
 impl State {
     /// All policies, with the removed ones.
     ///
     /// # Errors
     /// One that can't be read: it never counts as absent.
     pub async fn policies(&self) -> Result<Policies, Error> {
-        let keys = self.keys("policies/", ".json").await?;
+        let keys = self.keys(POLICIES, ".json").await?;
         let mut listing = self
             .listing(&keys, |key, object| self.parse_policy(key, &object))
             .await;
@@ -56,7 +59,7 @@ impl State {
         Ok(())
     }
 
-    fn parse_policy(&self, key: &str, object: &Object) -> Result<Policy, Error> {
+    pub(super) fn parse_policy(&self, key: &str, object: &Object) -> Result<Policy, Error> {
         let policy: Policy =
             json::parse(&object.bytes).map_err(|problem| self.broken(key, problem))?;
         if policy_key(&policy.addr) != key {
@@ -69,6 +72,6 @@ impl State {
     }
 }
 
-fn policy_key(addr: &Address) -> String {
-    format!("policies/{}.json", name::encode(addr))
+pub(crate) fn policy_key(addr: &Address) -> String {
+    format!("{POLICIES}{}.json", name::encode(addr))
 }

@@ -123,7 +123,7 @@ impl State {
             .unwrap_or_else(|stopped| Err(self.stopped(&stopped)))
     }
 
-    fn parse_listed(
+    pub(super) fn parse_listed(
         &self,
         key: &str,
         object: &Object,

@@ -1,7 +1,7 @@
 //! The log of a state: one object for each run.
 
 use super::{Kept, Listing, State};
-use crate::{Error, Lasting, Object, Version, Written};
+use crate::{Error, Lasting, Object, Seal, Version, Written};
 use pravo_state::transaction::{Status, Touched, Transaction};
 use pravo_state::{Time, TransactionId};
 
@@ -40,7 +40,8 @@ impl State {
     ///
     /// # Errors
     /// A place that can't be written, or a transaction of that name.
-    pub async fn begin(&self, transaction: Transaction) -> Result<OpenTransaction, Error> {
+    pub async fn begin(&self, mut transaction: Transaction) -> Result<OpenTransaction, Error> {
+        transaction.signer = self.objects.seal().and_then(Seal::signer);
         self.refuse_if_sealed_since().await?;
         let key = transaction_key(&transaction.id);
         let begun = self.create(&key, transaction.to_text(), Lasting::Always);

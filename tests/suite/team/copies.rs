@@ -1,6 +1,6 @@
 //! `state pull` and `state push`.
 
-use super::{APPLY, Site, assert_unlocked, keep_at, shell};
+use super::{APPLY, Site, assert_unlocked, keep_at, seal, shell};
 use crate::plans::{edit, fresh, standing};
 use crate::world::has;
 use pravo_test_bucket::{Fault, Server};
@@ -134,4 +134,74 @@ fn a_new_state_in_a_git_work_tree_ignores_itself_once() {
     shell(&estate, "rm pravo.state/.gitignore");
     estate.ends(0, "apply -auto-approve -replace a");
     shell(&estate, &format!("{staged} | grep -q resources/a.json"));
+}
+
+#[test]
+fn an_older_copy_undoes_no_removal_output_or_policy_without_force() {
+    let old = "a: T; o: #Output & {value: 1}; p: pravo.#Policy & {rule: summary: add: <5};";
+    let estate = standing(old);
+    for (new, wanted) in [
+        (old.replace("a: T;", ""), "would bring back a;"),
+        (old.replace("value: 1", "value: 2"), "change its outputs"),
+        (old.replace("<5", "<3"), "in an older form: p;"),
+        (format!("{old}q: pravo.#Policy & {{rule: {{}}}}"), ": q;"),
+    ] {
+        estate.ends(0, "state pull copy");
+        edit(&estate, &new);
+        estate.apply();
+        has(&estate.ends(1, "state push copy"), wanted);
+        shell(&estate, "mv pravo.state/txn pruned");
+        has(&estate.ends(1, "state push copy"), wanted);
+        shell(&estate, "mv pruned pravo.state/txn");
+        estate.ends(0, "state push copy -force");
+        edit(&estate, old);
+        estate.ends(0, "plan -detailed-exitcode");
+        estate.ends(0, "state verify");
+    }
+}
+
+#[test]
+fn a_pull_spoils_no_better_copy_without_force() {
+    let estate = standing("a: T");
+    shell(&estate, "cp -r pravo.state old");
+    edit(&estate, "a: T & {size: 2}; b: T");
+    estate.apply();
+    shell(&estate, "cp -r pravo.state new");
+    for (script, wanted) in [
+        ("rm -r txn resources/b.json; cp -r ../old/txn .", "has txn/"),
+        ("cp ../old/resources/* resources", "has revision 2 of"),
+        ("echo '{' > resources/b.json", "has a whole resources/b"),
+    ] {
+        let reset = "rm -rf pravo.state copy; cp -r new pravo.state; cp -r new copy";
+        shell(&estate, &format!("{reset}; cd pravo.state; {script}"));
+        has(&estate.ends(1, "state pull copy"), wanted);
+        shell(&estate, "diff -r new copy");
+        estate.ends(0, "state pull copy -force");
+        shell(&estate, "diff -r pravo.state/resources copy/resources");
+    }
+    // A log that was pruned is no sign of an older state.
+    shell(&estate, "rm -r pravo.state; cp -r new pravo.state");
+    shell(&estate, "rm pravo.state/txn/$(ls old/txn)");
+    estate.ends(0, "state pull copy");
+}
+
+#[test]
+fn a_damaged_record_is_replaced_by_a_forced_push_or_removed() {
+    let short = "a: T; b: T; o: #Output & {value: a.id}; p: pravo.#Policy & {rule: {}}";
+    for estate in [standing(short), seal(standing(short))] {
+        estate.ends(0, "state pull copy");
+        for damage in ["true", "echo '{}'", "cat resources/b.json"] {
+            let damage = |key| shell(&estate, &format!("cd pravo.state; {damage} > {key}"));
+            damage("resources/a.json");
+            damage("policies/p.json");
+            has(&estate.ends(1, "state verify"), "2 problems");
+            estate.ends(1, "state push copy");
+            estate.ends(0, "state push copy -force");
+            estate.ends(0, "plan -detailed-exitcode");
+        }
+        estate.world.write("pravo.state/resources/a.json", "{");
+        estate.ends(0, "state rm a -auto-approve");
+        assert_eq!(estate.ends(0, "state list"), "b\n");
+        estate.ends(0, "state verify");
+    }
 }

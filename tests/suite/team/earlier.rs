@@ -6,6 +6,7 @@ use pravo_archive::Archive;
 use pravo_test_bucket::Server;
 use serde_json::Value;
 use std::path::Path;
+use std::process::Output;
 
 /// The files of one archive, with those below `bucket/` on a server.
 struct Earlier {
@@ -28,15 +29,19 @@ impl Earlier {
         earlier
     }
 
-    /// Runs a command line that must succeed, and returns its standard output.
-    #[track_caller]
-    fn ok(&self, line: &str) -> String {
+    fn run(&self, line: &str) -> Output {
         let mut command = self.world.command(PRAVO);
         command
             .args(line.split(' '))
             .env("PRAVO_CONFIG_DIR", "people/ada")
             .env("AWS_ENDPOINT_URL_S3", self.server.endpoint());
-        let output = command.output().unwrap();
+        command.output().unwrap()
+    }
+
+    /// Runs a command line that must succeed, and returns its standard output.
+    #[track_caller]
+    fn ok(&self, line: &str) -> String {
+        let output = self.run(line);
         let (out, err) = (text(&output.stdout), text(&output.stderr));
         assert!(output.status.success(), "{line}: {out}{err}");
         out
@@ -76,6 +81,7 @@ impl Earlier {
         }
         assert_ne!(self.json("output")["hush"], self.printed("outputs")["hush"]);
         self.ok("plan -detailed-exitcode");
+        self.ok("state verify");
     }
 }
 
@@ -115,8 +121,17 @@ fn earlier_states_match_their_specification() {
 }
 
 #[test]
-fn an_earlier_sealed_state_takes_a_new_key() {
+fn an_earlier_sealed_state_takes_a_new_key_and_a_list_of_its_policies() {
     let earlier = Earlier::unpack("sealed");
+    let warnings = || earlier.json("state verify")["warnings"].to_string();
+    has(&warnings(), "protect rekey");
     earlier.ok(REKEY);
-    earlier.assert_plans_apply();
+    assert_eq!(warnings(), "[]");
+    for folder in ["people/ada/seen", "pravo.state/policies"] {
+        std::fs::remove_dir_all(earlier.world.dir.join(folder)).unwrap();
+    }
+    has(
+        &text(&earlier.run("apply secret.plan").stderr),
+        "was removed",
+    );
 }

@@ -1,7 +1,7 @@
 //! A second reader of sealed states, written from `docs/sealed-format.md`. It shares no code with
 //! pravo, and takes its cipher, digests and signatures from another library.
 
-use super::{CAREFUL, READERS, REKEY, seal, shell, store};
+use super::{CAREFUL, READERS, REKEY, part, seal, shell, store};
 use crate::plans::{fresh, standing};
 use crate::world::{has, text};
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
@@ -85,6 +85,9 @@ pub(super) fn opened(root: &Path, keys: &[u8]) -> BTreeMap<String, String> {
         root.join("pravo.state"),
         vec!["outputs.json".to_owned()],
     );
+    if roster["policy_list"] == true {
+        names.push("access/policies.json".to_owned());
+    }
     for folder in ["resources", "policies", "plans", "txn"] {
         let entries = state.join(folder).read_dir().into_iter().flatten();
         names.extend(
@@ -192,7 +195,15 @@ fn a_new_state_has_the_documented_bytes() {
     estate.ends(0, REKEY);
     let id = store(estate.by("dan"), "-destroy");
     estate.by("eve").ends(0, &format!("plan approve {id}"));
-    check(&estate.world.dir);
+    let root = &estate.world.dir;
+    check(root);
+    let list = &opened(root, &store_keys(root, "ada"))["access/policies.json"];
+    assert_eq!(
+        serde_json::from_str::<Value>(list).unwrap(),
+        json!({"serial": 1, "versions": {"policies/careful.json": 1}})
+    );
+    let plan: Value = serde_json::from_str(&estate.world.read(&part(&id, "meta"))).unwrap();
+    assert_eq!(bytes(&plan["$sealed"]["nonce"])[16..], *b"pravo\0\0\x01");
 }
 
 #[test]

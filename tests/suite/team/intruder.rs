@@ -50,21 +50,40 @@ fn a_record_that_is_moved_altered_or_planted_is_refused() {
 }
 
 #[test]
-fn an_old_record_stops_an_earlier_plan_and_is_not_noticed_by_a_later_one() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+fn an_old_record_stops_an_earlier_plan_also_on_a_fresh_machine() {
+    let estate = seal(standing("a: T"));
     let old = estate.world.read(A);
-    edit(&estate, &format!("{CAREFUL}a: T & {{size: 2}}"));
+    edit(&estate, "a: T & {size: 2}");
     estate.apply();
     let id = store(&estate, "-destroy");
     estate.world.write(A, old);
     has(
-        &estate.ends(3, &format!("apply {id}")),
+        &estate.by("dan").ends(3, &format!("apply {id}")),
         "revision 1, plan expected 2",
     );
-    has(&estate.plan(), "1 to change");
-    shell(&estate, &format!("rm {A} pravo.state/policies/*"));
-    has(&estate.plan(), "1 to add");
-    has(&estate.plan(), "Policies: +1 new");
+}
+
+#[test]
+fn a_checkout_with_a_readers_file_writes_no_clear_state() {
+    let estate = standing("a: T");
+    edit(&estate, "a: T; b: T");
+    estate.ends(0, "plan -out p");
+    shell(&estate, "cp -r pravo.state clear");
+    readers(&estate, TEAM);
+    let writes = [APPLY, "plan --store", "state push clear -force"];
+    let edits = ["apply p", "state mv a c", "state rm a -auto-approve"];
+    for line in writes.into_iter().chain(edits) {
+        has(&estate.ends(1, line), "writes nothing in the clear");
+    }
+    shell(&estate, "diff -r clear pravo.state; rm -r pravo.state");
+    for line in writes {
+        has(&estate.ends(1, line), "writes nothing in the clear");
+    }
+    assert!(!estate.world.dir.join("pravo.state").exists());
+    assert_eq!(estate.deeds(), [""; 0]);
+    let mut allowed = estate.command(&["apply", "-auto-approve"]);
+    let allowed = allowed.env("PRAVO_ALLOW_CLEAR_STATE", "1").output();
+    assert!(allowed.unwrap().status.success());
 }
 
 #[test]
@@ -99,7 +118,7 @@ fn another_roster_or_a_clear_state_is_refused_or_told() {
         (
             "clear",
             "was sealed and is not any more",
-            0,
+            1,
             "Warning: state at ./pravo.state is not sealed",
         ),
         ("old", "is older than", 0, "differ in eve, rae"),

@@ -1,7 +1,8 @@
 //! A root that reads the outputs of another.
 
-use super::{APPLY, served, state_at};
-use crate::plans::{edit, fresh};
+use super::{APPLY, READERS, seal, served, shell, state_at};
+use crate::estate::Estate;
+use crate::plans::{edit, fresh, standing};
 use crate::world::has;
 use serde_json::json;
 use std::io::{BufRead, BufReader};
@@ -114,4 +115,49 @@ fn a_long_evaluation_says_so_on_a_terminal() {
     drop(stalled);
     let document: serde_json::Value = serde_json::from_str(&super::ended(plan.unwrap()).1).unwrap();
     assert_eq!(document["changes"], json!([]));
+}
+
+/// Returns a root that reads the output `id` at a place, with the identities of another root.
+fn reader_of(net: &Estate, state: &str) -> Estate {
+    let estate = fresh(&format!(
+        "net: pravo.#RemoteOutputs & {{state: {state}}}; a: T & {{note: net.outputs.id}}"
+    ));
+    let people = net.world.dir.join("people");
+    let script = format!("cp -r {} .; rm -rf people/*/seen", people.display());
+    shell(&estate, &script);
+    estate
+}
+
+#[test]
+fn a_reader_of_a_sealed_root_uses_its_outputs() {
+    let outputs = "id: #Output & {value: n.id}; hush: #Output & {value: 1, sensitive: true}";
+    let net = seal(standing(&format!("n: T; {outputs}")));
+    let path = json!({"path": net.world.dir.join("pravo.state")});
+    let estate = reader_of(&net, &path.to_string());
+    has(&estate.by("nobody").ends(1, APPLY), "there is no identity");
+    estate.ends(0, "id new --name nobody");
+    has(&estate.ends(1, APPLY), "not for the key of nobody");
+    assert!(!estate.by("rae").ends(0, APPLY).contains("Warning"));
+    assert_eq!(estate.record("a").unwrap()["attributes"]["note"], "made-n");
+    assert_eq!(estate.world.holding(".cache", "made-n"), [""; 0]);
+    assert_eq!(estate.json("eval -e net.outputs"), json!({"id": "made-n"}));
+    net.world.write("pravo.state/outputs.json", r#"{"id": 1}"#);
+    has(&estate.ends(1, "plan"), "was sealed and is not any more");
+}
+
+#[test]
+fn the_admins_of_a_sealed_bucket_come_from_the_checkout_or_the_first_use() {
+    const TRUSTED: &str = ".pravo/access/trusted.txt";
+    let (net, server) = served(&[], "n: T; id: #Output & {value: n.id}");
+    let net = seal(net);
+    net.apply();
+    let estate = reader_of(&net, &state_at(&server.endpoint(), ""));
+    has(&estate.by("rae").ends(0, "plan"), "trusted as they are now");
+    assert!(!estate.ends(0, "plan").contains("Warning"));
+    let lines = net.world.read(READERS);
+    let others = lines.replace("role:admin", "role:reader");
+    estate.world.write(TRUSTED, others);
+    has(&estate.ends(1, "plan"), "no admin that this checkout knows");
+    estate.world.write(TRUSTED, lines.lines().next().unwrap());
+    assert!(!estate.by("dan").ends(0, "plan").contains("Warning"));
 }

@@ -266,3 +266,46 @@ fn an_apply_that_waited_at_its_question_writes_nothing_in_the_clear() {
     has(&ended(apply).1, "was sealed in the meantime");
     assert_eq!(estate.deeds(), [""; 0]);
 }
+
+#[test]
+fn a_rekey_names_whom_it_adds_or_promotes_before_it_asks() {
+    use std::io::Write;
+    let estate = seal(standing("a: T"));
+    let old = estate.world.read(READERS);
+    readers(&estate, "ada:admin dan:reader rae:reader");
+    assert_eq!(estate.json(REKEY)["added"], json!([]));
+    estate.world.write(READERS, old);
+    let (mut near, far) = crate::world::terminal();
+    near.write_all(b"no\n").unwrap();
+    let asked = estate.command(&["protect", "rekey"]).stdin(far).output();
+    let asked = text(&asked.unwrap().stdout);
+    let (before, _) = asked.split_once("Type \"yes\"").unwrap();
+    has(before, "This adds eve (writer),");
+    has(before, "This promotes dan (writer).");
+    estate.by("eve").ends(1, "state list");
+    let rekeyed = estate.by("ada").json(REKEY);
+    assert_eq!(
+        [&rekeyed["added"], &rekeyed["promoted"]],
+        [&json!(["eve"]), &json!(["dan"])]
+    );
+}
+
+#[test]
+fn the_log_names_the_signing_key_also_after_its_holder_has_left() {
+    let estate = standing("a: T");
+    shell(
+        &estate,
+        r#"sed -i.old 's/"kind"/"signer": {"name": "eve", "key": "k"}, &/' pravo.state/txn/*"#,
+    );
+    assert!(!estate.ends(0, "state log").contains("signed"));
+    let estate = seal(estate);
+    let line = "apply -auto-approve -replace a -refresh=false --actor ada";
+    estate.by("dan").ends(0, line);
+    readers(&estate, "ada:admin");
+    estate.ends(0, REKEY);
+    has(&estate.ends(0, "state log"), "\n  signed: dan\n");
+    let log = estate.json("state log");
+    let signers = log.as_array().unwrap().iter();
+    let signers = Vec::from_iter(signers.map(|txn| txn["signer"]["name"].as_str()));
+    assert_eq!(signers, [Some("ada"), Some("dan"), Some("ada"), None]);
+}

@@ -22,38 +22,40 @@ const NAMES: [&str; 8] = [
 ];
 
 /// Copies the state into a directory.
-pub(super) fn pull(context: &Context, dir: PathBuf) -> Result<Code, Failure> {
+pub(super) fn pull(context: &Context, dir: PathBuf, force: bool) -> Result<Code, Failure> {
     refuse_other_files(&dir)?;
     let (source, target) = (
         as_stored(context, &context.settings()?.state)?,
         StateLocation::Local(dir),
     );
     let copied =
-        context.wait(source.copy_to(context.objects(&target)?.as_ref(), Overwrite::Refuse))?;
+        context.wait(source.copy_to(context.objects(&target)?.as_ref(), overwrite(force)))?;
     tell(context, &source, &target, &copied)
 }
 
 /// Copies a directory into the state.
 pub(super) fn push(context: &Context, dir: PathBuf, force: bool) -> Result<Code, Failure> {
     let (dir, target) = (StateLocation::Local(dir), context.settings()?.state);
-    let (source, objects) = (
-        Context::existing(context.open(&dir)?)?,
-        context.objects(&target)?,
-    );
+    let ((source, source_seal), objects) = (context.open_copy(&dir)?, context.objects(&target)?);
     // A file that was broken by hand must not reach the state.
     context.wait(source.records())?;
     context.wait(source.outputs())?;
-    let overwrite = if force {
-        Overwrite::Force
-    } else {
-        Overwrite::Refuse
-    };
+    match (context.wait(source.policies()), source_seal) {
+        // Without a backup, this is how an admin accepts that a policy is lost.
+        (Err(failure), Some(seal)) if force => {
+            context.tell_broken("the copy may lack policies", &failure.errors);
+            seal.ignore_policy_list();
+            context.wait(source.policies())?;
+        }
+        (read, _) => drop(read?),
+    }
+    let overwrite = overwrite(force);
     let copied = if context.wait(State::exists(objects.as_ref()))? {
         let (state, seal) = context.open_with_seal(&target)?;
         match seal {
             // A push writes policies without a plan, and so without approvals.
             Some(seal) => drop(seal.acting_as(Role::Admin)?),
-            None if source.meta().is_some_and(|meta| meta.sealed) => {
+            None if source.is_sealed() => {
                 return Err(state
                     .unfit(format!(
                         "is not sealed, and {dir} is; seal it first, or push to an empty place"
@@ -64,9 +66,20 @@ pub(super) fn push(context: &Context, dir: PathBuf, force: bool) -> Result<Code,
         }
         context.wait(context.writer(state)?.push(&source, overwrite))?
     } else {
+        if !source.is_sealed() {
+            context.refuse_clear(objects.place())?;
+        }
         context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?
     };
     tell(context, &source, &target, &copied)
+}
+
+fn overwrite(force: bool) -> Overwrite {
+    if force {
+        Overwrite::Force
+    } else {
+        Overwrite::Refuse
+    }
 }
 
 /// Opens a state that exists, with its objects as they lie there.

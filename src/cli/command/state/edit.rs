@@ -63,9 +63,16 @@ pub(super) fn remove(
     Ok(Code::Done)
 }
 
-/// The record at an address. Where there are only some below it, the failure names them.
+/// The record at an address, or a stand-in for a damaged one. Where there are only some below it,
+/// the failure names them.
 fn record(context: &Context, state: &State, address: &Address) -> Result<Kept<Record>, Failure> {
-    if let Some(found) = context.wait(state.record(address))? {
+    let read = async {
+        match state.record(address).await {
+            Err(error) if error.is_damage() => state.damaged_record(address).await,
+            found => found,
+        }
+    };
+    if let Some(found) = context.wait(read)? {
         return Ok(found);
     }
     let steps = address.steps();

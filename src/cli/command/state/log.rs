@@ -19,8 +19,12 @@ pub(super) fn run(
     let state = context.read_state()?;
     let limit = limit.unwrap_or(usize::MAX);
     let every = wanted.all && wanted.below.is_none();
-    let log = context.wait(state.transactions(if every { limit } else { usize::MAX }))?;
+    let mut log = context.wait(state.transactions(if every { limit } else { usize::MAX }))?;
     warn(context, &log);
+    if !state.is_sealed() {
+        // Anybody can write a name into a clear log.
+        log.found.iter_mut().for_each(|txn| txn.signer = None);
+    }
     let (shown, silent): (Vec<_>, Vec<_>) =
         (log.found.iter().filter(|t| wanted.touched(t))).partition(|t| wanted.takes(t));
     let chosen = &shown[..shown.len().min(limit)];
@@ -125,6 +129,9 @@ fn push(out: &mut String, transaction: &Transaction, interrupted: bool, wanted: 
     }
     if let Some(reason) = &holder.reason {
         out.push_str(&format!("  reason: {reason}\n"));
+    }
+    if let Some(signer) = &transaction.signer {
+        out.push_str(&format!("  signed: {}\n", one_line(&signer.name)));
     }
     if !transaction.approvals.is_empty() {
         let names: Vec<&str> = transaction

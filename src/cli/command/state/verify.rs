@@ -1,0 +1,73 @@
+//! `pravo state verify`: checks the records and policies against the log.
+
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use crate::render::text::counted;
+use pravo_state::Diagnostic;
+use pravo_store::{Finding, Verified};
+use serde_json::json;
+
+/// Runs the command.
+pub(super) fn run(context: &Context) -> Result<Code, Failure> {
+    let (state, seal) = context.open_with_seal(&context.settings()?.state)?;
+    let state = Context::existing(state)?;
+    let Verified {
+        records,
+        policies,
+        transactions,
+        findings,
+        mut warnings,
+    } = context.wait(state.verify())?;
+    if seal
+        .as_ref()
+        .is_some_and(|seal| !seal.requires_policy_list())
+    {
+        warnings.push(
+            "an earlier version sealed this state, so a fresh machine may not notice a removed \
+             policy; let an admin run \"pravo protect rekey\""
+                .to_owned(),
+        );
+    }
+    for warning in &warnings {
+        context.screen.warn(warning);
+    }
+    let mut text = String::from_iter(findings.iter().map(|found| found.message.clone() + "\n"));
+    text.push_str(&format!(
+        "Checked {} and {policies} {} against {} in the {} log: {}.\n",
+        counted(records, "record"),
+        if policies == 1 { "policy" } else { "policies" },
+        counted(transactions, "transaction"),
+        if seal.is_some() { "signed" } else { "unsigned" },
+        match findings.len() {
+            0 => "no problems".to_owned(),
+            count => counted(count, "problem"),
+        }
+    ));
+    let document = json!({
+        "sealed": seal.is_some(),
+        "records": records,
+        "policies": policies,
+        "transactions": transactions,
+        "problems": Vec::from_iter(findings.iter().map(entry)),
+        "warnings": warnings,
+    });
+    context.report(&text, &document);
+    if findings.is_empty() {
+        return Ok(Code::Done);
+    }
+    context.screen.tell(&Diagnostic::error(format!(
+        "state at {} is not as its writers left it; put the objects back, or restore a copy with \
+         \"pravo state push DIR -force\"",
+        state.place()
+    )));
+    Ok(Code::Error)
+}
+
+fn entry(finding: &Finding) -> serde_json::Value {
+    json!({
+        "object": finding.key,
+        "addr": finding.addr,
+        "problem": finding.problem.as_str(),
+        "message": finding.message,
+    })
+}

@@ -1,0 +1,91 @@
+//! Keeps what this machine has seen of each sealed state, in a file beside the identity.
+
+use super::Context;
+use super::keys::{beside, read};
+use pravo_seal::{Sealed, Seen};
+use pravo_state::{StateLocation, hash, json};
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+type Opened = Vec<(PathBuf, Arc<Sealed>)>;
+
+/// The seals that a command has opened, each with the file for what it sees.
+pub(super) type Seals = Arc<Mutex<Opened>>;
+
+impl Context {
+    /// Saves what the seal of a state has seen so far, and the rest at the end of the command.
+    pub(super) fn watch(&self, place: &StateLocation, sealed: &Arc<Sealed>) -> Result<(), String> {
+        let file = self.seen_file(place)?;
+        self.save_seen(&file, sealed);
+        self.opened().push((file, Arc::clone(sealed)));
+        Ok(())
+    }
+
+    /// Saves what the command has seen of sealed states.
+    pub(crate) fn leave_seals(&self) {
+        for (file, sealed) in std::mem::take(&mut *self.opened()) {
+            self.save_seen(&file, &sealed);
+        }
+    }
+
+    /// Forgets that a state was sealed.
+    pub(crate) fn forget_seen(&self, place: &StateLocation) {
+        let Ok(file) = self.seen_file(place) else {
+            return;
+        };
+        self.opened().retain(|(other, _)| *other != file);
+        if let Err(error) = fs::remove_file(&file)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            self.warn_once(format!("cannot remove {}: {error}", file.display()));
+        }
+    }
+
+    pub(super) fn seen_file(&self, place: &StateLocation) -> Result<PathBuf, String> {
+        let name = match place {
+            StateLocation::Local(path) => self.root.join(path).display().to_string(),
+            StateLocation::Bucket(_) => place.full_name(),
+        };
+        Ok(self
+            .config_dir()?
+            .join("seen")
+            .join(&hash::sha256_hex(name.as_bytes())[..32]))
+    }
+
+    fn save_seen(&self, file: &Path, sealed: &Sealed) {
+        if let Some(news) = sealed.newly_seen()
+            && let Err(error) = add(file, news)
+        {
+            self.warn_once(format!(
+                "cannot write {}, by which a rollback of the state would be noticed: {error}",
+                file.display()
+            ));
+        }
+    }
+
+    fn opened(&self) -> MutexGuard<'_, Opened> {
+        self.seals.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Reads a file of what was seen. Returns `None` if there is none.
+pub(super) fn load(file: &Path) -> Result<Option<Seen>, String> {
+    let seen = read(file)?.map(|text| json::parse(text.as_bytes()));
+    seen.transpose()
+        .map_err(|problem| format!("{} {problem}; remove it", file.display()))
+}
+
+fn add(file: &Path, news: Seen) -> io::Result<()> {
+    // Commands of one machine take turns. Without the lock one of them may forget what it saw.
+    let folder = file.parent().and_then(|folder| File::open(folder).ok());
+    let _turn = folder.filter(|folder| folder.lock().is_ok());
+    let before = load(file).map_err(io::Error::other)?;
+    let mut seen = before.clone().unwrap_or_default();
+    seen.merge(news);
+    if before.as_ref() != Some(&seen) {
+        beside(file, &serde_json::to_string(&seen)?)?.persist(file)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,202 @@
+//! The operations of a place, through the seal.
+
+use super::{LOG, Sealed, is_sealed};
+use crate::file;
+use crate::policy_list::version_of;
+use crate::seen::{Presence, Sighting};
+use pravo_state::policy::Role;
+use pravo_state::transaction::Signer;
+use pravo_state::{Address, Time};
+use pravo_store::{
+    Answer, Error, Folder, Lasting, Object, Objects, POLICIES, RECORDS, Seal, Version, Written,
+    address_of,
+};
+
+impl Sealed {
+    /// Opens and checks the objects that were read for these keys, and keeps their order.
+    async fn open_each(
+        &self,
+        keys: &[String],
+        read: Answer<'_, Vec<Option<Object>>>,
+    ) -> Result<Vec<Option<Object>>, Error> {
+        let found = keys.iter().zip(read.await?);
+        let found = found
+            .filter_map(|(key, object)| Some((key.clone(), object?)))
+            .collect();
+        let mut opened = self.open_all(found).await?.into_iter().peekable();
+        let mut all = Vec::with_capacity(keys.len());
+        for key in keys {
+            let object = opened.next_if(|(next, _)| next == key);
+            all.push(self.checked(key, object.map(|(_, object)| object)).await?);
+        }
+        Ok(all)
+    }
+
+    /// Refuses an opened object that is too old. It is read once more before that, since it may
+    /// come from a local copy that a lagging listing confirmed.
+    async fn checked(&self, key: &str, object: Option<Object>) -> Result<Option<Object>, Error> {
+        if self.admit(key, object.as_ref()).await.is_ok() {
+            return Ok(object);
+        }
+        let stored = self.stored.objects().get(key).await?;
+        let stored = Folder::from_iter(stored.map(|object| (key.to_owned(), object)));
+        let object = self.open_all(stored).await?.pop().map(|(_, object)| object);
+        self.admit(key, object.as_ref()).await.map(|()| object)
+    }
+
+    async fn admit(&self, key: &str, object: Option<&Object>) -> Result<(), Error> {
+        let clear = object.map(|object| &object.bytes[..]);
+        match clear {
+            _ if !is_sealed(key) => Ok(()),
+            _ if key.starts_with(POLICIES) => self.admit_policy(key, clear),
+            Some(clear) if key.starts_with(RECORDS) => self.admit_record(key, clear).await,
+            _ => Ok(()),
+        }
+    }
+
+    async fn write(
+        &self,
+        key: &str,
+        clear: Vec<u8>,
+        over: Option<&Version>,
+        lasting: Lasting,
+    ) -> Result<Written, Error> {
+        if key.starts_with(LOG) && self.is_list_behind() {
+            // The writer of a policy was killed before it listed it, or was an earlier version.
+            self.update_list().await?;
+        }
+        let record = key.starts_with(RECORDS).then(|| Sighting::of(&clear));
+        let policy = key.starts_with(POLICIES).then(|| version_of(&clear));
+        let (bytes, place) = (self.sealed(key, clear).await?, self.stored.objects());
+        let written = match over {
+            None => place.create(key, bytes, lasting).await?,
+            Some(version) => place.replace(key, bytes, version, lasting).await?,
+        };
+        if written == Written::Refused {
+            return Ok(written);
+        }
+        if let Some(sighting) = record.flatten() {
+            self.news().note(key.to_owned(), sighting);
+        }
+        if let Some(version) = policy.flatten() {
+            self.news().policies.raise(key, version);
+            self.update_list().await?;
+        }
+        Ok(written)
+    }
+}
+
+impl Objects for Sealed {
+    fn place(&self) -> &str {
+        self.stored.place()
+    }
+
+    fn prepare(&self) -> Answer<'_, ()> {
+        self.stored.objects().prepare()
+    }
+
+    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+        Box::pin(async move { Ok(self.get_many(&[key.to_owned()]).await?.pop().flatten()) })
+    }
+
+    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written> {
+        Box::pin(self.write(key, bytes, None, lasting))
+    }
+
+    fn replace<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        version: &'a Version,
+        lasting: Lasting,
+    ) -> Answer<'a, Written> {
+        Box::pin(self.write(key, bytes, Some(version), lasting))
+    }
+
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+        Box::pin(async move {
+            self.acting_as(Role::Writer)?;
+            let is_deleted = self.stored.objects().delete(key, version).await?;
+            if is_deleted {
+                self.note_deleted(key);
+            }
+            Ok(is_deleted)
+        })
+    }
+
+    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+        Box::pin(async move {
+            if prefix == POLICIES {
+                return self.list_policies().await;
+            }
+            let keys = self.stored.objects().list(prefix).await?;
+            if prefix == RECORDS {
+                self.note_listing(keys.iter());
+            }
+            Ok(keys)
+        })
+    }
+
+    fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+        Box::pin(self.open_each(keys, self.stored.objects().get_many(keys)))
+    }
+
+    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+        Box::pin(self.open_each(keys, self.stored.objects().get_listed(keys)))
+    }
+
+    fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
+        file::seal(&self.keys().roster.members, &bytes)
+    }
+
+    fn get_folder<'a>(&'a self, folder: &'a str) -> Answer<'a, Option<Folder>> {
+        Box::pin(async move {
+            // The list of policies has to be read with them.
+            if folder == POLICIES {
+                return Ok(None);
+            }
+            let Some(stored) = self.stored.objects().get_folder(folder).await? else {
+                return Ok(None);
+            };
+            if folder == RECORDS {
+                self.note_listing(stored.iter().map(|(key, _)| key));
+            }
+            let mut all = Folder::with_capacity(stored.len());
+            for (key, object) in self.open_all(stored).await? {
+                let object = self.checked(&key, Some(object)).await?;
+                all.extend(object.map(|object| (key, object)));
+            }
+            Ok(Some(all))
+        })
+    }
+
+    fn seal(&self) -> Option<&dyn Seal> {
+        Some(self)
+    }
+}
+
+impl Seal for Sealed {
+    fn stored(&self) -> &dyn Objects {
+        self.stored.objects().as_ref()
+    }
+
+    fn signer(&self) -> Option<Signer> {
+        self.member(&self.access.identity.key()).map(Signer::from)
+    }
+
+    fn revision_seen(&self, key: &str) -> u64 {
+        let record = self.seen_before(key).map(|known| known.revision);
+        record.unwrap_or_else(|| self.news().policies.version(key))
+    }
+
+    fn records_seen(&self) -> Vec<(Address, Time)> {
+        let all = self.access.seen.iter().flat_map(|seen| &seen.records);
+        all.filter(|(_, known)| known.presence != Presence::Deleted)
+            .filter_map(|(key, known)| Some((address_of(key)?, known.updated_at?)))
+            .collect()
+    }
+
+    fn repair_policy_list(&self) -> Answer<'_, ()> {
+        Box::pin(self.repair_list())
+    }
+}

@@ -1,0 +1,23 @@
+//! What the store needs from a layer that signs its objects.
+
+use crate::{Answer, Objects};
+use pravo_state::transaction::Signer;
+use pravo_state::{Address, Time};
+
+/// A layer that signs objects, and refuses those that are older than it knows them to be.
+pub trait Seal: Send + Sync {
+    /// The objects as they are stored.
+    fn stored(&self) -> &dyn Objects;
+
+    /// The key that signs what this command writes.
+    fn signer(&self) -> Option<Signer>;
+
+    /// The last known revision of a record, or version of a policy; 0 for none.
+    fn revision_seen(&self, key: &str) -> u64;
+
+    /// The records that this machine has seen and not deleted, each with the time of its write.
+    fn records_seen(&self) -> Vec<(Address, Time)>;
+
+    /// Writes the signed list of policies anew if it is missing, damaged or rolled back.
+    fn repair_policy_list(&self) -> Answer<'_, ()>;
+}

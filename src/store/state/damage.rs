@@ -1,0 +1,104 @@
+//! Reads a state some of whose objects are damaged, in order to check or repair it.
+
+use super::policies::{POLICIES, policy_key};
+use super::records::record_key;
+use super::{Kept, Listing, RECORDS, Records, State, keys};
+use crate::{Error, Objects, Version};
+use pravo_state::policy::Policies;
+use pravo_state::{Address, Mode, Record, name};
+
+/// The objects of a folder that can be used, and the keys and errors of the others.
+pub(crate) struct Salvaged<T> {
+    pub(crate) whole: T,
+    pub(crate) damaged: Vec<(String, Error)>,
+}
+
+impl State {
+    /// Reads all records. It fails only if the place itself can't be read.
+    pub(crate) async fn salvage_records(&self) -> Result<Salvaged<Records>, Error> {
+        match self.records().await {
+            Err(error) if error.is_damage() => {}
+            read => {
+                return read.map(|whole| Salvaged {
+                    whole,
+                    damaged: Vec::new(),
+                });
+            }
+        }
+        let keys = self.keys(RECORDS, ".json").await?;
+        let read = |key: &str, object| self.parse_listed(key, &object);
+        salvaged(self.listing(&keys, read).await)
+    }
+
+    /// Reads all policies. It fails only if the place itself can't be read.
+    pub(crate) async fn salvage_policies(&self) -> Result<Salvaged<Policies>, Error> {
+        let (keys, unlisted) = match self.keys(POLICIES, ".json").await {
+            Err(error) if error.is_damage() => {
+                (keys(self.stored(), POLICIES, ".json").await?, Some(error))
+            }
+            listed => (listed?, None),
+        };
+        let read = |key: &str, object| {
+            let policy = self.parse_policy(key, &object)?;
+            Ok((policy.addr.clone(), policy))
+        };
+        let mut policies = salvaged(self.listing(&keys, read).await)?;
+        let unlisted = unlisted.map(|error| (POLICIES.to_owned(), error));
+        policies.damaged.extend(unlisted);
+        Ok(policies)
+    }
+
+    /// Returns a stand-in for a record that can't be used, by which it can be replaced or removed.
+    /// Returns `None` if there is no such object.
+    ///
+    /// # Errors
+    /// Fails if the place can't be read.
+    pub async fn damaged_record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
+        let key = record_key(addr);
+        let value = Record {
+            revision: self.revision_seen(&key).max(1),
+            ..Record::new(addr.clone(), Mode::Managed, "damaged record")
+        };
+        let version = self.stored_version(&key).await?;
+        Ok(version.map(|version| Kept { value, version }))
+    }
+
+    /// The version of an object, whether or not its seal opens.
+    pub(crate) async fn stored_version(&self, key: &str) -> Result<Option<Version>, Error> {
+        Ok(self.stored().get(key).await?.map(|object| object.version))
+    }
+
+    pub(crate) fn revision_seen(&self, key: &str) -> u64 {
+        self.objects
+            .seal()
+            .map_or(0, |seal| seal.revision_seen(key))
+    }
+
+    fn stored(&self) -> &dyn Objects {
+        let objects = self.objects.as_ref();
+        objects.seal().map_or(objects, |seal| seal.stored())
+    }
+}
+
+/// The address of the record or policy with this key.
+pub fn address_of(key: &str) -> Option<Address> {
+    let addr = name::decode(key.split_once('/')?.1.strip_suffix(".json")?)?;
+    (key == record_key(&addr) || key == policy_key(&addr)).then_some(addr)
+}
+
+/// Separates damage, which is returned, from a failure of the place.
+pub(super) fn salvaged<T, All: FromIterator<T>>(
+    listing: Listing<T>,
+) -> Result<Salvaged<All>, Error> {
+    let mut damaged = Vec::new();
+    for (key, error) in listing.unreadable {
+        if !error.is_damage() {
+            return Err(error);
+        }
+        damaged.push((key, error));
+    }
+    Ok(Salvaged {
+        whole: listing.found.into_iter().collect(),
+        damaged,
+    })
+}

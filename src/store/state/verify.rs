@@ -1,0 +1,236 @@
+//! Compares the records and policies of a state with its log.
+
+use super::damage::{Salvaged, address_of, salvaged};
+use super::history::History;
+use super::policies::{POLICIES, policy_key};
+use super::records::record_key;
+use super::{OUTPUTS, Records, State};
+use crate::Error;
+use pravo_state::policy::Policies;
+use pravo_state::{Address, Time, Transaction};
+use std::collections::BTreeSet;
+
+/// How often the state is read if other commands keep changing it.
+const ROUNDS: usize = 3;
+
+/// What is wrong with an object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Problem {
+    /// It can't be read, or its signature does not hold.
+    Damaged,
+    /// An older form has taken its place.
+    RolledBack,
+    /// It is gone, and no transaction removed it.
+    Removed,
+}
+
+impl Problem {
+    /// The word for it.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Damaged => "damaged",
+            Self::RolledBack => "rolled-back",
+            Self::Removed => "removed",
+        }
+    }
+}
+
+/// An object that is not as it should be.
+#[derive(Debug)]
+pub struct Finding {
+    /// Its key.
+    pub key: String,
+    /// Its address, if it is a record or a policy.
+    pub addr: Option<Address>,
+    /// What is wrong.
+    pub problem: Problem,
+    /// A sentence that names the object and the problem.
+    pub message: String,
+    /// The last revision or version that the log has of it; 0 for none.
+    pub logged: u64,
+}
+
+/// The result of [`State::verify`].
+#[derive(Debug, Default)]
+pub struct Verified {
+    /// The number of records that could be read.
+    pub records: usize,
+    /// The number of policies in force.
+    pub policies: usize,
+    /// The number of transactions that could be read.
+    pub transactions: usize,
+    /// What is wrong, sorted by key.
+    pub findings: Vec<Finding>,
+    /// What the log can neither confirm nor refute.
+    pub warnings: Vec<String>,
+}
+
+impl Verified {
+    fn add(&mut self, key: String, problem: Problem, message: String) {
+        self.findings.push(Finding {
+            addr: address_of(&key),
+            key,
+            problem,
+            message,
+            logged: 0,
+        });
+    }
+
+    /// Adds a finding, unless a run that has not logged its changes may be the cause.
+    fn add_missing(&mut self, addr: &Address, evidence: &str, unfinished: Option<&Transaction>) {
+        match unfinished {
+            Some(txn) => self.warnings.push(format!(
+                "record {addr} is missing; transaction {} has not ended and may have deleted it",
+                txn.id
+            )),
+            None => {
+                let message = format!("record {addr} was removed: {evidence}");
+                self.add(record_key(addr), Problem::Removed, message);
+            }
+        }
+    }
+
+    fn check_records(&mut self, history: &History<'_>, records: &Records) {
+        let mut unlogged = Vec::new();
+        for (addr, record) in records {
+            if let Some(objection) = history.objection(record) {
+                let message = format!("record {addr} {objection}");
+                self.add(record_key(addr), Problem::RolledBack, message);
+            } else if record.txn.as_ref().is_none_or(|txn| !history.has(txn)) {
+                unlogged.push(addr);
+            }
+        }
+        if !unlogged.is_empty() {
+            self.warnings.push(format!(
+                "the log was pruned or cut, and lacks the transactions that wrote {}",
+                pravo_state::diagnostic::few(unlogged, 10)
+            ));
+        }
+    }
+
+    /// Finds the records that the log or this machine knows and the state lacks.
+    fn check_missing(
+        &mut self,
+        history: &History<'_>,
+        seen: Vec<(Address, Time)>,
+        is_there: impl Fn(&Address) -> bool,
+    ) {
+        for (addr, last) in &history.records {
+            if last.revision > 0 && !is_there(addr) {
+                let (id, revision) = (&last.txn.id, last.revision);
+                let evidence = format!("transaction {id} wrote revision {revision}");
+                self.add_missing(addr, &evidence, history.unfinished_since(last.txn.started));
+            }
+        }
+        for (addr, written) in seen {
+            if !is_there(&addr) && !history.records.contains_key(&addr) && history.reaches(written)
+            {
+                let evidence = "this machine has seen it, and no transaction deleted it";
+                self.add_missing(&addr, evidence, history.unfinished_since(written));
+            }
+        }
+    }
+
+    fn check_policies(&mut self, history: &History<'_>, policies: &Salvaged<Policies>) {
+        for (addr, last) in &history.policies {
+            let (key, id, logged) = (policy_key(addr), &last.txn.id, last.revision);
+            let evidence = format!("transaction {id} wrote version {logged}");
+            match policies.whole.get(*addr).map(|policy| policy.version) {
+                Some(version) if version < logged => {
+                    let message = format!(
+                        "policy {addr} was rolled back: it has version {version}, and {evidence}"
+                    );
+                    self.add(key, Problem::RolledBack, message);
+                }
+                None if policies.damaged.iter().all(|(other, _)| *other != key) => {
+                    let message = format!("policy {addr} was removed: {evidence}");
+                    self.add(key, Problem::Removed, message);
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+impl State {
+    /// Reads all records, policies, outputs and transactions, and names those that are damaged or
+    /// contradict the log. It takes no lock.
+    ///
+    /// # Errors
+    /// Fails if the place can't be read.
+    pub async fn verify(&self) -> Result<Verified, Error> {
+        let (mut log, mut round) = (self.salvage_log().await?, 1);
+        loop {
+            let mut verified = self.verify_against(&log.whole).await?;
+            if !verified.findings.is_empty() && round < ROUNDS {
+                let again = self.salvage_log().await?;
+                if again.whole != log.whole {
+                    (log, round) = (again, round + 1);
+                    continue;
+                }
+            }
+            self.add_damaged(&mut verified, log.damaged).await?;
+            verified.findings.sort_by(|a, b| a.key.cmp(&b.key));
+            return Ok(verified);
+        }
+    }
+
+    pub(crate) async fn salvage_log(&self) -> Result<Salvaged<Vec<Transaction>>, Error> {
+        salvaged(self.transactions(usize::MAX).await?)
+    }
+
+    async fn verify_against(&self, log: &[Transaction]) -> Result<Verified, Error> {
+        let history = History::of(log);
+        let records = self.salvage_records().await?;
+        let policies = self.salvage_policies().await?;
+        let mut verified = Verified {
+            records: records.whole.len(),
+            policies: policies.whole.values().filter(|p| !p.removed).count(),
+            transactions: log.len(),
+            ..Verified::default()
+        };
+        verified.check_records(&history, &records.whole);
+        let damaged = BTreeSet::from_iter(records.damaged.iter().map(|(key, _)| key));
+        let seen = self.objects.seal().map(|seal| seal.records_seen());
+        verified.check_missing(&history, seen.unwrap_or_default(), |addr| {
+            records.whole.contains_key(addr) || damaged.contains(&record_key(addr))
+        });
+        verified.check_policies(&history, &policies);
+        self.add_damaged(&mut verified, records.damaged).await?;
+        self.add_damaged(&mut verified, policies.damaged).await?;
+        match self.outputs().await {
+            Err(error) if error.is_damage() => {
+                verified.add(OUTPUTS.to_owned(), Problem::Damaged, error.to_string());
+            }
+            read => drop(read?),
+        }
+        for finding in &mut verified.findings {
+            let all = if finding.key.starts_with(POLICIES) {
+                &history.policies
+            } else {
+                &history.records
+            };
+            let last = finding.addr.as_ref().and_then(|addr| all.get(addr));
+            finding.logged = last.map_or(0, |last| last.revision);
+        }
+        Ok(verified)
+    }
+
+    async fn add_damaged(
+        &self,
+        verified: &mut Verified,
+        damaged: Vec<(String, Error)>,
+    ) -> Result<(), Error> {
+        for (key, error) in damaged {
+            let problem = match error {
+                Error::Outdated { .. } => Problem::RolledBack,
+                _ if key != POLICIES && self.stored_version(&key).await?.is_none() => {
+                    Problem::Removed
+                }
+                _ => Problem::Damaged,
+            };
+            verified.add(key, problem, error.to_string());
+        }
+        Ok(())
+    }
+}
