@@ -14,6 +14,7 @@ mod null;
 mod random;
 mod secure;
 mod serve;
+mod terraform;
 mod time;
 mod tls;
 
@@ -22,8 +23,8 @@ use kit::Plugin;
 pub use serve::serve;
 
 /// The names of the bundled plugins, sorted.
-pub fn names() -> [&'static str; 5] {
-    ["local", "null", "random", "time", "tls"]
+pub fn names() -> [&'static str; 6] {
+    ["local", "null", "random", "terraform", "time", "tls"]
 }
 
 /// The version of the released plugin whose answers the bundled one gives.
@@ -32,6 +33,7 @@ pub fn version(name: &str) -> Option<&'static str> {
         "local" => Some(local::VERSION),
         "null" => Some(null::VERSION),
         "random" => Some(random::VERSION),
+        "terraform" => Some(terraform::VERSION),
         "time" => Some(time::VERSION),
         "tls" => Some(tls::VERSION),
         _ => None,
@@ -44,6 +46,7 @@ pub fn plugin(name: &str, environment: &Environment) -> Option<Plugin> {
         "local" => Some(local::plugin(environment.path())),
         "null" => Some(null::plugin()),
         "random" => Some(random::plugin()),
+        "terraform" => Some(terraform::plugin()),
         "time" => Some(time::plugin()),
         "tls" => Some(tls::plugin()),
         _ => None,

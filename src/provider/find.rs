@@ -366,7 +366,10 @@ fn unpacked(source: &Source, origin: Origin, version: &Version, folder: &Path) -
 pub fn bundled(source: &Source, wanted: &Constraint, options: &Options) -> Result<Located, String> {
     let mut plugins = options.bundled.iter();
     let plugin = plugins.find(|plugin| plugin.name == source.kind);
-    let public = source.hosts().contains(&DEFAULT_HOST) && source.namespace == "hashicorp";
+    let public = match source.kind.as_str() {
+        "terraform" => source.host == "terraform.io" && source.namespace == "builtin",
+        _ => source.hosts().contains(&DEFAULT_HOST) && source.namespace == "hashicorp",
+    };
     let plugin = plugin
         .filter(|_| public)
         .ok_or("bundled: not among the plugins that pravo brings along")?;

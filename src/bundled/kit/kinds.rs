@@ -80,6 +80,19 @@ pub trait Resource: Send + Sync {
         .into())
     }
 
+    /// Converts the record of another type into an object of this one. Returns `None` for a type
+    /// that it does not take over.
+    ///
+    /// # Errors
+    /// Why the record cannot be read.
+    fn convert(
+        &self,
+        _kind: &str,
+        _recorded: &serde_json::Value,
+    ) -> Result<Option<Object>, Faults> {
+        Ok(None)
+    }
+
     /// Brings a recorded object of an older version to the current one; nothing when that
     /// version is not known.
     ///

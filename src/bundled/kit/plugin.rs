@@ -328,6 +328,19 @@ impl Plugin {
         }
     }
 
+    /// Converts the record of the type `from` into an object of the type `name`.
+    ///
+    /// # Errors
+    /// That the type does not take over the other one.
+    pub fn convert(&self, name: &str, from: &str, json: &[u8]) -> Result<Data, Faults> {
+        let kind = self.resources.get(name).ok_or_else(|| unknown_type(name))?;
+        let recorded = serde_json::from_slice(json)
+            .map_err(|error| Fault::error("The recorded state is not JSON", error.to_string()))?;
+        let object = kind.behaviour.convert(from, &recorded)?;
+        let refusal = || Fault::error(format!("A {from} cannot become a {name}"), "");
+        Ok(kind.shape.complete(&object.ok_or_else(refusal)?).into())
+    }
+
     /// Reads a data source.
     ///
     /// # Errors

@@ -211,20 +211,26 @@ pub(super) fn import(
     }
 }
 
-/// `MoveResourceState`: refused, as in the released plugins.
+/// `MoveResourceState`.
 pub(super) fn move_state(
-    request: &wire::move_resource_state::Request,
+    plugin: &Plugin,
+    request: wire::move_resource_state::Request,
 ) -> wire::move_resource_state::Response {
-    let fault = Fault::error(
-        format!(
-            "A {} cannot become a {}",
-            request.source_type_name, request.target_type_name
-        ),
-        "No type of this plugin takes over objects of another type.",
-    );
-    wire::move_resource_state::Response {
-        diagnostics: diagnostics(fault.into()),
-        ..Default::default()
+    let name = &request.target_type_name;
+    let json = request.source_state.map(|raw| raw.json).unwrap_or_default();
+    let converted = known(plugin.resource_shape(name), name).and_then(|shape| {
+        let object = plugin.convert(name, &request.source_type_name, &json)?;
+        sent(&object, &shape.object)
+    });
+    match converted {
+        Ok(state) => wire::move_resource_state::Response {
+            target_state: Some(state),
+            ..Default::default()
+        },
+        Err(faults) => wire::move_resource_state::Response {
+            diagnostics: diagnostics(faults),
+            ..Default::default()
+        },
     }
 }
 

@@ -165,7 +165,7 @@ impl provider_server::Provider for Provider {
         &self,
         request: Request<wire::move_resource_state::Request>,
     ) -> Answer<wire::move_resource_state::Response> {
-        answer(calls::move_state(request.get_ref()))
+        self.apart(request, calls::move_state).await
     }
 
     async fn validate_data_source_config(

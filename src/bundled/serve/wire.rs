@@ -6,8 +6,8 @@ use pravo_proto::tfplugin6::{self as wire, DynamicValue, diagnostic};
 use pravo_proto::{diagnostic::path_to_wire, tfplugin5, value};
 use pravo_state::{Data, ProviderSchema, Type};
 
-/// What every bundled plugin can do besides the basic calls. None of them takes over objects of
-/// other types; that they answer the call lets a host tell why.
+/// What every bundled plugin can do besides the basic calls. Most take over no objects of other
+/// types; that they answer the call lets a host tell why.
 pub(super) const CAPABILITIES: Capabilities = Capabilities {
     plan_destroy: true,
     schema_optional: true,

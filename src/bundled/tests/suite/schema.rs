@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 
 #[test]
 fn schemas_are_those_of_the_released_plugins() {
-    for name in names() {
+    // The built-in provider of OpenTofu is not released as a plugin.
+    for name in names().into_iter().filter(|name| *name != "terraform") {
         let plugin = plugin(name, &Environment::default()).unwrap();
         let schema = plugin.schema();
         let mut all = Map::new();

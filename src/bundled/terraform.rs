@@ -1,0 +1,84 @@
+//! TERRAFORM: `terraform_data`, which OpenTofu and Terraform have built in.
+
+use crate::kit::{Draft, Fault, Faults, Field, Object, Plugin, Presence, Resource, Shape};
+use crate::secure;
+use pravo_state::{Data, Type, json};
+use serde_json::Value;
+
+/// The built-in provider has no releases of its own.
+pub(crate) const VERSION: &str = "1.0.0";
+
+/// The plugin.
+pub(crate) fn plugin() -> Plugin {
+    Plugin::new("terraform", VERSION).resource("terraform_data", shape(), TerraformData)
+}
+
+struct TerraformData;
+
+fn shape() -> Shape {
+    let any = |name, presence| Field::of_type(name, Type::Dynamic, presence);
+    Shape::new(
+        "A resource that only keeps a value in the state.",
+        vec![
+            any("input", Presence::Optional).about("Any value to keep."),
+            any("output", Presence::Computed).about("The input, once it is applied."),
+            any("triggers_replace", Presence::Optional)
+                .replace()
+                .about("Any value; a change of it replaces the resource."),
+            Field::text("id", Presence::Computed)
+                .keep()
+                .about("A random UUID."),
+        ],
+    )
+}
+
+fn with_output(planned: Object) -> Object {
+    let input = planned.get("input").clone();
+    planned.with("output", input)
+}
+
+impl Resource for TerraformData {
+    fn is_quick(&self) -> bool {
+        true
+    }
+
+    fn plan(&self, draft: &mut Draft<'_>) -> Result<(), Faults> {
+        let before = |name| draft.prior.map_or(&Data::Null, |prior| prior.get(name));
+        if draft.planned.get("input") == before("input") {
+            draft.planned.set("output", before("output").clone());
+        }
+        Ok(())
+    }
+
+    fn create(&self, planned: Object) -> Result<Object, Faults> {
+        let mut bytes = [0; 16];
+        bytes.copy_from_slice(&secure::bytes(16)?);
+        let id = uuid::Uuid::from_bytes(bytes).to_string();
+        Ok(with_output(planned).with("id", id))
+    }
+
+    fn update(&self, _prior: &Object, planned: Object) -> Result<Object, Faults> {
+        Ok(with_output(planned))
+    }
+
+    fn import(&self, id: &str) -> Result<Object, Faults> {
+        Ok(Object::default().with("id", id))
+    }
+
+    fn convert(&self, kind: &str, recorded: &Value) -> Result<Option<Object>, Faults> {
+        if kind != "null_resource" {
+            return Ok(None);
+        }
+        let unfit = |error: json::Error| {
+            Fault::error("The recorded null_resource is damaged", error.to_string())
+        };
+        let mut triggers = json::from_plain(&recorded["triggers"]).map_err(unfit)?;
+        if !triggers.is_null() {
+            let kind = json::infer_type(&triggers).map_err(unfit)?;
+            triggers = Data::Dynamic(kind.into(), triggers.into());
+        }
+        let id = json::from_plain(&recorded["id"]).map_err(unfit)?;
+        let object = Object::default().with("id", id);
+        Ok(Some(object.with("triggers_replace", triggers)))
+    }
+}
