@@ -1,98 +1,90 @@
 //! Builds the client of the SDK from the settings and the configuration of AWS, and meters it.
 
 mod connections;
+mod credentials;
+mod encryption;
+mod profiles;
+
+pub(crate) use credentials::{NO_CREDENTIALS, Secrets};
 
 use crate::lock;
-use aws_config::environment::EnvironmentVariableRegionProvider;
-use aws_config::meta::region::RegionProviderChain;
-use aws_config::profile::{ProfileFileCredentialsProvider, ProfileFileRegionProvider};
-use aws_config::provider_config::ProviderConfig;
+use aws_config::SdkConfig;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::interceptors::{
     BeforeDeserializationInterceptorContextRef, BeforeTransmitInterceptorContextRef,
 };
 use aws_sdk_s3::config::retry::RetryConfig;
 use aws_sdk_s3::config::{
-    BehaviorVersion, Builder, ConfigBag, Credentials, Intercept, Region,
-    RequestChecksumCalculation, ResponseChecksumValidation, RuntimeComponents,
+    BehaviorVersion, Builder, ConfigBag, Intercept, RequestChecksumCalculation,
+    ResponseChecksumValidation, RuntimeComponents,
 };
 use aws_sdk_s3::error::BoxError;
 use aws_sdk_s3::primitives::{DateTime, DateTimeFormat};
+use aws_types::service_config::ServiceConfigKey;
 use connections::Connections;
+use encryption::EncryptionHeaders;
 use pravo_state::{BucketLocation, Time};
+use profiles::Profiles;
 use std::sync::{Arc, Mutex};
 
-/// Makes a client. Returns its endpoint too, which may come from the environment.
+/// Makes a client, or says what is wrong with the configuration of AWS. Returns its endpoint too,
+/// which may come from the environment.
 pub(crate) async fn connect(
     location: &BucketLocation,
     has_proxy: bool,
     meter: &Meter,
-) -> (Client, Option<String>) {
-    let region = region(location).await;
+    secrets: &Secrets,
+) -> (Result<Client, String>, Option<String>) {
+    let profiles = Profiles::load(location.profile.clone()).await;
+    let connections = match profiles.ca_bundle() {
+        Some(bundle) => match Connections::trusting(&bundle) {
+            Ok(connections) => connections,
+            Err(problem) => return (Err(problem), location.endpoint.clone()),
+        },
+        None => Connections::default(),
+    };
     let mut loader = aws_config::defaults(BehaviorVersion::latest())
-        .region(region.clone())
-        .http_client(Connections::default());
+        .region(profiles.region(location.region.clone()))
+        .profile_files(profiles.files.clone())
+        .http_client(connections);
     if let Some(profile) = &location.profile {
-        // The default chain would prefer keys in the environment to the profile.
-        let credentials = ProfileFileCredentialsProvider::builder()
-            .configure(&ProviderConfig::default().with_region(Some(region)))
-            .profile_name(profile);
-        loader = loader
-            .profile_name(profile)
-            .credentials_provider(credentials.build());
-    }
-    if let Some(keys) = &location.keys {
-        loader = loader.credentials_provider(Credentials::new(
-            &keys.access,
-            &keys.secret,
-            None,
-            None,
-            "settings",
-        ));
-    }
-    if let Some(endpoint) = &location.endpoint {
-        loader = loader.endpoint_url(endpoint);
+        loader = loader.profile_name(profile);
     }
     let shared = loader.load().await;
+    let endpoint = location.endpoint.clone();
+    let endpoint = endpoint.or_else(|| configured_endpoint(&shared, "S3"));
     let mut config = Builder::from(&shared)
+        .credentials_provider(credentials::provider(location, &shared, &profiles, secrets).await)
         .force_path_style(location.path_style)
         // A repeat by the SDK would report a write whose answer was lost as a lost race.
         .retry_config(RetryConfig::disabled())
         .interceptor(meter.clone());
-    if shared.endpoint_url().is_some() {
+    if let Some(encryption) = &location.encryption {
+        config = config.interceptor(EncryptionHeaders(encryption.clone()));
+    }
+    if let Some(endpoint) = &endpoint {
         // Many other stores refuse the newer checksums of AWS. The signature covers the body.
         config = config
+            .endpoint_url(endpoint)
             .request_checksum_calculation(RequestChecksumCalculation::WhenRequired)
             .response_checksum_validation(ResponseChecksumValidation::WhenRequired);
+        if !has_proxy && endpoint.starts_with("http://") {
+            config = config.http_client(Connections::without_tls());
+        }
     }
-    // The endpoint of the settings wins over those of the environment, which may have TLS.
-    if !has_proxy
-        && location
-            .endpoint
-            .as_ref()
-            .is_some_and(|url| url.starts_with("http://"))
-    {
-        config = config.http_client(Connections::without_tls());
-    }
-    (
-        Client::from_conf(config.build()),
-        shared.endpoint_url().map(str::to_owned),
-    )
+    (Ok(Client::from_conf(config.build())), endpoint)
 }
 
-/// Finds the region. The metadata service of EC2 is left out: elsewhere it costs seconds.
-async fn region(location: &BucketLocation) -> Region {
-    let mut profile = ProfileFileRegionProvider::builder();
-    if let Some(name) = &location.profile {
-        profile = profile.profile_name(name);
-    }
-    let chain = RegionProviderChain::first_try(location.region.clone().map(Region::new))
-        .or_else(EnvironmentVariableRegionProvider::new())
-        .or_else(profile.build());
-    chain
-        .region()
-        .await
-        .unwrap_or(Region::from_static("us-east-1"))
+/// Returns the endpoint that the environment or the profile gives a service, or all services.
+fn configured_endpoint(shared: &SdkConfig, service: &str) -> Option<String> {
+    let key = ServiceConfigKey::builder()
+        .service_id(service)
+        .env("AWS_ENDPOINT_URL")
+        .profile("endpoint_url");
+    let own = shared.service_config().zip(key.build().ok());
+    let own = own.and_then(|(config, key)| config.load_config(key));
+    own.or_else(|| shared.endpoint_url().map(str::to_owned))
+        .filter(|endpoint| !endpoint.is_empty())
 }
 
 /// The requests to a bucket, and the bytes of their bodies.

@@ -2,7 +2,7 @@
 
 mod failure;
 
-use crate::client::{Meter, connect};
+use crate::client::{Meter, Secrets, connect};
 use crate::{Options, lock};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::error::ProvideErrorMetadata;
@@ -94,7 +94,9 @@ pub(crate) struct Requests {
     pub(crate) meter: Meter,
     location: BucketLocation,
     endpoint: Option<String>,
-    client: Mutex<Client>,
+    /// The client, or what is wrong with the configuration of AWS.
+    client: Mutex<Result<Client, String>>,
+    secrets: Secrets,
     outside: Arc<dyn Outside>,
     attempts: u32,
     has_proxy: bool,
@@ -103,14 +105,15 @@ pub(crate) struct Requests {
 
 impl Requests {
     pub(crate) async fn new(location: BucketLocation, options: &Options) -> Self {
-        let meter = Meter::default();
-        let (client, endpoint) = connect(&location, options.has_proxy, &meter).await;
+        let (meter, secrets) = (Meter::default(), Secrets::default());
+        let (client, endpoint) = connect(&location, options.has_proxy, &meter, &secrets).await;
         Self {
             place: location.to_string(),
             meter,
             location,
             endpoint,
             client: Mutex::new(client),
+            secrets,
             outside: Arc::clone(&options.outside),
             attempts: options.attempts.unwrap_or(ATTEMPTS),
             has_proxy: options.has_proxy,
@@ -260,6 +263,7 @@ impl Requests {
         let (mut attempt, mut renewals) = (1, 0);
         loop {
             let client = lock(&self.client).clone();
+            let client = client.map_err(|problem| self.failed(verb, key, problem))?;
             let Failure { cause, text } = match Box::pin(send(client, attempt)).await {
                 Ok(answer) => {
                     self.has_given_up.store(false, Ordering::Relaxed);
@@ -267,6 +271,7 @@ impl Requests {
                 }
                 Err(failure) => failure,
             };
+            let text = self.secrets.mask(text);
             tracing::debug!(verb, key, attempt, text, "a request failed");
             if !self.tries_again(cause, attempt, renewals) {
                 self.has_given_up
@@ -275,8 +280,13 @@ impl Requests {
             }
             if cause == Cause::Expired {
                 // Another program may have written new credentials meanwhile.
-                let (client, _) =
-                    Box::pin(connect(&self.location, self.has_proxy, &self.meter)).await;
+                let (client, _) = Box::pin(connect(
+                    &self.location,
+                    self.has_proxy,
+                    &self.meter,
+                    &self.secrets,
+                ))
+                .await;
                 *lock(&self.client) = client;
                 renewals += 1;
             }

@@ -2,7 +2,7 @@
 
 mod location;
 
-pub use location::{BucketLocation, StateLocation, StaticKeys};
+pub use location::{AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys};
 
 use crate::json::{Fields, Writer};
 use crate::{Outside, Time, holder};

@@ -12,6 +12,9 @@ use aws_smithy_runtime_api::client::http::{
     HttpClient, HttpConnectorSettings, SharedHttpConnector,
 };
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
+use rustls::RootCertStore;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use std::collections::HashMap;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -24,6 +27,35 @@ pub(super) struct Connections {
 }
 
 impl Connections {
+    /// Connections that also trust the certificates in a PEM file.
+    pub(super) fn trusting(bundle: &str) -> Result<Self, String> {
+        let wrong = |problem: &dyn std::fmt::Display| {
+            format!("the CA bundle {bundle} (AWS_CA_BUNDLE, or ca_bundle in the profile) {problem}")
+        };
+        let bytes = std::fs::read(bundle);
+        let bytes = bytes.map_err(|error| wrong(&format!("can't be read: {error}")))?;
+        let text = String::from_utf8_lossy(&bytes);
+        // The SDK panics on a certificate that it can't use.
+        let is_usable = |pem: &&str| {
+            let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+            let is_root = |der| RootCertStore::empty().add(der).is_ok();
+            all.is_ok_and(|all| !all.is_empty() && all.into_iter().all(is_root))
+        };
+        let pems = text.trim_start_matches('\u{feff}');
+        let pems = pems.split_inclusive("-----END CERTIFICATE-----");
+        let usable: Vec<&str> = pems.filter(is_usable).collect();
+        if usable.is_empty() {
+            return Err(wrong(&"holds no certificate in PEM format"));
+        }
+        let trusted = usable.into_iter();
+        let trusted = trusted.fold(TrustStore::default(), TrustStore::with_pem_certificate);
+        let tls = TlsContext::builder().with_trust_store(trusted).build();
+        Ok(Self {
+            tls: tls.map_err(|error| wrong(&format!("can't be used: {error}")))?,
+            ..Self::default()
+        })
+    }
+
     /// Connections that trust no certificate, and so load none.
     pub(super) fn without_tls() -> Self {
         let tls = TlsContext::builder().with_trust_store(TrustStore::empty());

@@ -1,5 +1,6 @@
 //! Sorts the failures of requests into those worth a repeat and others, and words them.
 
+use crate::client::NO_CREDENTIALS;
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
 use std::error::Error;
 
@@ -27,14 +28,19 @@ impl Failure {
     }
 
     pub(super) fn unreachable(error: &dyn Error) -> Self {
+        let mut text = causes(error).last().unwrap_or_default();
+        if text.contains("UnknownIssuer") {
+            text.push_str("; if a private CA signed it, name its certificate in AWS_CA_BUNDLE");
+        }
         Self {
             cause: Cause::Passing,
-            text: causes(error).last().unwrap_or_default(),
+            text,
         }
     }
 
-    /// Words an answer by its code. The store's own message is left out, as it may quote a token.
-    fn answered(status: u16, code: &str, region: Option<&str>) -> Self {
+    /// Describes an answer: its code, the store's own message, and what to do.
+    fn answered(status: u16, code: &str, message: &str, region: Option<&str>) -> Self {
+        let is_about_kms = code.starts_with("KMS.") || message.contains("kms:");
         let (cause, advice) = match (status, code) {
             (_, "ExpiredToken" | "TokenRefreshRequired") => (
                 Cause::Expired,
@@ -51,9 +57,20 @@ impl Failure {
                     "the bucket is in {region}; set region in the settings of the state"
                 ));
             }
+            (_, "KMS.ThrottlingException") => (Cause::Passing, "; try again later"),
+            (400..500, _) if is_about_kms => (
+                Cause::Lasting,
+                "; pravo needs kms:Decrypt and kms:GenerateDataKey on an enabled key",
+            ),
+            (403, _) if message.contains("s3:PutObject") && message.contains("explicit deny") => (
+                Cause::Lasting,
+                "; if the bucket demands encryption, set encrypt or kms_key_id in the settings of \
+                 the state",
+            ),
             (401 | 403, _) => (
                 Cause::Lasting,
-                "; pravo needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject",
+                "; pravo needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject, and \
+                 encrypt or kms_key_id in its settings if the bucket demands encryption",
             ),
             (501, _) => (
                 Cause::Lasting,
@@ -65,9 +82,13 @@ impl Failure {
             _ => (Cause::Lasting, "; check endpoint and path_style"),
         };
         let answer = format!("{status} {code}");
+        let said = match message.trim() {
+            "" => String::new(),
+            message => format!(" ({})", message.replace(char::is_control, " ")),
+        };
         Self {
             cause,
-            text: format!("the store answered {}{advice}", answer.trim_end()),
+            text: format!("the store answered {}{said}{advice}", answer.trim_end()),
         }
     }
 }
@@ -84,17 +105,13 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E>> for Failure {
             return Self::answered(
                 answer.status().as_u16(),
                 error.code().unwrap_or_default(),
+                error.message().unwrap_or_default(),
                 region,
             );
         }
         let mut failure = Self::unreachable(&error);
-        if causes(&error).any(|cause| cause.contains("credential")) {
-            let why = failure.text.lines().next().unwrap_or_default();
-            let why = why.split_once(". ").map_or(why, |(sentence, _)| sentence);
-            failure.text = format!(
-                "no credentials ({why}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
-                 a profile"
-            );
+        if let Some(text) = causes(&error).find(|cause| cause.starts_with(NO_CREDENTIALS)) {
+            failure.text = text;
         }
         failure
     }

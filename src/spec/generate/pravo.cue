@@ -30,6 +30,15 @@ package pravo
 	profile?:    string
 	access_key?: string
 	secret_key?: string
+	encrypt?:    bool
+	kms_key_id?: string
+	assume_role?: {
+		role_arn!:     string
+		session_name?: string
+		external_id?:  string
+		duration?:     #Duration
+		policy?:       string
+	}
 }
 
 // A value that the state publishes.

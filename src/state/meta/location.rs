@@ -28,9 +28,39 @@ pub struct BucketLocation {
     pub path_style: bool,
     /// A profile of the configuration of AWS.
     pub profile: Option<String>,
+    /// How the store is asked to encrypt what is written.
+    #[serde(default)]
+    pub encryption: Option<Encryption>,
+    /// A role to assume with the other credentials.
+    #[serde(default)]
+    pub assume_role: Option<AssumeRole>,
     /// Keys from the specification. They are never serialised.
     #[serde(skip)]
     pub keys: Option<StaticKeys>,
+}
+
+/// Encryption by the store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Encryption {
+    /// With a key that the store manages.
+    Managed,
+    /// With this key of AWS KMS.
+    Kms(String),
+}
+
+/// A role of AWS, and the session to ask for.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AssumeRole {
+    /// The ARN of the role.
+    pub role_arn: String,
+    /// The name of the session in the logs of AWS.
+    pub session_name: Option<String>,
+    /// The external ID that the role asks for.
+    pub external_id: Option<String>,
+    /// How long one session lasts, in seconds.
+    pub duration: Option<u64>,
+    /// An IAM policy that restricts the session.
+    pub policy: Option<String>,
 }
 
 /// An access key and its secret.

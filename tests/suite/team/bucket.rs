@@ -1,5 +1,7 @@
 //! A state in a bucket: settings, credentials, and the ways in which stores differ.
 
+mod aws;
+
 use super::{APPLY, MINIO, Site, assert_unlocked, keep_at, served};
 use crate::estate::Estate;
 use crate::plans::{edit, fresh};
@@ -169,6 +171,16 @@ fn wrong_settings_are_named_and_init_asks_no_server() {
         ("path: \"x\"", "has no field \"path\""),
         ("access_key: \"x\"", "want both"),
         ("region: 1", "want a text"),
+        ("encrypt: \"yes\"", "want true or false"),
+        ("encrypt: false, kms_key_id: \"k\"", "contradicts"),
+        ("assume_role: \"arn\"", "want {role_arn"),
+        ("assume_role: {}", "needs a role_arn"),
+        ("assume_role: arn: \"a\"", "has no field \"arn\""),
+        ("assume_role: role_arn: string", "not concrete"),
+        (
+            "assume_role: {role_arn: \"a\", duration: \"1s\"}",
+            "want a duration",
+        ),
     ] {
         keep_at(&estate, &server.endpoint(), more);
         has(&estate.ends(6, "plan"), problem);

@@ -1,15 +1,17 @@
 //! Reads a field `state`, of `$settings` or of remote outputs.
 
 use super::{may_be_struct, may_be_text, setting};
+use crate::settings::parse_duration;
 use crate::view::{Shape, View};
 use crate::{Settings, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
+use pravo_state::meta::{AssumeRole, Encryption};
 use pravo_state::{BucketLocation, StateLocation, StaticKeys};
 
 const EITHER: &str = "want {path: FOLDER} or {bucket: NAME}";
 
-const OF_BUCKET: [&str; 8] = [
+const OF_BUCKET: [&str; 11] = [
     "bucket",
     "prefix",
     "region",
@@ -18,6 +20,17 @@ const OF_BUCKET: [&str; 8] = [
     "profile",
     "access_key",
     "secret_key",
+    "encrypt",
+    "kms_key_id",
+    "assume_role",
+];
+
+const OF_ROLE: [&str; 5] = [
+    "role_arn",
+    "session_name",
+    "external_id",
+    "duration",
+    "policy",
 ];
 
 /// Finds the fields that the backend does not have, and wrong values. No value is quoted.
@@ -50,10 +63,24 @@ pub(crate) fn wrong_parts(view: &mut View, state: VId, name: &str) -> Vec<(VId, 
             false => format!("{name} has no field {field:?}; {EITHER}"),
         })
     };
-    view.children(state)
-        .into_iter()
+    let parts = view.children(state).into_iter();
+    let mut wrong: Vec<_> = parts
         .filter_map(|part| Some((part, problem(part)?)))
-        .collect()
+        .collect();
+    let role = view.named(inner, "assume_role");
+    for part in role.map(|role| view.children(role)).unwrap_or_default() {
+        let field = view.label(view.ev.label(part));
+        if !OF_ROLE.contains(&&*field) {
+            let known = OF_ROLE.join(", ");
+            wrong.push((
+                part,
+                format!("{name}.assume_role has no field {field:?}; it has {known}"),
+            ));
+        } else if let Some(want) = wanted(view, &field, part) {
+            wrong.push((part, format!("{name}.assume_role.{field}: want {want}")));
+        }
+    }
+    wrong
 }
 
 /// Describes what a field takes, if its value is something else.
@@ -83,7 +110,16 @@ fn wanted(view: &View, field: &str, v: VId) -> Option<&'static str> {
             text(is_endpoint),
             "a URL without a password, such as \"https://s3.example.com\"",
         ),
-        "path_style" => (
+        "assume_role" => (may_be_struct(view, v), "{role_arn: ARN}"),
+        "kms_key_id" => (
+            text(|id| !id.is_empty() && id.chars().all(|c| c.is_ascii_graphic())),
+            "the ID, ARN or alias of a key",
+        ),
+        "duration" => (
+            text(|text| parse_duration(text).is_some_and(|time| (900..=43_200).contains(&time))),
+            "a duration from \"15m\" to \"12h\"",
+        ),
+        "path_style" | "encrypt" => (
             matches!(
                 view.shape(v),
                 Shape::Bool(_) | Shape::Open | Shape::Error(_)
@@ -123,6 +159,14 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
         ))
     };
     let path_style = setting(view, top, &["state", "path_style"])? == Some(Shape::Bool(true));
+    let encrypt = setting(view, top, &["state", "encrypt"])?;
+    let assume_role = assume_role(view, top)?;
+    if assume_role
+        .as_ref()
+        .is_some_and(|role| role.role_arn.is_empty())
+    {
+        return wrong("assume_role needs a role_arn");
+    }
     let mut text = |field| -> Result<_, SpecErrors> {
         Ok(match setting(view, top, &["state", field])? {
             Some(Shape::String(text)) => Some(text),
@@ -142,6 +186,14 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
         (None, None) => None,
         _ => return wrong("want both access_key and secret_key, or neither"),
     };
+    let encryption = match (encrypt, text("kms_key_id")?) {
+        (Some(Shape::Bool(false)), Some(_)) => {
+            return wrong("kms_key_id contradicts encrypt: false; remove one of them");
+        }
+        (_, Some(key)) => Some(Encryption::Kms(key)),
+        (Some(Shape::Bool(true)), None) => Some(Encryption::Managed),
+        (_, None) => None,
+    };
     let prefix = match text("prefix")?.unwrap_or_default().trim_matches('/') {
         "" => String::new(),
         prefix => format!("{prefix}/"),
@@ -154,6 +206,30 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
         endpoint,
         path_style,
         profile,
+        encryption,
+        assume_role,
         keys,
     })))
+}
+
+/// Reads `state.assume_role` of the struct at a path. A missing ARN is read as an empty one.
+fn assume_role(view: &mut View, top: &[Label]) -> Result<Option<AssumeRole>, SpecErrors> {
+    if setting(view, top, &["state", "assume_role"])?.is_none() {
+        return Ok(None);
+    }
+    let mut text = |field| -> Result<_, SpecErrors> {
+        Ok(
+            match setting(view, top, &["state", "assume_role", field])? {
+                Some(Shape::String(text)) => Some(text),
+                _ => None,
+            },
+        )
+    };
+    Ok(Some(AssumeRole {
+        role_arn: text("role_arn")?.unwrap_or_default(),
+        session_name: text("session_name")?,
+        external_id: text("external_id")?,
+        duration: text("duration")?.and_then(|text| parse_duration(&text)),
+        policy: text("policy")?,
+    }))
 }

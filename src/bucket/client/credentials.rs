@@ -1,0 +1,186 @@
+//! Chooses the source of credentials, and explains why it has none.
+
+use super::configured_endpoint;
+use super::profiles::Profiles;
+use crate::lock;
+use aws_config::SdkConfig;
+use aws_config::profile::ProfileFileCredentialsProvider;
+use aws_config::provider_config::ProviderConfig;
+use aws_config::sts::AssumeRoleProvider;
+use aws_credential_types::Credentials;
+use aws_credential_types::provider::error::CredentialsError;
+use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
+use pravo_state::BucketLocation;
+use pravo_state::meta::AssumeRole;
+use std::collections::BTreeSet;
+use std::error::Error;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// How every message about missing credentials begins.
+pub(crate) const NO_CREDENTIALS: &str = "no credentials (";
+
+const GENERAL_ADVICE: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile";
+
+/// The secret keys and tokens that were used, to keep them out of messages.
+#[derive(Clone, Default)]
+pub(crate) struct Secrets(Arc<Mutex<BTreeSet<String>>>);
+
+impl Secrets {
+    fn add(&self, credentials: &Credentials) {
+        let secrets = [
+            Some(credentials.secret_access_key()),
+            credentials.session_token(),
+        ];
+        // A very short one would match parts of ordinary words.
+        let secrets = secrets.into_iter().flatten().filter(|text| text.len() > 5);
+        lock(&self.0).extend(secrets.map(str::to_owned));
+    }
+
+    pub(crate) fn mask(&self, text: String) -> String {
+        let hide = |text: String, secret: &String| text.replace(secret, "(sensitive)");
+        lock(&self.0).iter().rev().fold(text, hide)
+    }
+}
+
+impl std::fmt::Debug for Secrets {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Secrets(sensitive)")
+    }
+}
+
+/// Returns the source of credentials for a bucket.
+pub(super) async fn provider(
+    location: &BucketLocation,
+    shared: &SdkConfig,
+    profiles: &Profiles,
+    secrets: &Secrets,
+) -> SharedCredentialsProvider {
+    let explained = |source, problem, advice| {
+        SharedCredentialsProvider::new(Explained {
+            source,
+            problem,
+            advice,
+            last_reason: Mutex::default(),
+            secrets: secrets.clone(),
+        })
+    };
+    let own = own_source(location, shared, profiles);
+    let own = explained(own, profiles.problem.clone(), GENERAL_ADVICE.to_owned());
+    let Some(role) = &location.assume_role else {
+        return own;
+    };
+    let assumed = assume(role, location, shared, own).await;
+    let advice = format!("check that {} may be assumed", role.role_arn);
+    explained(SharedCredentialsProvider::new(assumed), None, advice)
+}
+
+/// The keys of the settings, else their profile, else the SDK's default chain.
+fn own_source(
+    location: &BucketLocation,
+    shared: &SdkConfig,
+    profiles: &Profiles,
+) -> SharedCredentialsProvider {
+    if let Some(keys) = &location.keys {
+        let keys = Credentials::new(&keys.access, &keys.secret, None, None, "settings");
+        return SharedCredentialsProvider::new(keys);
+    }
+    // The default chain would prefer keys in the environment to a profile of the settings.
+    if let (None, Some(chain)) = (&location.profile, shared.credentials_provider()) {
+        return chain;
+    }
+    let mut config = ProviderConfig::default().with_region(shared.region().cloned());
+    if let Some(connections) = shared.http_client() {
+        config = config.with_http_client(connections);
+    }
+    let mut profile = ProfileFileCredentialsProvider::builder()
+        .configure(&config)
+        .profile_files(profiles.files.clone());
+    if let Some(name) = &location.profile {
+        profile = profile.profile_name(name);
+    }
+    SharedCredentialsProvider::new(profile.build())
+}
+
+async fn assume(
+    role: &AssumeRole,
+    location: &BucketLocation,
+    shared: &SdkConfig,
+    own: SharedCredentialsProvider,
+) -> AssumeRoleProvider {
+    let mut config = shared.to_builder();
+    // A store other than AWS has its own token service, and AWS does not know its keys.
+    let store = location.endpoint.clone();
+    let store = store.or_else(|| configured_endpoint(shared, "S3"));
+    let store = store.filter(|endpoint| !endpoint.contains(".amazonaws."));
+    config.set_endpoint_url(configured_endpoint(shared, "STS").or(store));
+    let mut builder = AssumeRoleProvider::builder(&role.role_arn)
+        .configure(&config.build())
+        .session_name(role.session_name.as_deref().unwrap_or("pravo"));
+    if let Some(id) = &role.external_id {
+        builder = builder.external_id(id);
+    }
+    if let Some(seconds) = role.duration {
+        builder = builder.session_length(Duration::from_secs(seconds));
+    }
+    if let Some(policy) = &role.policy {
+        builder = builder.policy(policy);
+    }
+    builder.build_from_provider(own).await
+}
+
+/// A source of credentials whose errors are one whole message, the same at every attempt.
+#[derive(Debug)]
+struct Explained {
+    source: SharedCredentialsProvider,
+    /// What is known to be wrong with the files of profiles.
+    problem: Option<String>,
+    advice: String,
+    last_reason: Mutex<String>,
+    secrets: Secrets,
+}
+
+impl Explained {
+    fn explain(&self, error: &CredentialsError) -> String {
+        let causes = std::iter::successors(Some(error as &dyn Error), |&error| error.source());
+        let causes: Vec<String> = causes.map(ToString::to_string).collect();
+        // The credentials with which a role is assumed may be missing.
+        if let Some(whole) = causes.iter().find(|text| text.starts_with(NO_CREDENTIALS)) {
+            return whole.clone();
+        }
+        if let Some(problem) = &self.problem {
+            return format!("{NO_CREDENTIALS}{}); correct that", one_line(problem));
+        }
+        let mut reason = lock(&self.last_reason);
+        let innermost = causes.last().map_or("", String::as_str);
+        // The SDK gives the reason why a profile can't be used only once.
+        if !innermost.contains("already taken") {
+            let is_chain = matches!(error, CredentialsError::CredentialsNotLoaded(_));
+            let short = innermost.split(['\n', '.']).next().filter(|_| is_chain);
+            *reason = one_line(short.unwrap_or(innermost));
+        }
+        format!("{NO_CREDENTIALS}{reason}); {}", self.advice)
+    }
+}
+
+impl ProvideCredentials for Explained {
+    fn provide_credentials<'a>(&'a self) -> future::ProvideCredentials<'a>
+    where
+        Self: 'a,
+    {
+        future::ProvideCredentials::new(async {
+            let found = self.source.provide_credentials().await;
+            found
+                .inspect(|credentials| self.secrets.add(credentials))
+                .map_err(|error| CredentialsError::provider_error(self.explain(&error)))
+        })
+    }
+
+    fn fallback_on_interrupt(&self) -> Option<Credentials> {
+        self.source.fallback_on_interrupt()
+    }
+}
+
+fn one_line(text: &str) -> String {
+    Vec::from_iter(text.split_whitespace()).join(" ")
+}

@@ -1,0 +1,132 @@
+//! The files in `~/.aws`, and the settings that pravo takes from them or from the environment.
+
+use aws_config::profile::{Profile, ProfileSet, load};
+use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
+use aws_sdk_s3::config::Region;
+use aws_types::os_shim_internal::{Env, Fs};
+use std::error::Error;
+use std::io::ErrorKind;
+
+/// The files of profiles, and what they say.
+pub(super) struct Profiles {
+    /// The files, for the SDK.
+    pub(super) files: EnvConfigFiles,
+    /// Their contents, if they can be parsed.
+    parsed: Option<ProfileSet>,
+    /// What is wrong with them. That matters only if no credentials are found.
+    pub(super) problem: Option<String>,
+}
+
+impl Profiles {
+    /// Reads the files. Without a name, the environment selects the profile.
+    pub(super) async fn load(name: Option<String>) -> Self {
+        let config = path("AWS_CONFIG_FILE", "config");
+        let credentials = path("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+        let (mut files, mut problem) = (EnvConfigFiles::builder(), None);
+        for (kind, path) in [
+            (EnvConfigFileKind::Config, &config),
+            (EnvConfigFileKind::Credentials, &credentials),
+        ] {
+            files = match std::fs::read(path).map(|bytes| decoded(&bytes)) {
+                Ok(Some(text)) => files.with_contents(kind, text),
+                Ok(None) => files.with_file(kind, path),
+                Err(error) => {
+                    if error.kind() != ErrorKind::NotFound {
+                        problem = Some(format!("{path} can't be read: {error}"));
+                    }
+                    files.with_contents(kind, "")
+                }
+            };
+        }
+        let files = files.build();
+        let is_named = name.is_some() || variable("AWS_PROFILE").is_some();
+        let parsed = load(&Fs::real(), &Env::real(), &files, name.map(Into::into)).await;
+        let found = match &parsed {
+            Ok(set) => missing_profile(set, is_named),
+            Err(error) => error.source().map(ToString::to_string),
+        };
+        let found = found.map(|found| format!("in {config} and {credentials}: {found}"));
+        Self {
+            files,
+            parsed: parsed.ok(),
+            problem: problem.or(found),
+        }
+    }
+
+    /// Finds the region. The metadata service of EC2 is left out: elsewhere it costs seconds.
+    pub(super) fn region(&self, given: Option<String>) -> Region {
+        let found = given
+            .or_else(|| variable("AWS_REGION"))
+            .or_else(|| variable("AWS_DEFAULT_REGION"))
+            .or_else(|| self.inherited("region"));
+        found.map_or(Region::from_static("us-east-1"), Region::new)
+    }
+
+    /// Returns the path of a file with further certificates to trust.
+    pub(super) fn ca_bundle(&self) -> Option<String> {
+        let path = variable("AWS_CA_BUNDLE").or_else(|| self.inherited("ca_bundle"));
+        path.map(expand_home)
+    }
+
+    /// Returns a setting of the selected profile, or else of those that it takes credentials from.
+    fn inherited(&self, key: &str) -> Option<String> {
+        let mut profiles = chain(self.parsed.as_ref()?);
+        profiles.find_map(|one| one.get(key)).map(str::to_owned)
+    }
+}
+
+/// Returns the selected profile, then those that it takes its credentials from.
+fn chain(set: &ProfileSet) -> impl Iterator<Item = &Profile> {
+    let first = set.get_profile(set.selected_profile());
+    let chain = std::iter::successors(first, |one| set.get_profile(one.get("source_profile")?));
+    // The chain may be a cycle.
+    chain.take(set.profiles().count())
+}
+
+/// Describes a profile that is asked for and does not exist.
+fn missing_profile(set: &ProfileSet, is_named: bool) -> Option<String> {
+    let sources = chain(set).filter_map(|one| one.get("source_profile"));
+    let mut wanted = is_named
+        .then(|| set.selected_profile())
+        .into_iter()
+        .chain(sources);
+    let name = wanted.find(|name| set.get_profile(name).is_none())?;
+    let mut known: Vec<&str> = set.profiles().collect();
+    known.sort_unstable();
+    Some(match known[..] {
+        [] => format!("there is no profile {name:?}"),
+        _ => format!("there is no profile {name:?}, only {}", known.join(", ")),
+    })
+}
+
+/// Reads a variable of the environment, as the SDK does.
+fn variable(name: &str) -> Option<String> {
+    Env::real().get(name).ok().filter(|value| !value.is_empty())
+}
+
+fn path(override_name: &str, file: &str) -> String {
+    expand_home(variable(override_name).unwrap_or_else(|| format!("~/.aws/{file}")))
+}
+
+fn expand_home(path: String) -> String {
+    match path.strip_prefix("~/").zip(variable("HOME")) {
+        Some((rest, home)) => format!("{home}/{rest}"),
+        None => path,
+    }
+}
+
+/// Decodes a file that the SDK can't: one with a byte order mark, as programs on Windows write it,
+/// or one that is not UTF-8. Returns `None` for any other.
+fn decoded(bytes: &[u8]) -> Option<String> {
+    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+        let units = rest.chunks_exact(2).map(|pair| unit([pair[0], pair[1]]));
+        String::from_utf16_lossy(&units.collect::<Vec<_>>())
+    };
+    match bytes {
+        [0xef, 0xbb, 0xbf, rest @ ..] => Some(String::from_utf8_lossy(rest).into_owned()),
+        [0xff, 0xfe, rest @ ..] => Some(utf16(rest, u16::from_le_bytes)),
+        [0xfe, 0xff, rest @ ..] => Some(utf16(rest, u16::from_be_bytes)),
+        _ if str::from_utf8(bytes).is_ok() => None,
+        _ => Some(String::from_utf8_lossy(bytes).into_owned()),
+    }
+}
