@@ -56,11 +56,10 @@ impl Live {
         };
         let calls = self.calls.iter().take(MOST.min(rows / 2 - 1));
         let line = |(address, operation, began): &(Address, Operation, Instant)| {
-            format!(
-                "{:>6} {address}: {}",
-                span(now - *began),
-                progress::running(*operation)
-            )
+            let time = format!("{:>6} ", span(now - *began));
+            // What tells calls apart is the end of their addresses, so the rest gives way.
+            let address = end_of(address.as_str(), columns.saturating_sub(time.len() + 2));
+            format!("{time}{address}: {}", progress::running(*operation))
         };
         calls
             .map(line)
@@ -86,6 +85,17 @@ fn cut(line: String, columns: usize) -> String {
             .chars()
             .take(columns.saturating_sub(2))
             .chain(['…'])
+            .collect(),
+    }
+}
+
+/// Shortens a text to so many characters by leaving out its start.
+fn end_of(text: &str, room: usize) -> String {
+    match text.chars().count().saturating_sub(room) {
+        0 => text.to_owned(),
+        over => ['…']
+            .into_iter()
+            .chain(text.chars().skip(over + 1))
             .collect(),
     }
 }
@@ -130,6 +140,8 @@ mod tests {
             "7 of 500 done, 64 running, 30h05m",
         ];
         assert_eq!(live.lines((80, 4), later), want);
+        assert_eq!(live.lines((28, 4), later)[0], "30h05m größe.server0: Crea…");
+        assert_eq!(live.lines((18, 4), later)[0], "30h05m ….server0…");
         for (columns, rows) in (1..50).flat_map(|columns| (1..30).map(move |rows| (columns, rows)))
         {
             let lines = live.lines((columns, rows), later);
