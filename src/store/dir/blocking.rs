@@ -358,7 +358,7 @@ impl Root {
         let folder = target.parent().unwrap_or(&self.path);
         let synced = self.folders.sync(folder, || {
             self.step("sync folder")?;
-            File::open(folder)?.sync_all()
+            sync::sync_file(&File::open(folder)?)
         });
         match synced {
             Err(error) if sync::is_refused(&error) => {

@@ -6,17 +6,33 @@ use std::io;
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
 use std::path::Path;
 
-/// Gives a file that this process has just made to the owner of a folder. Only the administrator
-/// may do that, and only for him it is needed.
+/// Gives a file that this process has just made to the owner of a folder. Only root may do that,
+/// and only for root it is needed. Where it is refused, as in a container, the file stays root's.
 pub(super) fn keep(made: &File, folder: &Path) -> io::Result<()> {
-    if !rustix::process::geteuid().is_root() {
+    if !rustix::process::geteuid().is_root() || !can_use_files_of_others() {
         return Ok(());
     }
     let folder = fs::metadata(folder)?;
     if made.metadata()?.uid() == folder.uid() {
         return Ok(());
     }
-    fchown(made, Some(folder.uid()), Some(folder.gid()))
+    match fchown(made, Some(folder.uid()), Some(folder.gid())) {
+        Err(error) if super::sync::is_refused(&error) => Ok(()),
+        changed => changed,
+    }
+}
+
+/// Returns false if root would lock itself out of a file by giving it away.
+#[cfg(target_os = "linux")]
+fn can_use_files_of_others() -> bool {
+    use rustix::thread::{CapabilitySet, capabilities};
+    let needed = CapabilitySet::DAC_OVERRIDE | CapabilitySet::FOWNER;
+    capabilities(None).map_or(true, |sets| sets.effective.contains(needed))
+}
+
+#[cfg(not(target_os = "linux"))]
+fn can_use_files_of_others() -> bool {
+    true
 }
 
 /// As [`keep`], for a folder and the one it lies in. A link that somebody put there is not

@@ -138,11 +138,7 @@ impl<'a> Swap<'a> {
     /// Waits until the bytes are on the disk.
     pub(super) fn sync(&self) -> io::Result<()> {
         let synced = self.root.step("sync").and_then(|()| self.file.sync_all());
-        match synced {
-            // Some mounts refuse the full sync of macOS, and take the plain one.
-            Err(error) if sync::is_refused(&error) => sync::plain(&self.file),
-            synced => synced,
-        }
+        sync::or_plain(synced, &self.file)
     }
 
     /// Gives the file its name, in place of another file or where there is none; whether it did.

@@ -9,19 +9,34 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
-/// Whether the file system does not offer the sync, as opposed to a disk that failed or is full.
+/// Returns true if the file system does not offer a call, as opposed to a disk that failed or is
+/// full. Numbers are compared, since `ENOTSUP` has no [`ErrorKind`] on macOS.
 pub(super) fn is_refused(error: &io::Error) -> bool {
-    let known = [
+    let kinds = [
         ErrorKind::InvalidInput,
         ErrorKind::Unsupported,
         ErrorKind::PermissionDenied,
     ];
-    known.contains(&error.kind()) || Errno::from_io_error(error) == Some(Errno::BADF)
+    let numbers = [Errno::BADF, Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY];
+    kinds.contains(&error.kind())
+        || Errno::from_io_error(error).is_some_and(|number| numbers.contains(&number))
 }
 
-/// The sync that every system has. On macOS it reaches the drive, which may still hold the bytes.
-pub(super) fn plain(file: &File) -> io::Result<()> {
-    Ok(rustix::fs::fsync(file)?)
+/// Waits until a file is on the disk. Where a mount refuses the full sync of macOS it uses the
+/// plain one, which reaches the drive but not always its medium.
+///
+/// # Errors
+/// Fails if the disk does, or if the file system offers neither.
+pub(super) fn sync_file(file: &File) -> io::Result<()> {
+    or_plain(file.sync_all(), file)
+}
+
+/// Tries the plain sync if the full one was refused.
+pub(super) fn or_plain(full: io::Result<()>, file: &File) -> io::Result<()> {
+    match full {
+        Err(error) if is_refused(&error) => Ok(rustix::fs::fsync(file)?),
+        full => full,
+    }
 }
 
 /// Whether [`all`] can be relied on at a path. Network mounts may ignore it, and Linux tells its
@@ -100,6 +115,17 @@ impl Folders {
 mod tests {
     use super::*;
     use std::sync::atomic::{AtomicUsize, Ordering};
+
+    #[test]
+    fn a_refused_sync_falls_back_and_a_failed_one_does_not() {
+        let file = tempfile::tempfile().unwrap();
+        for refusal in [Errno::NOTSUP, Errno::NOTTY, Errno::INVAL] {
+            or_plain(Err(refusal.into()), &file).unwrap();
+        }
+        for failure in [Errno::IO, Errno::NOSPC] {
+            or_plain(Err(failure.into()), &file).unwrap_err();
+        }
+    }
 
     #[test]
     fn one_sync_serves_all_who_changed_the_folder_before_it() {
