@@ -10,6 +10,11 @@ mod bsd;
 use bsd as system;
 
 use pravo_state::{Host, Liveness};
+use rustix::io::Errno;
+use rustix::process::{Pid, test_kill_process};
+
+/// Ends a start that is a time of day. Earlier releases wrote it in the time zone of the user.
+const IN_UTC: &str = " UTC";
 
 /// What is known of processes on this machine.
 pub trait Processes: Send + Sync + 'static {
@@ -17,25 +22,40 @@ pub trait Processes: Send + Sync + 'static {
     fn host(&self) -> Host;
 
     /// When the process of that number started, in the words of the system; nothing when there is
-    /// none, or it has ended and waits for its parent.
+    /// none, or it has ended and waits for its parent. Empty if the system does not say.
     fn start_of(&self, pid: u32) -> Option<String>;
 
     /// Whether a process that somebody recorded still runs. That can be known of a process of this
     /// machine alone, and that it does only by its start, since numbers are given again.
     fn liveness(&self, host: &Host, pid: u32, start: Option<&str>) -> Liveness {
-        if pid == 0 || !self.host().is_same(host) {
+        let own = self.host();
+        if pid == 0 || !own.is_same(host) {
             return Liveness::Unknown;
         }
-        let Some(now) = self.start_of(pid) else {
-            return Liveness::Gone;
+        let is_gone = match (self.start_of(pid), start) {
+            (None, _) => true,
+            (Some(now), Some(then)) if !now.is_empty() && !then.is_empty() => {
+                if now == then {
+                    return Liveness::Alive;
+                }
+                now.ends_with(IN_UTC) == then.ends_with(IN_UTC)
+            }
+            (Some(_), _) => false,
         };
-        match start {
-            Some(then) if then.is_empty() || now.is_empty() => Liveness::Unknown,
-            Some(then) if now == then => Liveness::Alive,
-            Some(_) => Liveness::Gone,
-            None => Liveness::Unknown,
+        if is_gone && is_certainly_same(&own, host) {
+            return Liveness::Gone;
         }
+        Liveness::Unknown
     }
+}
+
+/// Returns true if two hosts agree in every part that both have. That leaves it open if their name
+/// or their boot could not be found out.
+fn is_certainly_same(one: &Host, other: &Host) -> bool {
+    let pairs = one.as_str().split('/').zip(other.as_str().split('/'));
+    pairs
+        .enumerate()
+        .all(|(at, (a, b))| a == b && (at > 1 || !a.is_empty()))
 }
 
 /// The processes of this machine.
@@ -53,6 +73,8 @@ impl SystemProcesses {
             .into_owned();
         let name = name.replace('/', "-");
         let host = Host::known(&name, &system::boot(), &system::namespace());
+        // Clones of a running machine differ only in this.
+        let host = Host::new(format!("{host}/{}", system::boot_time()));
         Self { host }
     }
 }
@@ -69,6 +91,50 @@ impl Processes for SystemProcesses {
     }
 
     fn start_of(&self, pid: u32) -> Option<String> {
-        system::start_of(pid)
+        // The process table may hide other users. The kernel's answer to a signal does not.
+        let number = i32::try_from(pid).ok().and_then(Pid::from_raw)?;
+        let exists = || test_kill_process(number) != Err(Errno::SRCH);
+        system::start_of(pid).filter(|_| exists())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A machine on which every process has this start.
+    struct Machine(&'static str, Option<&'static str>);
+
+    impl Processes for Machine {
+        fn host(&self) -> Host {
+            Host::new(self.0)
+        }
+
+        fn start_of(&self, _: u32) -> Option<String> {
+            self.1.map(str::to_owned)
+        }
+    }
+
+    #[test]
+    fn a_process_is_gone_only_if_that_is_certain() {
+        use Liveness::{Alive, Gone, Unknown};
+        let here = "a/boot/ns/100";
+        for (machine, host, start, want) in [
+            (Machine(here, None), here, "5", Gone),
+            (Machine(here, None), "a/boot/ns", "5", Gone),
+            (Machine(here, Some("6")), here, "5", Gone),
+            (Machine(here, Some("5")), here, "5", Alive),
+            (Machine(here, Some("")), here, "5", Unknown),
+            (Machine(here, None), "a/boot/ns/160", "5", Unknown),
+            (Machine(here, None), "a/boot//100", "5", Unknown),
+            (Machine(here, None), "a///", "5", Unknown),
+            (Machine("a///", None), "a///", "5", Unknown),
+            (Machine("a/boot//", None), "a/boot//", "9:00 UTC", Gone),
+            (Machine(here, Some("8:00 UTC")), here, "9:00 UTC", Gone),
+            (Machine(here, Some("8:00 UTC")), here, "9:00", Unknown),
+        ] {
+            let found = machine.liveness(&Host::new(host), 7, Some(start));
+            assert_eq!(found, want, "{} {:?} {host} {start}", machine.0, machine.1);
+        }
     }
 }

@@ -12,28 +12,31 @@ pub(super) fn namespace() -> String {
     String::new()
 }
 
-/// The moment the process started, as `ps` prints it.
+/// Not used: macOS corrects it too often.
+pub(super) fn boot_time() -> String {
+    String::new()
+}
+
+/// The moment the process started, as `ps` prints it. Empty if it prints none. `None` for a process
+/// that has ended but was not waited for.
 pub(super) fn start_of(pid: u32) -> Option<String> {
-    let number = i32::try_from(pid)
-        .ok()
-        .and_then(rustix::process::Pid::from_raw)?;
-    match rustix::process::test_kill_process(number) {
-        Err(rustix::io::Errno::SRCH) => None,
-        _ => {
-            let pid = pid.to_string();
-            let state = say("ps", &["-o", "stat=", "-p", &pid]).unwrap_or_default();
-            if state.starts_with('Z') {
-                return None;
-            }
-            Some(say("ps", &["-o", "lstart=", "-p", &pid]).unwrap_or_default())
-        }
+    let pid = pid.to_string();
+    let field = |name| say("ps", &["-o", name, "-p", &pid]).unwrap_or_default();
+    if field("stat=").starts_with('Z') {
+        return None;
     }
+    let mut start = field("lstart=");
+    if !start.is_empty() {
+        start.push_str(super::IN_UTC);
+    }
+    Some(start)
 }
 
 fn say(program: &str, arguments: &[&str]) -> Option<String> {
     let answer = Command::new(program)
         .args(arguments)
         .env("LC_ALL", "C")
+        .env("TZ", "UTC0")
         .output()
         .ok()?;
     let text = String::from_utf8(answer.stdout).ok()?;

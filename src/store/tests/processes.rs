@@ -44,8 +44,9 @@ fn a_process_is_alive_until_it_ends() {
 fn a_reused_number_is_another_process() {
     let processes = SystemProcesses::new();
     let (host, own) = (processes.host(), std::process::id());
+    let another = format!("1{}", processes.start_of(own).unwrap());
     assert_eq!(
-        processes.liveness(&host, own, Some("another time")),
+        processes.liveness(&host, own, Some(&another)),
         Liveness::Gone
     );
 }
