@@ -5,6 +5,7 @@ use crate::run::RunError;
 use crate::secrets::Secrets;
 use pravo_plan::order::Graph;
 use pravo_plan::{Age, DecidingValue};
+use pravo_spec::saved::UnreadProtection;
 use pravo_spec::{AttributeReads, NodeDecl, OutputDecl, ProviderDecl};
 use pravo_state::diagnostic::with_version;
 use pravo_state::{
@@ -126,6 +127,8 @@ pub(crate) struct Estate {
     pub(crate) open: Open,
     /// True if the values of nodes decided which nodes exist.
     pub(crate) has_answers: bool,
+    /// A protection in text that a destroy can't evaluate.
+    pub(crate) unread_protection: Option<UnreadProtection>,
     pub(crate) installed: BTreeMap<String, Installed>,
     /// The installed sources with their versions, for messages.
     names: BTreeMap<String, String>,
@@ -227,14 +230,7 @@ impl Estate {
             let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
             RunError::specification(format!("dependency cycle between {}", names.join(", ")))
         })?;
-        let promised = records.values().filter(|kept| kept.create_before_destroy);
-        let promised: BTreeMap<_, _> = promised.map(|kept| (&kept.addr, &kept.value)).collect();
-        let renewed = graph.needed((0..nodes.len()).filter(|place| {
-            let decl = &nodes[*place].decl;
-            let mut names = std::iter::once(&decl.address).chain(&decl.extras.from);
-            let record = names.find_map(|name| promised.get(name).copied());
-            decl.extras.lifecycle.promises(record).create_before_destroy
-        }));
+        let renewed = graph.needed(created_first(&nodes, records));
         let mut instances = BTreeMap::new();
         for decl in spec.providers() {
             let Some(plugin) = installed.get(&decl.source) else {
@@ -251,6 +247,7 @@ impl Estate {
         Ok(Self {
             open: Open::new(spec, &graph, &outputs),
             has_answers: false,
+            unread_protection: None,
             with_secrets: (0..nodes.len())
                 .filter(|at| nodes[*at].typed.has_secrets)
                 .collect(),
@@ -287,6 +284,7 @@ impl Estate {
         let estate = Self::new(spec, installed, records)?;
         Ok(Self {
             has_answers,
+            unread_protection: spec.unread_protection(),
             ..estate
         })
     }
@@ -320,6 +318,15 @@ impl Estate {
         }
     }
 
+    /// Returns true if a plan has moved a record, and the node at its address has that `$from`.
+    pub(crate) fn asks_for_move(&self, record: &Record) -> bool {
+        let is_named = |former: &Address| {
+            let place = self.place(&record.addr);
+            place.is_some_and(|place| self.nodes[place].decl.extras.from.contains(former))
+        };
+        record.extras.moved_from.iter().any(is_named)
+    }
+
     /// The refresh age of a record, declared or not.
     pub(crate) fn age_of(&self, address: &Address) -> &Arc<Age> {
         self.place(address)
@@ -343,6 +350,21 @@ impl Estate {
         self.types
             .get(record.mode, &record.origin.provider, &record.origin.kind)
     }
+}
+
+/// Returns the places of the nodes that have `create_before_destroy`, or whose records do.
+fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
+    let promised = records.values().filter(|kept| kept.create_before_destroy);
+    let promised: BTreeMap<&Address, &Record> = promised
+        .flat_map(|kept| kept.addresses().map(|address| (address, &kept.value)))
+        .collect();
+    let is_first = |place: &usize| {
+        let decl = &nodes[*place].decl;
+        let mut names = std::iter::once(&decl.address).chain(&decl.extras.from);
+        let record = names.find_map(|name| promised.get(name).copied());
+        decl.extras.lifecycle.promises(record).create_before_destroy
+    };
+    (0..nodes.len()).filter(is_first).collect()
 }
 
 fn names(installed: &BTreeMap<String, Installed>) -> BTreeMap<String, String> {

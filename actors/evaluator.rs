@@ -74,6 +74,8 @@ pub(crate) struct Restore(pub(crate) Vec<(usize, Settled)>);
 pub(crate) struct Keep {
     pub(crate) address: Address,
     pub(crate) object: Arc<Data>,
+    /// When its object last changed, as the record says that the apply wrote.
+    pub(crate) applied_at: Option<pravo_state::Time>,
 }
 
 /// Evaluates the configuration of a node with what is settled now.
@@ -236,7 +238,8 @@ impl Handler<Keep> for Evaluator {
     type Result = ();
 
     fn handle(&mut self, keep: Keep, _: &mut Self::Context) {
-        self.desk().keep(&keep.address, keep.object);
+        self.desk()
+            .keep(&keep.address, keep.object, keep.applied_at);
     }
 }
 

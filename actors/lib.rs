@@ -36,11 +36,12 @@ pub use estate::Installed;
 pub use estate::judge::{Judge, Verdict};
 pub use install::{Found, Installer};
 pub use plugin::{Processes, schema_of};
-pub use run::{Applied, Class, RunError};
+pub use run::{Applied, Class, Drift, RunError};
 pub use secrets::log::mask_log;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Adopted, Job, Loaded, Options, Session, Terms};
 pub use specified::Specified;
+pub use world::writes::Writes;
 
 /// Where plugins are looked for and how they are started, for whoever starts a session.
 pub mod plugins {

@@ -8,6 +8,7 @@
 
 mod carry;
 mod findings;
+mod gate;
 mod gather;
 mod removed;
 mod walk;
@@ -16,7 +17,7 @@ pub(crate) use removed::instance_of;
 
 use crate::node::{apply, turn};
 use crate::provider::{Interrupt as InterruptProvider, Provider};
-use crate::run::{Applied as Outcome, RunError};
+use crate::run::{Applied as Outcome, Drift, RunError};
 use crate::session::{Adopted, Options, Terms};
 use crate::supervision::{Ended, Who};
 use crate::world::World;
@@ -24,7 +25,7 @@ use actix::{
     Actor, ActorFutureExt, Addr, AsyncContext, Context, Handler, Message, ResponseActFuture,
     ResponseFuture, WrapFuture,
 };
-use pravo_plan::{Plan, drift};
+use pravo_plan::Plan;
 use pravo_state::{Address, Event};
 use std::rc::Rc;
 use std::time::Duration;
@@ -35,10 +36,14 @@ use tokio::sync::mpsc;
 #[rtype(result = "Result<Plan, RunError>")]
 pub(crate) struct MakePlan(pub(crate) Options);
 
-/// Reads at most so many of the records that are older than their refresh age.
+/// Finds what changed outside pravo.
 #[derive(Message)]
-#[rtype(result = "Result<(drift::Report, Vec<String>), RunError>")]
-pub(crate) struct Sweep(pub(crate) usize);
+#[rtype(result = "Result<Drift, RunError>")]
+pub(crate) struct FindDrift {
+    pub(crate) options: Options,
+    /// If set, only so many records are read, of those that are older than their refresh age.
+    pub(crate) limit: Option<usize>,
+}
 
 /// Imports the object of one declared resource.
 #[derive(Message)]
@@ -181,11 +186,11 @@ impl Handler<MakePlan> for Planner {
     }
 }
 
-impl Handler<Sweep> for Planner {
-    type Result = ResponseActFuture<Self, Result<(drift::Report, Vec<String>), RunError>>;
+impl Handler<FindDrift> for Planner {
+    type Result = ResponseActFuture<Self, Result<Drift, RunError>>;
 
-    fn handle(&mut self, Sweep(limit): Sweep, _: &mut Self::Context) -> Self::Result {
-        self.wave(async move |world, inbox, wave| walk::sweep(world, inbox, wave, limit).await)
+    fn handle(&mut self, asked: FindDrift, _: &mut Self::Context) -> Self::Result {
+        self.wave(async move |world, inbox, wave| walk::find_drift(world, inbox, wave, asked).await)
     }
 }
 

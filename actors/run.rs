@@ -98,6 +98,23 @@ impl RunError {
         Some(Self { class, diagnostics })
     }
 
+    /// Adds a line of advice to the last diagnostic.
+    pub(crate) fn with_advice(mut self, advice: &str) -> Self {
+        if let Some(last) = self.diagnostics.last_mut() {
+            let start = if last.detail.is_empty() { "" } else { "\n" };
+            last.detail.push_str(&format!("{start}  {advice}"));
+        }
+        self
+    }
+
+    /// Adds the way out for a resource whose object can't be destroyed.
+    pub(crate) fn with_way_to_forget(self, address: &Address) -> Self {
+        self.with_advice(&format!(
+            "if the object is gone or is to stay, forget it with \"pravo state rm {}\"",
+            pravo_state::diagnostic::shell_word(address.as_str())
+        ))
+    }
+
     /// Adds another one; the class of the first stays.
     pub(crate) fn join(&mut self, other: Self) {
         for diagnostic in other.diagnostics {
@@ -144,6 +161,17 @@ impl fmt::Display for RunError {
 }
 
 impl std::error::Error for RunError {}
+
+/// What a search for drift found.
+#[derive(Clone, Debug)]
+pub struct Drift {
+    /// The resources that changed outside pravo.
+    pub report: pravo_plan::drift::Report,
+    /// Warnings, one line each.
+    pub warnings: Vec<String>,
+    /// What kept it from looking at the others.
+    pub error: Option<RunError>,
+}
 
 /// What an apply did.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -6,19 +6,22 @@ use crate::estate::{Estate, Installed};
 use crate::evaluator::Evaluator;
 use crate::evaluator::desk::Desk;
 use crate::halt::Halt;
-use crate::planner::{AdoptObject, ApplyPlan, Close, Equip, Interrupt, MakePlan, Planner, Sweep};
+use crate::planner::{
+    AdoptObject, ApplyPlan, Close, Equip, FindDrift, Interrupt, MakePlan, Planner,
+};
 use crate::plugin::{Masking, Plugins, Pool};
-use crate::run::{Applied, RunError};
+use crate::run::{Applied, Drift, RunError};
 use crate::specified::Specified;
 use crate::supervision::{EndGuard, Who};
 use crate::world::World;
 use crate::world::errands::Errands;
+use crate::world::writes::{Unwritten, Writes};
 use actix::{Actor, Addr, Arbiter, ArbiterHandle, Handler, Message, System};
 use crossbeam_channel::{Sender, bounded};
 use pravo_state::policy::{Approval, Rule, Rules};
 
 use pravo_plan::saved::Selection;
-use pravo_plan::{Change, DecidingValue, Plan, Refresh, drift};
+use pravo_plan::{Change, DecidingValue, Plan, Refresh};
 use pravo_state::{Address, Block, Data, Event, Outside, TransactionId};
 use pravo_store::{Locker, Records};
 use std::cell::RefCell;
@@ -89,6 +92,8 @@ pub struct Options {
     /// The same command is going to apply the plan. A read that finds nothing new is then recorded
     /// only if its time is of use to later plans.
     pub apply_follows: bool,
+    /// What a plan writes to the state.
+    pub writes: Writes,
     /// For a session that makes no plan: the values that decide which nodes exist. The records
     /// stand in for all others, as they do in a destroy.
     pub deciding_values: Option<BTreeMap<Address, DecidingValue>>,
@@ -143,6 +148,7 @@ impl Default for Options {
             explain: false,
             save: false,
             apply_follows: false,
+            writes: Writes::All,
             deciding_values: None,
             tags: Vec::new(),
             inject_vars: false,
@@ -234,13 +240,18 @@ impl Session {
         self.ask(MakePlan(options))?
     }
 
-    /// Reads at most so many of the records that are older than their refresh age, the oldest
-    /// first, and plans nothing. Answers what it found, and warnings.
+    /// Reads every record and plans, to find what changed outside pravo. With a `limit` it reads
+    /// only so many of those that are older than their refresh age, and plans nothing.
     ///
     /// # Errors
-    /// Records that could not be read; the others are written.
-    pub fn sweep(&self, limit: usize) -> Result<(drift::Report, Vec<String>), RunError> {
-        self.ask(Sweep(limit))?
+    /// What went wrong, if no drift is known. Otherwise that is part of the answer.
+    pub fn drift(&self, limit: Option<usize>) -> Result<Drift, RunError> {
+        let options = Options {
+            drift: true,
+            refresh: Refresh::All,
+            ..self.options.clone()
+        };
+        self.ask(FindDrift { options, limit })?
     }
 
     /// Imports the object with this ID as the one of a declared resource. `write` asks for the
@@ -348,6 +359,7 @@ fn cast(job: Job, estate: CurrentEstate) -> Addr<Planner> {
     });
     let (loaded, apply_follows) = (job.loaded, job.options.apply_follows);
     let (events, root, permits) = (job.events, job.root, job.options.parallelism.max(1));
+    let writes = job.options.writes;
     let equip = Equip(Box::new(move |planner| World {
         estate,
         evaluator,
@@ -366,6 +378,7 @@ fn cast(job: Job, estate: CurrentEstate) -> Addr<Planner> {
         providers: RefCell::default(),
         loaded: RefCell::new(Some(loaded)),
         errands: Errands::default(),
+        unwritten: Unwritten::new(writes),
     }));
     if planner.try_send(equip).is_err() {
         tracing::error!("a planner that was just started takes no message");

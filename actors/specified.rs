@@ -1,6 +1,6 @@
 //! What a run needs of a specification. The real one is `pravo_spec`; tests bring a small one.
 
-use pravo_spec::saved::{Configured, Proof, Remembered, Subject};
+use pravo_spec::saved::{Configured, Proof, Remembered, Subject, UnreadProtection};
 use pravo_spec::{
     Answer, AttributeReads, FormerName, Marks, Needs, NodeDecl, OpenContainer, OutputDecl,
     OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs, Settings,
@@ -51,6 +51,11 @@ pub trait Specified: Send + 'static {
     /// Returns the addresses that a `$from` in an open container may name.
     fn former_names(&self) -> Vec<FormerName> {
         Vec::new()
+    }
+
+    /// Returns a protection in the text that may belong to a node that is not known.
+    fn unread_protection(&self) -> Option<UnreadProtection> {
+        None
     }
 
     /// Evaluates the text of the specification on its own, for a second opinion. Returns `None` if
@@ -267,6 +272,10 @@ impl Specified for Remembered {
 
     fn former_names(&self) -> Vec<FormerName> {
         Self::former_names(self)
+    }
+
+    fn unread_protection(&self) -> Option<UnreadProtection> {
+        Self::unread_protection(self)
     }
 
     fn plain_evaluation(

@@ -6,7 +6,7 @@ pub(crate) mod estate;
 pub(crate) mod mortal;
 
 use crate::plugin::Plugins;
-use crate::{Applied, Installed, Job, Loaded, Options, RunError, Session};
+use crate::{Applied, Installed, Job, Loaded, Options, RunError, Session, Writes};
 use cloud::{Cloud, CloudPlugins};
 use crossbeam_channel::{Receiver, unbounded};
 use estate::Sketch;
@@ -82,6 +82,7 @@ pub(crate) struct World {
     pub(crate) refresh: Refresh,
     pub(crate) drift: bool,
     pub(crate) full: bool,
+    pub(crate) writes: Writes,
     pub(crate) replace: Vec<pravo_state::Address>,
     /// How the keys of objects begin that the state does not take.
     pub(crate) refuses: Option<String>,
@@ -109,6 +110,7 @@ impl World {
             refresh: Refresh::default(),
             drift: false,
             full: false,
+            writes: Writes::All,
             replace: Vec::new(),
             refuses: None,
             root: std::env::temp_dir(),
@@ -158,6 +160,7 @@ impl World {
                 refresh: self.refresh,
                 drift: self.drift,
                 full: self.full,
+                writes: self.writes,
                 replace: self.replace.clone(),
                 explain: true,
                 save: true,

@@ -6,6 +6,7 @@ mod histories;
 mod ignored;
 mod imports;
 mod lifecycle;
+mod moves;
 mod open;
 mod opinion;
 mod outages;

@@ -45,6 +45,7 @@ pub(crate) struct World {
     /// The records that the first plan starts from.
     pub(crate) loaded: RefCell<Option<Loaded>>,
     pub(crate) errands: Errands,
+    pub(crate) unwritten: writes::Unwritten,
 }
 
 impl World {
@@ -147,6 +148,7 @@ fn next_beat(beat: Duration) -> Duration {
 pub(crate) mod errands;
 pub(crate) mod providers;
 mod secrets;
+pub(crate) mod writes;
 
 #[cfg(test)]
 mod tests;

@@ -132,11 +132,13 @@ impl Open {
     /// resource, its new address, or the provider instance that would delete it.
     pub(crate) fn keeps(&self, record: &Record) -> bool {
         let key = &record.origin.provider_key;
+        let may_be_named = |address: &Address| {
+            self.contains(address.as_str()) || self.former.iter().any(|name| name.may_be(address))
+        };
         !self.containers.is_empty()
-            && (self.contains(record.addr.as_str())
+            && (record.addresses().any(may_be_named)
                 || self.contains(key)
-                || self.contains(&format!("${key}"))
-                || self.former.iter().any(|name| name.may_be(&record.addr)))
+                || self.contains(&format!("${key}")))
     }
 
     /// Returns a sentence for each container that says where it is and what it waits for. Omits

@@ -16,10 +16,11 @@ use crate::known::Known;
 use crate::secrets::Secrets;
 use crate::specified::Specified;
 use pravo_plan::reach::ReadCause;
+use pravo_plan::triggers::{LastChange, Trigger, TriggerNode};
 use pravo_plan::{OutputValue, Reason, Refresh, Triggers};
 use pravo_spec::saved::Proof;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
-use pravo_state::{Address, AttributePath, Data, Lock, Record, Time, hash};
+use pravo_state::{Address, AttributePath, Data, Lock, Mode, Record, Time, hash};
 
 pub(crate) use opinion::{Claims, Objection, Opinion};
 use pravo_store::Records;
@@ -163,6 +164,8 @@ struct Book {
     waits: bool,
     /// Its configuration constrains a value that it leaves to the provider.
     has_open_constraints: bool,
+    /// When its object last changed, if this apply has written its record.
+    applied_at: Option<Time>,
     /// The value stands in the specification.
     filled: bool,
 
@@ -266,7 +269,7 @@ impl Desk {
     }
 
     /// Takes the values that an apply gave a node.
-    pub(crate) fn keep(&mut self, address: &Address, object: Arc<Data>) {
+    pub(crate) fn keep(&mut self, address: &Address, object: Arc<Data>, applied_at: Option<Time>) {
         let Some(place) = self.estate.place(address) else {
             return;
         };
@@ -281,6 +284,7 @@ impl Desk {
             },
         );
         self.books[place].inputs = None;
+        self.books[place].applied_at = applied_at;
         self.wake_transients(address);
         // An instance whose configuration reads the node may be known now.
         self.providers.retain(|_, provider| provider.is_known());
@@ -448,7 +452,11 @@ impl Desk {
         let mut values = Vec::new();
         let triggers = self.spec.triggers(estate.graph.address(place));
         for (name, value) in names.iter().zip(self.discreet(triggers)?) {
-            values.push((name, value.map_or_else(|| self.values_in(name), Ok)?));
+            let trigger = match value {
+                Some(value) => Trigger::Value(value),
+                None => Trigger::Nodes(self.nodes_in(name)?),
+            };
+            values.push((name, trigger));
         }
         Ok(Triggers::new(values))
     }
@@ -487,16 +495,29 @@ impl Desk {
         }
     }
 
-    /// The values of the nodes at and below a path, unknown where there are none yet.
-    fn values_in(&self, path: &str) -> Result<Data, SpecErrors> {
+    /// Returns the nodes at and below a path. Their values are unknown where there are none yet.
+    fn nodes_in(&self, path: &str) -> Result<Vec<TriggerNode>, SpecErrors> {
         let nodes = self.estate.nodes.iter().enumerate();
         let nodes = nodes.filter(|(_, node)| node.decl.address.is_in(path));
-        let value = |(place, _)| {
+        let node = |(place, _)| {
             let object = self.value(place)?;
-            Ok(object.map_or(Data::Unknown, |object| Data::clone(&object)))
+            Ok(TriggerNode {
+                object: object.map_or(Data::Unknown, |object| Data::clone(&object)),
+                last_change: self.last_change(place),
+            })
         };
-        let values: Result<Vec<Data>, SpecErrors> = nodes.map(value).collect();
-        values.map(Data::List)
+        nodes.map(node).collect()
+    }
+
+    fn last_change(&self, place: usize) -> LastChange {
+        let book = &self.books[place];
+        let recorded = self.record(place).and_then(|record| record.applied_at);
+        match book.applied_at.or(recorded) {
+            _ if self.estate.nodes[place].decl.mode == Mode::Data => LastChange::NotRecorded,
+            _ if book.is_pending() => LastChange::Pending,
+            Some(time) => LastChange::At(time),
+            None => LastChange::Never,
+        }
     }
 
     /// A provider instance as it is configured by what is settled.

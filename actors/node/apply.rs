@@ -15,7 +15,7 @@ use crate::world::World;
 use crate::world::providers::ApplyGuard;
 use actix::{Addr, MailboxError};
 use pravo_plan::{Action, Change, Frozen, Order, Triggers};
-use pravo_state::{Address, Diagnostic, Record, Revision, TransactionId};
+use pravo_state::{Address, Diagnostic, Record, Revision, Time, TransactionId};
 use pravo_store::Kept;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -43,7 +43,8 @@ impl Subject {
     /// Whether objects are destroyed after the one is made that takes their place.
     pub(crate) fn renews(&self) -> bool {
         let change = &self.change;
-        let leaves = change.order == Order::CreateFirst || !change.extras.deposed.is_empty();
+        let has_deposed = !(change.extras.deposed.is_empty() && change.extras.spared.is_empty());
+        let leaves = change.order == Order::CreateFirst || has_deposed;
         leaves && !change.removed && !self.ends_first()
     }
 }
@@ -170,6 +171,8 @@ struct Run<'a> {
     work: ApplyWork,
     /// What the node is to be replaced for, with the values of now.
     triggers: Triggers,
+    /// When the object last changed, by the record that this step wrote.
+    applied_at: Option<Time>,
     report: Report,
     /// The permit to call the provider. It is given back as soon as there is only a record left to
     /// write, so that no provider waits for the disk.
@@ -184,6 +187,7 @@ pub(crate) async fn run(world: &World, address: &Address, work: ApplyWork) -> Re
         address,
         work,
         triggers: Triggers::default(),
+        applied_at: None,
         report: Report::new(Ended::Done),
         permit: None,
         applying: None,

@@ -3,7 +3,6 @@
 
 mod adopt;
 mod look_up;
-mod protect;
 mod read;
 mod work;
 mod write_back;
@@ -123,7 +122,12 @@ async fn work_on(
         }
     };
     refreshed.is_lost = result.as_ref().is_err_and(Problem::is_lost);
-    result.map_err(|problem| told(world, work, problem))
+    result.map_err(|problem| match (told(world, work, problem), &work.aim) {
+        (error, Aim::Delete { .. }) if !refreshed.is_lost => {
+            error.with_way_to_forget(&work.address)
+        }
+        (error, _) => error,
+    })
 }
 
 /// Evaluates the configuration of a declared node.
@@ -398,7 +402,6 @@ async fn declared(
     if !has_cause && !must_record {
         proposal = kept_as_it_is(&prior);
     }
-    protect::refuse_replacement(world, work, &task.causes, &proposal).await?;
     tell_warnings(world, &work.address, proposal.warnings.clone());
     let mut reasons = reasons(work, &task.causes, refreshed);
     if !must_record && matches!(task.causes[..], [] | [Reason::Full]) {

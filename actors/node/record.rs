@@ -59,6 +59,7 @@ impl Writer<'_> {
         let by_schema = sensitive(&node.typed.schema.block, &object.data);
         let paths: BTreeSet<&AttributePath> = by_schema.iter().chain(self.sensitive).collect();
         record.extras.triggers = self.triggers.known();
+        record.extras.ignored_keys = pravo_plan::ignored::map_keys(&node.ignored);
         record.promise(decl.extras.lifecycle.promises(old));
         record.extras.sensitive = paths.into_iter().map(ToString::to_string).collect();
         record.refreshed_at = Some(self.now);
@@ -68,6 +69,7 @@ impl Writer<'_> {
             record.extras.rest = old.extras.rest.clone();
             record.extras.configured = old.extras.configured.clone();
             record.extras.deposed = old.extras.deposed.clone();
+            record.extras.adopted = old.extras.adopted && succession == Succession::Goes;
         }
         Ok(record)
     }

@@ -1,6 +1,7 @@
 //! The apply wave: takes the locks, checks that the plan still holds, lets the nodes carry it out.
 
 mod course;
+mod guard;
 mod locks;
 mod outputs;
 mod policies;
@@ -276,29 +277,44 @@ impl Carry<'_> {
         let named = self.plan.expects.keys().chain(self.plan.reads.keys());
         let named: Vec<Address> = named.cloned().collect();
         let records = self.world.state.some_records(&named);
-        let (policies, records) = tokio::join!(self.check_policies(), records);
+        let (policies, records, others) =
+            tokio::join!(self.check_policies(), records, self.other_records());
         policies?;
         let mut records = records?;
         let moved = stale(&self.plan, |address| {
             records.get(address).map(|kept| &kept.value)
         });
-        if moved.is_empty() {
-            for job in &mut self.jobs {
-                if let Some(subject) = &mut job.subject {
-                    let record = records.remove(&job.address);
-                    subject.record = record.map(|kept| Box::new(Arc::unwrap_or_clone(kept)));
-                }
-            }
-            return Ok(());
+        if !moved.is_empty() {
+            return Err(RunError::stale(self.is_saved, &moved));
         }
-        Err(RunError::stale(self.is_saved, &moved))
+        if let Some(mut all) = others? {
+            all.extend(records.clone());
+            let objections = self.objections(&all);
+            if !objections.is_empty() {
+                return Err(RunError::stale(self.is_saved, &objections));
+            }
+        }
+        for job in &mut self.jobs {
+            if let Some(subject) = &mut job.subject {
+                let record = records.remove(&job.address);
+                subject.record = record.map(|kept| Box::new(Arc::unwrap_or_clone(kept)));
+            }
+        }
+        Ok(())
     }
 
     /// The steps, and who waits for whom.
     fn order(&self) -> Result<Steps, RunError> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
+        let deposed = subjects.clone().map(|subject| {
+            let record = subject.record.iter();
+            Vec::from_iter(record.flat_map(|r| r.deposed_dependencies()).cloned())
+        });
+        let deposed: Vec<Vec<Address>> = deposed.collect();
         let tasks: Vec<Task<'_>> = subjects
-            .map(|subject| Task {
+            .zip(&deposed)
+            .map(|(subject, deposed)| Task {
+                deposed,
                 address: &subject.change.address,
                 fate: fate(subject),
                 declared: match subject.change.removed {

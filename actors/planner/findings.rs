@@ -43,6 +43,17 @@ pub(super) struct Findings {
     pub(super) left_out: BTreeSet<Address>,
     /// The nodes that may have a cause of their own, once a survey has looked at all.
     pub(super) suspects: Option<Vec<usize>>,
+    /// The old objects that are left where they are, by the addresses of their records.
+    pub(super) spared: HashMap<Address, Spared>,
+}
+
+/// The objects that a record lets go of without destroying them.
+#[derive(Default)]
+pub(super) struct Spared {
+    /// The one that is replaced.
+    pub(super) object: bool,
+    /// The keys of deposed ones.
+    pub(super) deposed: Vec<String>,
 }
 
 impl Findings {
@@ -68,6 +79,7 @@ impl Findings {
             deciders: Deciders::default(),
             left_out: BTreeSet::new(),
             suspects: None,
+            spared: HashMap::new(),
         }
     }
 
@@ -106,7 +118,7 @@ impl Findings {
         let mut users: Vec<Address> = self.held.iter().cloned().collect();
         while let Some(user) = users.pop() {
             let record = self.records.get(&user);
-            for used in record.iter().flat_map(|record| &record.dependencies) {
+            for used in record.iter().flat_map(|record| record.all_dependencies()) {
                 if self.records.of(None, used).is_some() && self.held.insert(used.clone()) {
                     users.push(used.clone());
                 }
@@ -115,6 +127,18 @@ impl Findings {
         let addresses = self.records.undeclared().map(|record| &record.addr);
         let gone = addresses.filter(|address| !self.held.contains(*address));
         gone.cloned().collect()
+    }
+
+    pub(super) fn warn(&mut self, address: &Address, text: String) {
+        let all = self.warnings.entry(address.clone()).or_default();
+        if !all.contains(&text) {
+            all.push(text);
+        }
+    }
+
+    /// Returns the keys of the deposed objects of a record that are not destroyed.
+    pub(super) fn spared_keys(&self, address: &Address) -> &[String] {
+        self.spared.get(address).map_or(&[], |it| &it.deposed)
     }
 
     pub(super) fn is_read(&self, address: &Address) -> bool {

@@ -135,6 +135,9 @@ async fn clear_left_locks(
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
     let settled = announce::stopped_creates(world, findings).await;
+    if world.unwritten.writes_nothing() {
+        return Ok(());
+    }
     for lock in settled {
         if transaction
             .send(ClearLock(lock.addr.clone(), Some(lock)))
@@ -348,12 +351,13 @@ pub(super) fn declared_change(
         removed: false,
         dependencies: node.dependencies.clone(),
         dependents,
-        order: order(estate, (place, record), entry.action),
+        order: order(estate, findings, place, entry.action),
         extras: ChangeExtras {
             requires_replace: entry.extras.requires_replace.clone(),
             write_only_set: entry.extras.write_only_set.clone(),
             sensitive_before: sensitive::recorded(record),
-            deposed: deposed(estate, record),
+            deposed: deposed(estate, findings, record),
+            spared: findings.spared_keys(&address).to_vec(),
             imported: record.and_then(|r| r.extras.imported.clone()),
             warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
             ..Default::default()
@@ -364,15 +368,15 @@ pub(super) fn declared_change(
     (change, entry.frozen)
 }
 
-/// Lists the objects of a node that others took the place of, each by its `id`.
-fn deposed(estate: &Estate, record: Option<&Record>) -> Vec<Option<String>> {
-    let Some(record) = record else {
+/// Lists the deposed objects of a node that are destroyed, each by its `id`.
+fn deposed(estate: &Estate, findings: &Findings, record: Option<&Record>) -> Vec<Option<String>> {
+    let Some(record) = record.filter(|record| !record.extras.deposed.is_empty()) else {
         return Vec::new();
     };
-    let objects = record
-        .extras
-        .deposed
-        .iter()
+    let spared = findings.spared_keys(&record.addr);
+    let objects = record.extras.deposed.iter();
+    let objects = objects
+        .filter(|old| !spared.contains(&old.key))
         .map(|old| record.of_deposed(old));
     let id = |old: Record| {
         let typed = estate.type_of(&old)?;
@@ -382,14 +386,12 @@ fn deposed(estate: &Estate, record: Option<&Record>) -> Vec<Option<String>> {
 }
 
 /// Chooses what happens to the old object of a replaced node.
-fn order(estate: &Estate, (place, record): (usize, Option<&Record>), action: Action) -> Order {
-    let record = record.filter(|_| action == Action::Replace);
-    let promises = record.map(|record| estate.promises(Some(place), record));
-    match promises {
-        None => Order::DeleteFirst,
-        Some(promises) if promises.forget => Order::LeaveOld,
-        Some(_) if estate.renewed[place] => Order::CreateFirst,
-        Some(_) => Order::DeleteFirst,
+fn order(estate: &Estate, findings: &Findings, place: usize, action: Action) -> Order {
+    match findings.spared.get(estate.graph.address(place)) {
+        _ if action != Action::Replace => Order::DeleteFirst,
+        Some(spared) if spared.object => Order::LeaveOld,
+        _ if estate.renewed[place] => Order::CreateFirst,
+        _ => Order::DeleteFirst,
     }
 }
 
@@ -434,8 +436,9 @@ fn gone_change(
             sensitive_before: sensitive::recorded(record),
             deposed: match entry.action {
                 Action::Forget if !entry.gone => Vec::new(),
-                _ => deposed(estate, record),
+                _ => deposed(estate, findings, record),
             },
+            spared: findings.spared_keys(&address).to_vec(),
             imported: record.and_then(|record| record.extras.imported.clone()),
             warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
             ..Default::default()

@@ -1,5 +1,6 @@
 //! What is recorded and no longer wanted.
 
+use super::gate::Gate;
 use crate::estate::Typed;
 use crate::evaluator::ConfigureForRecorded;
 use crate::evaluator::desk::ProviderNow;
@@ -8,6 +9,7 @@ use crate::run::{Class, RunError};
 use crate::transaction::Transaction;
 use crate::world::World;
 use actix::Addr;
+use pravo_plan::decide::destroy::{Objection, Verdict};
 use pravo_plan::propose::empty_value;
 use pravo_plan::reach::{Look, read_cause};
 use pravo_plan::{Action, Reason, Refresh};
@@ -22,6 +24,8 @@ pub(super) enum Follows {
     Work(Box<PlanWork>),
     /// Nothing is asked: this is the entry.
     Entry(Box<Entry>),
+    /// The record goes and its object stays, for this reason.
+    Left(Box<Entry>, Objection),
     /// No instance of its provider can be used.
     Missing,
     /// It must not go, or can't.
@@ -87,6 +91,7 @@ pub(super) fn missing(key: &str, source: &str, addresses: &[Address]) -> RunErro
 /// Decides what follows for a record that is not declared, or that a destroy takes.
 pub(super) async fn plan(
     world: &World,
+    gate: &Gate,
     (kept, lock, destroy): (&Kept<Record>, Option<&Lock>, bool),
     (transaction, txn): (Rc<Addr<Transaction>>, TransactionId),
     (refresh, now): (Refresh, Time),
@@ -99,13 +104,10 @@ pub(super) async fn plan(
     if kept.mode == Mode::Data {
         return Follows::Entry(Box::new(alone(Action::NoOp, causes)));
     }
-    let promises = world.estate.promises(world.estate.place(&kept.addr), kept);
-    // An object that no apply ever touched was only looked at.
-    if promises.forget || kept.extras.imported.is_some() && !destroy {
-        return Follows::Entry(Box::new(alone(Action::Forget, causes)));
-    }
-    if promises.prevent_destroy {
-        return Follows::Failed(protected(world, kept));
+    match gate.removal(kept) {
+        Verdict::Destroy => {}
+        Verdict::Leave(why) => return Follows::Left(Box::new(alone(Action::Forget, causes)), why),
+        Verdict::Refuse(why) => return Follows::Failed(gate.refusal(kept, &why)),
     }
     let provider = match instance_of(world, kept).await {
         Ok(provider) => provider,
@@ -146,26 +148,6 @@ pub(super) fn usable_type(
             record.origin.kind
         ))
     })
-}
-
-/// The error about a resource that must not be destroyed, with the way out.
-fn protected(world: &World, record: &Record) -> RunError {
-    let address = &record.addr;
-    let mut diagnostic = Diagnostic::error(format!(
-        "{address}: would be destroyed, but prevent_destroy is set"
-    ));
-    diagnostic.detail = match world.estate.place(address) {
-        Some(_) => "  set $lifecycle: prevent_destroy: false first, if it may go",
-        None => {
-            "  if it has a new name, give that to its record with \"pravo state mv\"\n  if it may go, \
-             put the resource back with $lifecycle: prevent_destroy: false, apply, then remove it"
-        }
-    }
-    .to_owned();
-    RunError {
-        class: Class::Failed,
-        diagnostics: vec![diagnostic],
-    }
 }
 
 fn alone(action: Action, reasons: Vec<Reason>) -> Entry {

@@ -3,6 +3,8 @@
 mod adopt;
 mod confirm;
 mod crew;
+mod guard;
+mod moves;
 mod requests;
 mod rounds;
 mod select;
@@ -10,7 +12,7 @@ mod sweep;
 mod waves;
 
 pub(super) use adopt::adopt;
-pub(super) use sweep::sweep;
+pub(super) use sweep::find_drift;
 
 use super::findings::Findings;
 use super::{Inbox, gather, removed};
@@ -48,23 +50,8 @@ pub(super) async fn make_plan(
     wave: u64,
     options: Options,
 ) -> Result<Plan, RunError> {
-    let started = std::time::Instant::now();
     let mut walk = Walk::new(world, (inbox, wave), TransactionKind::Plan, options).await?;
-    let planned = walk.whole().await;
-    world.tell(Event::PhaseCompleted {
-        name: "plan",
-        took: started.elapsed(),
-        counts: vec![("messages", walk.messages), ("actors", walk.crew.started())],
-    });
-    let summary = planned.as_ref().map(|plan| plan.summary.recorded());
-    let unlogged = walk.log(summary).await;
-    let mut plan = planned.map_err(|mut error| {
-        let warnings = walk.findings.warnings.values().flatten();
-        error.diagnostics.extend(warnings.map(Diagnostic::warning));
-        error
-    })?;
-    plan.warnings.extend(unlogged);
-    Ok(plan)
+    walk.logged_plan().await
 }
 
 /// One plan while it is made.
@@ -132,6 +119,28 @@ impl<'a> Walk<'a> {
                 outputs,
             ),
         })
+    }
+
+    async fn logged_plan(&mut self) -> Result<Plan, RunError> {
+        let started = std::time::Instant::now();
+        let planned = self.whole().await;
+        self.world.tell(Event::PhaseCompleted {
+            name: "plan",
+            took: started.elapsed(),
+            counts: vec![("messages", self.messages), ("actors", self.crew.started())],
+        });
+        let summary = planned.as_ref().map(|plan| plan.summary.recorded());
+        let unlogged = self.log(summary).await;
+        let mut plan = planned.map_err(|mut error| {
+            let warnings = self.findings.warnings.values().flatten();
+            error.diagnostics.extend(warnings.map(Diagnostic::warning));
+            error
+        })?;
+        let is_saved = self.options.save && !self.options.drift;
+        plan.warnings
+            .extend(self.world.unwritten.warnings(is_saved));
+        plan.warnings.extend(unlogged);
+        Ok(plan)
     }
 
     async fn whole(&mut self) -> Result<Plan, RunError> {
@@ -276,15 +285,19 @@ impl<'a> Walk<'a> {
             false => self.findings.undeclared(&self.world.estate),
         };
         gone.retain(|address| !self.findings.left_out.contains(address));
-        let left = self.left_locks();
+        let (left, gate) = (self.left_locks(), self.gate(gone.iter().cloned().collect()));
         let mut missing = BTreeMap::<_, Vec<Address>>::new();
         for kept in gone.iter().filter_map(|address| records.get(address)) {
             let about = (kept, left.get(&kept.addr), all);
             let by = (self.transaction.clone(), self.txn.clone());
             let when = (self.options.refresh, self.findings.now);
-            match removed::plan(self.world, about, by, when).await {
+            match removed::plan(self.world, &gate, about, by, when).await {
                 removed::Follows::Entry(entry) => {
                     self.findings.removed(&kept.addr, Planned::Entry(entry))
+                }
+                removed::Follows::Left(entry, why) => {
+                    self.warn_of_forgotten(kept, &why);
+                    self.findings.removed(&kept.addr, Planned::Entry(entry));
                 }
                 removed::Follows::Work(work) => {
                     self.crew.start_aside(Role::Record, work);
@@ -304,7 +317,9 @@ impl<'a> Walk<'a> {
             self.errors
                 .push((LAST, removed::missing(&key, &source, &addresses)));
         }
-        self.hear_records(Crew::is_idle).await
+        self.hear_records(Crew::is_idle).await?;
+        self.guard_old_objects(&gate).await;
+        Ok(())
     }
 
     /// Takes the reports of nodes that work on records alone, until a condition holds.

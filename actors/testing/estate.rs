@@ -32,6 +32,8 @@ pub(crate) struct Sketched {
     pub(crate) depends_on: Vec<String>,
     pub(crate) refresh: Option<Age>,
     pub(crate) lifecycle: Lifecycle,
+    /// Its former addresses.
+    pub(crate) from: Vec<Address>,
     /// What it is replaced for.
     triggers: Vec<Vec<Piece>>,
     /// The existing object that it is.
@@ -61,6 +63,8 @@ pub(crate) struct Sketch {
     pub(crate) outputs: BTreeMap<String, Vec<Piece>>,
     pub(crate) refresh: Age,
     pub(crate) endpoint: Vec<Piece>,
+    /// The key of the first instance of the provider.
+    key: &'static str,
     /// Where the second instance of the provider points; there is none without it.
     pub(crate) west: Option<Vec<Piece>>,
     filled: HashMap<Address, Data>,
@@ -96,6 +100,7 @@ impl Sketched {
             name,
             mode: Mode::Managed,
             kind: "cloud_thing",
+            from: Vec::new(),
             depends_on: Vec::new(),
             refresh: None,
             lifecycle: Lifecycle::default(),
@@ -112,6 +117,7 @@ impl Sketched {
             name: name.into(),
             mode: Mode::Data,
             kind: "cloud_lookup",
+            from: Vec::new(),
             depends_on: Vec::new(),
             refresh: None,
             lifecycle: Lifecycle::default(),
@@ -171,10 +177,22 @@ impl Sketch {
             outputs: BTreeMap::new(),
             refresh: Age::parse("1h").unwrap(),
             endpoint: text("here"),
+            key: "cloud",
             west: None,
             filled: HashMap::new(),
             memory: None,
         }
+    }
+
+    /// Gives the first instance of the provider another key.
+    pub(crate) fn with_instance(mut self, key: &'static str) -> Self {
+        let own = self
+            .nodes
+            .iter_mut()
+            .filter(|node| node.instance == self.key);
+        own.for_each(|node| node.instance = key);
+        self.key = key;
+        self
     }
 
     /// Remembers what is proved, from one run to the next.
@@ -323,7 +341,7 @@ impl Specified for Sketch {
     }
 
     fn providers(&self) -> Vec<ProviderDecl> {
-        let keys = ["cloud"]
+        let keys = [self.key]
             .into_iter()
             .chain(self.west.as_ref().map(|_| "west"));
         let decl = |key: &str| ProviderDecl {
@@ -352,7 +370,7 @@ impl Specified for Sketch {
                 extras: NodeExtras {
                     refresh: node.refresh.clone(),
                     lifecycle: node.lifecycle.clone(),
-                    ..Default::default()
+                    from: node.from.clone(),
                 }
                 .into(),
             })

@@ -4,6 +4,7 @@ use super::chain;
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, text};
 use pravo_plan::Refresh;
+use pravo_state::Data;
 use pravo_store::Fault;
 
 /// An own reservation, which a plan replaces with a lock while it writes the record.
@@ -18,8 +19,12 @@ fn prepared() -> (World, Sketch) {
     assert_eq!(world.apply(&sketch).unwrap().error, None);
     world.objects.plant("locks/b.lock", RESERVATION);
     world.refresh = Refresh::All;
-    let id = world.cloud.lock().things.keys().next().unwrap().clone();
-    sketch.nodes.push(Sketched::thing("old").import(text(id)));
+    let values =
+        [("id", "x"), ("name", "old")].map(|(name, value)| (name.to_owned(), value.into()));
+    let unset = ["echo", "force", "input", "secret"].map(|name| (name.to_owned(), Data::Null));
+    let thing = Data::Map(values.into_iter().chain(unset).collect());
+    world.cloud.lock().things.insert("x".to_owned(), thing);
+    sketch.nodes.push(Sketched::thing("old").import(text("x")));
     sketch.nodes[0].attributes.insert("input", text("two"));
     (world, sketch)
 }

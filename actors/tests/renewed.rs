@@ -145,6 +145,27 @@ fn an_old_object_that_could_not_be_destroyed_goes_with_the_next_apply() {
 }
 
 #[test]
+fn a_deposed_object_goes_before_what_it_used() {
+    let world = World::new();
+    world.apply(&hosting("1")).unwrap();
+    let host = Sketched::thing("host").with("force", text("alone"));
+    let mut sketch = Sketch::new([host.living(renewed()), hosting("1").nodes.remove(0)]);
+    world.cloud.mishap("host", Mishap::InUse);
+    let error = world.apply(&sketch).unwrap().error.unwrap().to_string();
+    assert!(
+        error.contains("apply once with $lifecycle: destroy: false"),
+        "{error}"
+    );
+    sketch.nodes.pop();
+    assert_eq!(world.apply(&sketch).unwrap().not_started, 1);
+    assert_eq!(world.cloud.names(), ["host", "host", "net"]);
+    world.cloud.heal();
+    changes(&world);
+    assert_eq!(world.apply(&sketch).unwrap().error, None);
+    assert_eq!(changes(&world), ["delete host", "delete net"]);
+}
+
+#[test]
 fn a_destroy_takes_the_old_objects_too() {
     let world = World::new();
     let sketch = |force: &str| {

@@ -95,7 +95,22 @@ fn a_record_takes_a_new_value_without_a_replacement() {
 }
 
 #[test]
-fn a_resource_is_replaced_when_anything_of_another_one_changes() {
+fn a_whole_resource_that_no_apply_changes_triggers_nothing() {
+    let mut world = World::new();
+    let mut sketch = estate("1", Vec::new());
+    sketch.nodes[1] = Sketched::thing("host")
+        .after("net")
+        .replaced_for("net", Vec::new());
+    world.apply(&sketch).unwrap();
+    super::waves::tamper(&world, "net", "echo");
+    world.refresh = pravo_plan::Refresh::All;
+    assert_eq!(actions(&world.plan(&sketch).unwrap()), ["no-op net"]);
+    assert_eq!(world.apply(&sketch).unwrap().destroyed, 0);
+    assert!(world.plan(&sketch).unwrap().is_empty());
+}
+
+#[test]
+fn a_resource_is_replaced_when_an_apply_changes_another_one() {
     let world = World::new();
     let sketch = |input: &str| {
         let mut sketch = estate(input, Vec::new());

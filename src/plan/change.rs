@@ -130,6 +130,9 @@ pub struct ChangeExtras {
     /// The objects that earlier replacements left and that are destroyed now: the `id` of each,
     /// where it has one to show.
     pub deposed: Vec<Option<String>>,
+    /// The keys of the deposed objects that the record lets go of without destroying them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub spared: Vec<String>,
     /// How the object was named when it was imported, if no apply has written its record since.
     /// Empty where the name is a secret.
     pub imported: Option<String>,
@@ -149,6 +152,7 @@ impl Usual for ChangeExtras {
         sensitive: Vec::new(),
         sensitive_before: Vec::new(),
         deposed: Vec::new(),
+        spared: Vec::new(),
         imported: None,
         heir: None,
         warnings: Vec::new(),
@@ -235,6 +239,15 @@ impl Change {
             _ => Vec::new(),
         });
         changes.flatten().collect()
+    }
+
+    /// Returns true if it destroys the present object of its record.
+    pub fn destroys_object(&self) -> bool {
+        match self.action {
+            Action::Delete => !self.gone,
+            Action::Replace => self.order != Order::LeaveOld,
+            _ => false,
+        }
     }
 
     /// Whether the entry changes an object: what `-detailed-exitcode` and a prompt ask.

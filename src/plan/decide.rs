@@ -1,5 +1,8 @@
 //! Picks the action for one object, from prior, planned and what cannot change in place.
 
+pub mod destroy;
+pub mod same;
+
 use crate::propose::inside;
 use crate::{Action, Path, PathStep};
 use pravo_state::Data;

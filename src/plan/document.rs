@@ -1,7 +1,9 @@
 //! The plan as one JSON document: what `plan --json` prints and policies judge. Not masked
 //! unless [`redact`] is called first.
 
-use crate::{Change, LeftAlone, Order, OutputChange, PathStep, Plan, Summary, UsedTransient};
+use crate::{
+    Action, Change, LeftAlone, Order, OutputChange, PathStep, Plan, Reason, Summary, UsedTransient,
+};
 use pravo_state::{Address, Data};
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
@@ -119,7 +121,7 @@ fn entries(plan: &Plan, shown: Shown) -> Vec<Value> {
     let mut all = Vec::new();
     for address in &plan.order {
         if let Some(change) = changes.get(address) {
-            all.push(entry(change));
+            all.extend(with_deposed(change));
         } else if let Some(node) = left.get(address)
             && (shown == Shown::WithSkipped || !node.skipped)
         {
@@ -131,7 +133,7 @@ fn entries(plan: &Plan, shown: Shown) -> Vec<Value> {
         .changes
         .iter()
         .filter(|c| !declared.contains(&c.address));
-    all.extend(removed.map(entry));
+    all.extend(removed.flat_map(with_deposed));
     all.extend(plan.transients.iter().map(transient));
     all
 }
@@ -158,6 +160,20 @@ fn transient(used: &UsedTransient) -> Value {
     flag(&mut fields, "deferred", used.deferred);
     list(&mut fields, "dependencies", &used.dependencies);
     fields.into()
+}
+
+/// Returns a `delete` for each deposed object of a change, then the entry of the change itself.
+fn with_deposed(change: &Change) -> impl Iterator<Item = Value> {
+    let delete = |id: &Option<String>| {
+        let (mode, action) = (change.mode.as_str(), Action::Delete.as_str());
+        let mut fields = head(&change.address, mode, &change.type_name, action);
+        fields.insert("provider".into(), json!(change.provider));
+        list(&mut fields, "reasons", &[Reason::Deposed]);
+        fields.insert("deposed".into(), json!([id]));
+        fields.into()
+    };
+    let deposed = change.extras.deposed.iter().map(delete);
+    deposed.chain([entry(change)])
 }
 
 fn entry(change: &Change) -> Value {

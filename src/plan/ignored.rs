@@ -28,6 +28,20 @@ pub fn waiting(object: &Data, config: &Data, ignored: &[Path]) -> Data {
     seen
 }
 
+/// Returns the ignored paths that lead into a map, sorted. An ignored key and an absent one give
+/// the same configuration hash, so a record has to name them.
+pub fn map_keys(ignored: &[Path]) -> Vec<String> {
+    let has_key = |path: &&Path| path.0.iter().any(|step| matches!(step, PathStep::Key(_)));
+    let mut keys: Vec<String> = ignored
+        .iter()
+        .filter(has_key)
+        .map(Path::to_string)
+        .collect();
+    keys.sort();
+    keys.dedup();
+    keys
+}
+
 /// An object with the ignored parts of another.
 pub fn put_back(block: &Block, from: &Data, into: &Data, ignored: &[Path]) -> Data {
     let mut object = into.clone();

@@ -4,7 +4,7 @@ mod refresh;
 
 pub use refresh::{Refresh, UnknownRefresh};
 
-use crate::{Reason, Triggers};
+use crate::{Path, Reason, Triggers};
 use pravo_state::record::Mode;
 use pravo_state::time::brief_span;
 use pravo_state::{Address, Lock, Name, Promises, Record, Time};
@@ -71,6 +71,8 @@ pub struct Present<'a> {
     pub dependencies: &'a [Address],
     /// What `$lifecycle` promises.
     pub promises: Promises,
+    /// The parts that `ignore_changes` names.
+    pub ignored: &'a [Path],
     /// What it is to be replaced for; nothing where that is known to be as recorded.
     pub triggers: Option<&'a Triggers>,
 }
@@ -132,6 +134,25 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     if causes.is_empty() && *record.dependencies != *now.dependencies {
         causes.push(Reason::DependenciesChanged);
     }
+    causes.extend(lifecycle_causes(record, now));
+    causes.sort();
+    causes
+}
+
+/// Returns the causes that come from `$lifecycle` and `$from`.
+fn lifecycle_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
+    let home = record.extras.moved_from.first();
+    let mut causes = Vec::from_iter(home.cloned().map(Reason::Moved));
+    let keys = crate::ignored::map_keys(now.ignored);
+    if keys != record.extras.ignored_keys {
+        let mut lifted = record.extras.ignored_keys.clone();
+        lifted.retain(|key| !keys.contains(key));
+        causes.push(if lifted.is_empty() {
+            Reason::NewlyIgnored
+        } else {
+            Reason::NoLongerIgnored(lifted)
+        });
+    }
     if let Some(triggers) = now.triggers.filter(|triggers| !triggers.are_of(record)) {
         let changed = triggers.changed(record);
         causes.push(match changed.is_empty() {
@@ -145,7 +166,6 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     if record.promises() != now.promises {
         causes.push(Reason::LifecycleChanged(record.promises(), now.promises));
     }
-    causes.sort();
     causes
 }
 

@@ -8,6 +8,9 @@ use std::fmt;
 const PROVIDER_PLANS_CHANGE: &str =
     "its provider plans a change although its configuration is the same";
 
+const OUTCOME_UNKNOWN: &str = "the last apply could not tell what it did; its real state is read \
+                               again whatever the refresh age";
+
 const MARKED_GONE: &str = "read again whatever the refresh age, because it was found gone";
 
 /// One reason. Their order here is the order in which they are shown: causes, then the refresh,
@@ -25,7 +28,9 @@ pub enum Reason {
     InputsUnknown(Vec<Address>),
     /// These values changed, for which it is to be replaced.
     Triggered(Vec<String>),
-    /// Its record was moved here from that address by this plan.
+    /// `ignore_changes` does not name these map keys any more.
+    NoLongerIgnored(Vec<String>),
+    /// A plan moved its record here from that address, and no apply has written it since.
     Moved(Address),
     /// Every resource was to go to its provider.
     Full,
@@ -52,6 +57,8 @@ pub enum Reason {
     LifecycleChanged(Promises, Promises),
     /// The record does not hold what the node is to be replaced for from now on.
     TriggersDiffer,
+    /// `ignore_changes` names map keys that the record does not.
+    NewlyIgnored,
     /// Objects are left to be destroyed that others took the place of.
     Deposed,
     /// A read found drift in an earlier run; the time of that read.
@@ -103,6 +110,7 @@ impl Reason {
             Self::DependenciesChanged
                 | Self::LifecycleChanged(..)
                 | Self::TriggersDiffer
+                | Self::NewlyIgnored
                 | Self::Deposed
                 | Self::Moved(_)
         )
@@ -137,6 +145,8 @@ impl fmt::Display for Reason {
             Self::Triggered(by) => {
                 write!(f, "replaced because {} changed ($lifecycle)", joined(by))
             }
+            Self::NoLongerIgnored(keys) => write!(f, "no longer ignored: {}", joined(keys)),
+            Self::NewlyIgnored => f.write_str("ignore_changes names more keys"),
             Self::Moved(from) => write!(f, "moved from {from}"),
             Self::Full => f.write_str("planned because of -full"),
             Self::DriftIn(names) => write!(f, "changed outside pravo: {}", joined(names)),
@@ -167,10 +177,7 @@ impl fmt::Display for Reason {
             Self::ProviderConfigChanged => {
                 f.write_str("the non-sensitive configuration of its provider changed")
             }
-            Self::OutcomeUnknown => f.write_str(
-                "the last apply could not tell what it did; \
-                 its real state is read again whatever the refresh age",
-            ),
+            Self::OutcomeUnknown => f.write_str(OUTCOME_UNKNOWN),
             Self::ProviderWaits(key) => write!(
                 f,
                 "not read: the configuration of its provider {key} is known only after apply"

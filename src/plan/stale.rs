@@ -1,8 +1,9 @@
 //! Is a plan still true, record by record.
 
-use crate::Plan;
+use crate::{Action, Change, Plan};
 use pravo_state::record::{Fit, Revision};
-use pravo_state::{Address, Record};
+use pravo_state::{Address, Mode, Record};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A record that is not as the plan expects.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +55,7 @@ pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) 
     };
     found.extend(plan.expects.iter().filter_map(|(a, e)| judge(a, e, false)));
     found.extend(plan.reads.iter().filter_map(|(a, e)| judge(a, e, true)));
-    let places: std::collections::HashMap<&Address, usize> = plan
+    let places: HashMap<&Address, usize> = plan
         .order
         .iter()
         .enumerate()
@@ -64,6 +65,37 @@ pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) 
         let place = |s: &Stale| places.get(&s.address).copied().unwrap_or(usize::MAX);
         (place(a), &a.address).cmp(&(place(b), &b.address))
     });
+    found
+}
+
+/// Finds records that have come to depend on an object that these changes of a plan destroy.
+/// Returns one for each such object, by its address. `later` are the changes of a later part.
+pub fn new_dependents<'a>(
+    plan: &Plan,
+    changes: impl Iterator<Item = &'a Change>,
+    later: &[Address],
+    records: impl Iterator<Item = &'a Record>,
+) -> BTreeMap<&'a Address, &'a Address> {
+    let ending: HashMap<&Address, &Change> = changes
+        .filter(|change| change.destroys_object())
+        .map(|change| (&change.address, change))
+        .collect();
+    // The dependents of a delete are the recorded ones. Those of a replacement are the declared
+    // ones, which leaves out records with edges that this apply does not bring up to date.
+    let unplanned: HashSet<&Address> = [later, &plan.held, &plan.left_out]
+        .into_iter()
+        .flatten()
+        .collect();
+    let mut found = BTreeMap::new();
+    for record in records.filter(|record| !plan.expects.contains_key(&record.addr)) {
+        let may_lag = record.mode == Mode::Data || unplanned.contains(&record.addr);
+        for change in record.dependencies.iter().filter_map(|at| ending.get(at)) {
+            let is_known = change.dependents.binary_search(&record.addr).is_ok();
+            if !(is_known || may_lag && change.action == Action::Replace) {
+                found.entry(&change.address).or_insert(&record.addr);
+            }
+        }
+    }
     found
 }
 

@@ -1,43 +1,170 @@
 //! What a resource is replaced for besides its own configuration:
 //! `$lifecycle: replace_triggered_by`.
+//!
+//! A value is known by the path that it reads. A literal has only its position, so literals are
+//! compared as a group. A whole resource counts as changed when an apply has changed it.
 
-use pravo_state::{Data, Record, hash, json};
+use pravo_state::{Data, Record, Time, hash, json};
 use std::collections::BTreeMap;
 
-/// The digest of each value, by its name; nothing for one that only an apply makes known.
+/// The start of the names of values that read nothing.
+const LITERAL: &str = "replace_triggered_by[";
+
+/// The end of the name under which a record keeps a trigger of whole resources.
+const APPLIED: &str = ".$applied";
+
+/// One element of `replace_triggered_by`.
+#[derive(Clone, Debug)]
+pub enum Trigger {
+    /// A value, which may be unknown.
+    Value(Data),
+    /// The resources and data sources at or below a path.
+    Nodes(Vec<TriggerNode>),
+}
+
+/// A resource or data source that a trigger names as a whole.
+#[derive(Clone, Debug)]
+pub struct TriggerNode {
+    /// Its values.
+    pub object: Data,
+    /// The last change of its object.
+    pub last_change: LastChange,
+}
+
+/// When a node last changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LastChange {
+    /// The plan changes it.
+    Pending,
+    /// An apply created or changed its object at this time.
+    At(Time),
+    /// No apply has changed the object since it was imported.
+    Never,
+    /// It is a data source, so only its values tell.
+    NotRecorded,
+}
+
+/// The digest of each trigger, by the name that a record keeps it under.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Triggers(BTreeMap<String, Option<String>>);
+pub struct Triggers(BTreeMap<String, Digest>);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Digest {
+    /// `None` if only an apply makes it known.
+    now: Option<String>,
+    /// For whole resources: what earlier releases recorded instead, and their last changes.
+    earlier: Option<(Option<String>, Vec<LastChange>)>,
+}
 
 impl Triggers {
-    /// Takes the digests of named values.
-    pub fn new<'a>(values: impl IntoIterator<Item = (&'a String, Data)>) -> Self {
-        let digest = |value: &Data| {
-            let plain = json::to_plain(value).ok()?;
-            Some(hash::sha256_hex(plain.to_string().as_bytes()))
+    /// Takes the digests of named triggers.
+    pub fn new<'a>(triggers: impl IntoIterator<Item = (&'a String, Trigger)>) -> Self {
+        let entry = |(name, trigger): (&String, Trigger)| match trigger {
+            Trigger::Value(value) => {
+                let (now, earlier) = (digest(&value), None);
+                (name.clone(), Digest { now, earlier })
+            }
+            Trigger::Nodes(nodes) => (format!("{name}{APPLIED}"), Digest::of_nodes(nodes)),
         };
-        let values = values.into_iter();
-        Self(values.map(|(name, v)| (name.clone(), digest(&v))).collect())
+        Self(triggers.into_iter().map(entry).collect())
     }
 
-    /// The names of the values that differ from those a record was made with, or may differ. One
-    /// that the record does not know yet is none of them: nothing says that it changed.
+    /// Returns the names of the triggers that have changed since a record was written, or may have.
+    /// One that the record does not know yet has not changed.
     pub fn changed(&self, record: &Record) -> Vec<String> {
-        let known = self.0.iter().filter(|(name, digest)| {
-            let recorded = record.extras.triggers.get(*name);
-            recorded.is_some_and(|recorded| digest.as_ref() != Some(recorded))
-        });
-        known.map(|(name, _)| name.clone()).collect()
+        let recorded = &record.extras.triggers;
+        let mut changed = self.changed_literals(record);
+        for (key, digest) in self.0.iter().filter(|(key, _)| !is_literal(key)) {
+            let name = key.strip_suffix(APPLIED).unwrap_or(key);
+            let has_changed = match (recorded.get(key), recorded.get(name), &digest.earlier) {
+                (Some(was), ..) => digest.now.as_ref() != Some(was),
+                // An upgrade of the provider changes these values too.
+                (None, Some(was), Some((values, changes))) => {
+                    let is_later = |change: &LastChange| change.is_after(record.applied_at);
+                    values.as_ref() != Some(was) && changes.iter().any(is_later)
+                }
+                (None, ..) => false,
+            };
+            changed.extend(has_changed.then(|| name.to_owned()));
+        }
+        changed.sort();
+        changed
     }
 
-    /// Whether a record holds just these values.
+    /// Returns the new literals if they have taken the place of recorded ones.
+    fn changed_literals(&self, record: &Record) -> Vec<String> {
+        let recorded = record.extras.triggers.iter();
+        let mut gone: Vec<&String> = recorded
+            .filter_map(|(name, digest)| is_literal(name).then_some(digest))
+            .collect();
+        let mut new = Vec::new();
+        for (name, digest) in self.0.iter().filter(|(name, _)| is_literal(name)) {
+            match gone.iter().position(|was| digest.now.as_ref() == Some(was)) {
+                Some(at) => drop(gone.swap_remove(at)),
+                None => new.push(name.clone()),
+            }
+        }
+        if gone.is_empty() { Vec::new() } else { new }
+    }
+
+    /// Returns true if a record holds exactly these triggers.
     pub fn are_of(&self, record: &Record) -> bool {
-        self.0.keys().eq(record.extras.triggers.keys()) && self.changed(record).is_empty()
+        let own = self
+            .0
+            .iter()
+            .map(|(key, digest)| (key, digest.now.as_ref()));
+        let recorded = record.extras.triggers.iter();
+        own.eq(recorded.map(|(key, digest)| (key, Some(digest))))
     }
 
-    /// The digests for a record.
+    /// Returns the digests for a record.
     pub fn known(&self) -> BTreeMap<String, String> {
-        let known = self.0.iter();
-        let known = known.filter_map(|(name, digest)| Some((name.clone(), digest.clone()?)));
-        known.collect()
+        let all = self.0.iter();
+        all.filter_map(|(key, digest)| Some((key.clone(), digest.now.clone()?)))
+            .collect()
     }
 }
+
+impl Digest {
+    fn of_nodes(nodes: Vec<TriggerNode>) -> Self {
+        let stamp = |node: &TriggerNode| match node.last_change {
+            LastChange::Pending => None,
+            LastChange::At(time) => Some(time.unix_ms().to_string()),
+            LastChange::Never => Some("never".to_owned()),
+            LastChange::NotRecorded => digest(&node.object),
+        };
+        let stamps: Option<Vec<String>> = nodes.iter().map(stamp).collect();
+        let now = stamps.map(|mut stamps| {
+            stamps.sort();
+            hash::sha256_hex(stamps.join(" ").as_bytes())
+        });
+        let (objects, changes) = nodes
+            .into_iter()
+            .map(|node| (node.object, node.last_change))
+            .unzip();
+        let earlier = Some((digest(&Data::List(objects)), changes));
+        Self { now, earlier }
+    }
+}
+
+impl LastChange {
+    fn is_after(self, time: Option<Time>) -> bool {
+        match self {
+            Self::Pending | Self::NotRecorded => true,
+            Self::At(changed) => Some(changed) > time,
+            Self::Never => false,
+        }
+    }
+}
+
+fn is_literal(name: &str) -> bool {
+    name.starts_with(LITERAL)
+}
+
+fn digest(value: &Data) -> Option<String> {
+    let plain = json::to_plain(value).ok()?;
+    Some(hash::sha256_hex(plain.to_string().as_bytes()))
+}
+
+#[cfg(test)]
+mod tests;

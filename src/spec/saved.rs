@@ -7,8 +7,10 @@
 //! can make again.
 
 mod cache;
+mod protection;
 
 pub use cache::Cache;
+pub use protection::UnreadProtection;
 
 use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
@@ -123,6 +125,8 @@ pub struct Remembered {
     news: bool,
     /// Whether secrets of the environment are in place once the specification is evaluated.
     has_secrets: bool,
+    /// True if only a part was loaded, because the whole has errors.
+    is_part: bool,
 }
 
 impl Remembered {
@@ -155,11 +159,12 @@ impl Remembered {
         Ok(this)
     }
 
-    /// A specification that is loaded already. Nothing of it is kept.
+    /// Takes the part that could be loaded of a specification with errors. Nothing of it is kept.
     pub fn of(options: LoadOptions, specification: Specification) -> Self {
         let mut this = Self::empty(options, None);
         this.proofs.nodes.resize(specification.nodes().len(), None);
         this.specification = Some(specification);
+        this.is_part = true;
         this
     }
 
@@ -174,6 +179,7 @@ impl Remembered {
             proofs: Proofs::default(),
             news: false,
             has_secrets: false,
+            is_part: false,
         }
     }
 

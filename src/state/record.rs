@@ -1,11 +1,13 @@
 //! What is known of one resource or data source.
 
 mod attributes;
+mod moves;
 mod packed;
 mod rare;
 pub mod tfstate;
 
 pub use attributes::{Attributes, Opaque};
+pub use moves::Moves;
 pub use packed::Packed;
 pub use rare::{Rare, Usual};
 
@@ -125,6 +127,8 @@ pub struct Deposed {
     pub schema_version: i64,
     /// The key of the provider instance that has it; empty where it is the one of the record.
     pub provider_key: Name,
+    /// The nodes that it depended on directly, sorted. Earlier releases did not record them.
+    pub dependencies: Vec<Address>,
     /// The transaction that replaced it.
     pub txn: TransactionId,
 }
@@ -207,6 +211,12 @@ pub struct RecordExtras {
     /// How the object was named when it was imported, until an apply writes the record. Empty where
     /// the name is itself a secret, or the record comes from a state file.
     pub imported: Option<String>,
+    /// True if pravo did not create the object but imported it, so another record may hold it too.
+    pub adopted: bool,
+    /// The addresses that plans have moved it from since the last apply, oldest first.
+    pub moved_from: Vec<Address>,
+    /// The map keys that `ignore_changes` named. The configuration hash does not show them.
+    pub ignored_keys: Vec<String>,
     /// The identity the provider gave it.
     pub identity: Option<Attributes>,
     /// The schema version of the identity.
@@ -228,6 +238,9 @@ impl Usual for RecordExtras {
         deposed: Vec::new(),
         triggers: BTreeMap::new(),
         imported: None,
+        adopted: false,
+        moved_from: Vec::new(),
+        ignored_keys: Vec::new(),
         identity: None,
         identity_schema_version: None,
         sensitive: Vec::new(),
@@ -316,6 +329,7 @@ impl Record {
             private: self.extras.private.clone(),
             schema_version: self.schema_version,
             provider_key: self.origin.provider_key.clone(),
+            dependencies: self.dependencies.to_vec(),
             txn: txn.clone(),
         }
     }
@@ -334,6 +348,16 @@ impl Record {
             record.extras.identity_schema_version,
         ) = (None, None);
         record
+    }
+
+    /// Returns the nodes that its deposed objects depend on.
+    pub fn deposed_dependencies(&self) -> impl Iterator<Item = &Address> {
+        self.extras.deposed.iter().flat_map(|old| &old.dependencies)
+    }
+
+    /// Returns the nodes that its object or a deposed one depends on. One may come twice.
+    pub fn all_dependencies(&self) -> impl Iterator<Item = &Address> {
+        self.dependencies.iter().chain(self.deposed_dependencies())
     }
 
     /// Whether a read found it changed or gone, and no apply has written it since.
@@ -359,7 +383,7 @@ impl Record {
             .put("schema_version", self.schema_version)
             .put("attributes", self.attributes.value())
             .put_some("private", self.extras.private.as_ref())
-            .put("dependencies", self.dependency_texts())
+            .put("dependencies", dependency_texts(&self.dependencies))
             .put("config_hash", self.config_hash.as_str())
             .put_some("provider_config", self.extras.provider_config.as_ref())
             .put_some("drifted_at", self.extras.drifted_at.as_ref())
@@ -399,6 +423,14 @@ impl Record {
         if let Some(id) = &self.extras.imported {
             out.put("imported_id", id.as_str());
         }
+        out.put_if("adopted", self.extras.adopted);
+        if !self.extras.moved_from.is_empty() {
+            let texts = self.extras.moved_from.iter().map(Address::to_string);
+            out.put("moved_from", texts.collect::<Vec<_>>());
+        }
+        if !self.extras.ignored_keys.is_empty() {
+            out.put("ignored_keys", self.extras.ignored_keys.clone());
+        }
         if let Some(identity) = &self.extras.identity {
             out.put("identity", identity.value());
         }
@@ -414,13 +446,6 @@ impl Record {
         if let Some(configured) = &self.extras.configured {
             out.put("configured", configured.value());
         }
-    }
-
-    fn dependency_texts(&self) -> Vec<String> {
-        let mut texts: Vec<String> = self.dependencies.iter().map(Address::to_string).collect();
-        texts.sort();
-        texts.dedup();
-        texts
     }
 
     /// Reads the text of a record.
@@ -493,6 +518,9 @@ impl RecordExtras {
             deposed: deposed.collect::<Result<_, _>>()?,
             triggers: fields.optional("replace_triggered_by")?.unwrap_or_default(),
             imported: fields.optional("imported_id")?,
+            adopted: fields.optional("adopted")?.unwrap_or_default(),
+            moved_from: parse_addresses(fields.optional("moved_from")?)?.into(),
+            ignored_keys: fields.optional("ignored_keys")?.unwrap_or_default(),
             identity: fields.optional("identity")?,
             identity_schema_version: fields.optional("identity_schema_version")?,
             sensitive: fields.optional("sensitive")?.unwrap_or_default(),
@@ -514,6 +542,9 @@ impl Deposed {
         if !self.provider_key.is_empty() {
             out.put("provider_key", self.provider_key.as_str());
         }
+        if !self.dependencies.is_empty() {
+            out.put("dependencies", dependency_texts(&self.dependencies));
+        }
         out.put_text("txn", &self.txn);
         out.value()
     }
@@ -526,9 +557,17 @@ impl Deposed {
             private: fields.optional("private")?,
             schema_version: fields.optional("schema_version")?.unwrap_or_default(),
             provider_key: fields.optional("provider_key")?.unwrap_or_default(),
+            dependencies: parse_addresses(fields.optional("dependencies")?)?.into(),
             txn: fields.take("txn")?,
         })
     }
+}
+
+fn dependency_texts(dependencies: &[Address]) -> Vec<String> {
+    let mut texts: Vec<String> = dependencies.iter().map(Address::to_string).collect();
+    texts.sort();
+    texts.dedup();
+    texts
 }
 
 fn parse_addresses(texts: Option<Vec<Name>>) -> Result<Box<[Address]>, String> {

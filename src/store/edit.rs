@@ -3,11 +3,12 @@
 
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, Kept, Locker, Marks, OpenTransaction, Purpose, Refusal};
+use pravo_state::record::Moves;
 use pravo_state::{
     Action, Address, OutputChanges, Record, Status, Touched, Transaction, TransactionId,
     TransactionKind,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A record of a copy, and the record whose place it takes.
@@ -79,15 +80,15 @@ impl Locker {
     /// Who holds one of the nodes, a record at a new address, one that another command wrote
     /// meanwhile, or a state that can't be written.
     pub async fn move_records(&self, moves: &[(Kept<Record>, Address)]) -> Result<(), Refusal> {
-        let moving = Moving::find(self, moves).await?;
+        let moving = Moving::find(self, Moves::confirmed(addresses(moves))).await?;
         let (mut edit, open) =
             Edit::begin(self, &moving.addresses(), TransactionKind::Edit).await?;
         let done = edit.relocate_all(moves, &moving).await;
         edit.end(open, done, "moved").await
     }
 
-    /// As [`Locker::move_records`], as a part of the caller's transaction. What was done is added
-    /// to `touched`, also after an error.
+    /// As [`Locker::move_records`], as a part of the transaction of a plan: the records keep their
+    /// old addresses for other checkouts. What was done is added to `touched`, also after an error.
     ///
     /// # Errors
     /// As for [`Locker::move_records`].
@@ -98,7 +99,7 @@ impl Locker {
         patience: Duration,
         touched: &mut Vec<Touched>,
     ) -> Result<(), Refusal> {
-        let moving = Moving::find(self, moves).await?;
+        let moving = Moving::find(self, Moves::planned(addresses(moves))).await?;
         let mut edit = Edit::hold(self, &moving.addresses(), txn, patience).await?;
         let done = edit.relocate_all(moves, &moving).await;
         touched.append(&mut edit.touched);
@@ -122,23 +123,15 @@ impl Locker {
 
 /// Who takes part in a move.
 struct Moving {
-    /// The new addresses, by the old ones.
-    places: BTreeMap<Address, Address>,
+    places: Moves,
     /// The records that stay and have an edge to one that moves.
     readers: Vec<Kept<Record>>,
 }
 
 impl Moving {
-    async fn find(locker: &Locker, moves: &[(Kept<Record>, Address)]) -> Result<Self, Error> {
-        let places = moves
-            .iter()
-            .map(|(from, to)| (from.addr.clone(), to.clone()));
-        let places: BTreeMap<Address, Address> = places.collect();
-        let records = locker.state().records().await?;
-        let readers = records.into_values().filter(|record| {
-            let moved = |addr: &Address| places.contains_key(addr);
-            !moved(&record.addr) && record.dependencies.iter().any(moved)
-        });
+    async fn find(locker: &Locker, places: Moves) -> Result<Self, Error> {
+        let records = locker.state().records().await?.into_values();
+        let readers = records.filter(|record| places.is_followed_by(record));
         Ok(Self {
             readers: readers.map(std::sync::Arc::unwrap_or_clone).collect(),
             places,
@@ -275,8 +268,7 @@ impl Edit {
         }
         let state = self.locker.state().clone();
         for reader in readers {
-            let mut next = self.next(reader);
-            next.dependencies = follow(&next.dependencies, places);
+            let next = places.apply(&self.next(reader));
             state.put_record(&next, Some(&reader.version)).await?;
             self.note(&reader.addr, Action::Edges, reader.revision, next.revision);
         }
@@ -295,7 +287,7 @@ impl Edit {
         &mut self,
         from: &Kept<Record>,
         to: &Address,
-        places: &BTreeMap<Address, Address>,
+        places: &Moves,
     ) -> Result<(), Error> {
         let state = self.locker.state().clone();
         let leaving = Record {
@@ -303,12 +295,7 @@ impl Edit {
             ..from.value.clone()
         };
         let version = state.put_record(&leaving, Some(&from.version)).await?;
-        let mut moved = Record {
-            addr: to.clone(),
-            name: to.name().into(),
-            ..self.next(from)
-        };
-        moved.dependencies = follow(&moved.dependencies, places);
+        let moved = places.apply(&self.next(from));
         if let Err(error) = state.put_record(&moved, None).await {
             state.put_record(from, Some(&version)).await?;
             return Err(error);
@@ -381,12 +368,11 @@ impl Edit {
     }
 }
 
-/// Lets edges lead to the new addresses of what moved.
-fn follow(dependencies: &[Address], places: &BTreeMap<Address, Address>) -> Box<[Address]> {
-    let moved = dependencies
+/// Returns the old and the new address of each move.
+fn addresses(moves: &[(Kept<Record>, Address)]) -> impl Iterator<Item = (Address, Address)> {
+    moves
         .iter()
-        .map(|addr| places.get(addr).unwrap_or(addr));
-    BTreeSet::from_iter(moved).into_iter().cloned().collect()
+        .map(|(from, to)| (from.addr.clone(), to.clone()))
 }
 
 #[cfg(test)]

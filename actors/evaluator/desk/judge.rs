@@ -273,6 +273,7 @@ pub(super) fn present<'a>(
         waits_for,
         dependencies: &node.dependencies,
         promises: node.decl.extras.lifecycle.promises(record),
+        ignored: &node.ignored,
         triggers: None,
     }
 }

@@ -600,8 +600,9 @@ impl Run<'_> {
             self.keep_rest(asked, made.object).await?;
         } else if self.halt().is_interrupted() {
             self.mark_uncertain(Done::Delete).await?;
+            return Err(Stopped::Failed(error));
         }
-        Err(Stopped::Failed(error))
+        Err(Stopped::Failed(error.with_way_to_forget(self.address)))
     }
 
     /// What a failed delete left, in place of the record.

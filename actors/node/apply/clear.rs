@@ -3,17 +3,30 @@
 use super::{Run, Stopped};
 use crate::estate::Typed;
 use crate::evaluator::desk::ProviderNow;
-use crate::node::ask::{Asked, Object};
+use crate::node::ask::{Asked, Object, kept_identity};
 use crate::node::record::Succession;
 use crate::planner::instance_of;
 use crate::plugin::Plugin;
 use crate::transaction::Write;
-use pravo_plan::decide::differing;
+use pravo_plan::decide::same;
 use pravo_plan::drift::{Found, ReadBack, read_back};
 use pravo_provider::ApplyRequest;
-use pravo_state::{Action as Done, Data, Deposed, Diagnostic, Operation, Record, Touched};
+use pravo_state::{Action as Done, Address, Data, Deposed, Diagnostic, Operation, Record, Touched};
 use pravo_store::Kept;
 use std::sync::Arc;
+
+/// `state rm` would forget the new object too.
+const KEEP_DEPOSED: &str =
+    "to forget the deposed object instead, apply once with $lifecycle: destroy: false";
+
+/// What became of a deposed object.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Left,
+    Destroyed,
+    /// It had the `id` of the new object, so that one may have gone with it.
+    DestroyedWithDoubt,
+}
 
 impl Run<'_> {
     /// Destroys what the record holds besides the present object. Each one stays there until it is
@@ -22,7 +35,11 @@ impl Run<'_> {
         while let Some(kept) = self.work.subject.record.clone()
             && let Some(old) = kept.extras.deposed.first()
         {
-            let destroyed = self.destroy_deposed(&kept, old).await?;
+            let fate = if self.work.subject.change.extras.spared.contains(&old.key) {
+                Fate::Left
+            } else {
+                self.destroy_deposed(&kept, old).await?
+            };
             let mut record = kept.value.clone();
             record.extras.deposed.remove(0);
             // A replacement is one step of the record, and one line of the log.
@@ -31,7 +48,12 @@ impl Run<'_> {
                 let writer = self.writer();
                 writer.stamp(&mut record, Some(&kept.value), Succession::Goes);
             }
-            let touched = own.then(|| self.touched(Done::Delete, record.revision));
+            let done = if fate == Fate::Left {
+                Done::Forget
+            } else {
+                Done::Delete
+            };
+            let touched = own.then(|| self.touched(done, record.revision));
             let write = Write::Put(Box::new(record.clone()), Some(kept.version));
             let version = self.append(write, touched).await?;
             // Writing gave the permit back, and there may be more to ask the provider.
@@ -42,13 +64,16 @@ impl Run<'_> {
                     version,
                 })
             });
-            self.report.cleared += usize::from(destroyed);
+            self.report.cleared += usize::from(fate != Fate::Left);
+            if fate == Fate::DestroyedWithDoubt && !self.work.subject.change.removed {
+                self.check_survivor(self.address).await?;
+            }
         }
         Ok(())
     }
 
-    /// Destroys one of them. Answers whether there was one to destroy.
-    async fn destroy_deposed(&mut self, present: &Record, old: &Deposed) -> Result<bool, Stopped> {
+    /// Destroys one of them. Leaves one that turns out to be the present object.
+    async fn destroy_deposed(&mut self, present: &Record, old: &Deposed) -> Result<Fate, Stopped> {
         let record = present.of_deposed(old);
         let within = self.reach(&record).await?;
         let asked = within.asked(&record);
@@ -58,18 +83,31 @@ impl Run<'_> {
         let found = asked.refresh(&stored).await;
         let (found, _) = found.map_err(|problem| self.problem(problem))?;
         if found.data.is_null() {
-            return Ok(true);
+            return Ok(Fate::Destroyed);
         }
         let typed = &within.typed;
         let new = typed.object(present).map_err(|error| self.unkept(&error))?;
-        if is_same((&stored.data, &found.data), &new) {
+        let identity = kept_identity(found.identity.as_ref()).map(|(identity, _)| identity);
+        let pair = same::Succession {
+            old: &stored.data,
+            found: &found.data,
+            new: &new,
+            identities: identity.as_ref().zip(present.extras.identity.as_ref()),
+            is_same_instance: record.origin.provider_key == present.origin.provider_key,
+        };
+        if pair.is_one_object(&typed.block) {
             self.report.warnings.push(Diagnostic::warning(format!(
                 "{}: the old object turned into the new one, so it is not destroyed",
                 self.address
             )));
-            return Ok(false);
+            return Ok(Fate::Left);
         }
-        self.end(&asked, found).await.map(|()| true)
+        let fate = if pair.may_be_one_object() {
+            Fate::DestroyedWithDoubt
+        } else {
+            Fate::Destroyed
+        };
+        self.end(&asked, found).await.map(|()| fate)
     }
 
     /// Finds the provider of a recorded object.
@@ -93,18 +131,30 @@ impl Run<'_> {
         })
     }
 
-    /// Looks whether the object is still there that was made in this run and may be the one that
-    /// was destroyed just now, under another address. If it is not, its record says so from now on.
+    /// Checks on the heir of the object that was destroyed just now, if it was made before.
     pub(super) async fn check_heir(&mut self) -> Result<(), Stopped> {
-        let Some(heir) = self.work.subject.change.extras.heir.clone() else {
-            return Ok(());
-        };
-        let found = self.world.state.record(&heir).await;
+        match self.work.subject.change.extras.heir.clone() {
+            Some(heir) => self.check_survivor(&heir).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Reads an object that may be the one that was destroyed just now. If it is gone, its record
+    /// says so from now on, and the step fails.
+    async fn check_survivor(&mut self, heir: &Address) -> Result<(), Stopped> {
+        let found = self.world.state.record(heir).await;
         let found = found.map_err(|error| Stopped::Failed(error.into()))?;
-        let Some(kept) = found.filter(|kept| kept.txn.as_ref() == Some(&self.work.txn)) else {
+        let is_made = |kept: &Kept<Record>| {
+            // An earlier part of a saved plan may have made it.
+            let is_alike = |own: &Record| own.config_hash == kept.config_hash;
+            let is_of_earlier_part = self.work.is_saved && self.recorded().is_some_and(is_alike);
+            !kept.gone && (kept.txn.as_ref() == Some(&self.work.txn) || is_of_earlier_part)
+        };
+        let Some(kept) = found.filter(is_made) else {
             // It is made after this one, as it should be.
             return Ok(());
         };
+        self.permit = None;
         self.permit = self.world.permits.acquire().await.ok();
         let within = self.reach(&kept).await?;
         let asked = within.asked(&kept);
@@ -151,7 +201,7 @@ impl Run<'_> {
         let answer = self.call(asked, &question, Operation::Delete).await;
         let answer = answer.map_err(|problem| self.problem(problem))?;
         match self.judge(asked, &Data::Null, answer).error {
-            Some(error) => Err(Stopped::Failed(error)),
+            Some(error) => Err(Stopped::Failed(error.with_advice(KEEP_DEPOSED))),
             None => Ok(()),
         }
     }
@@ -174,12 +224,4 @@ impl Within {
             named: &self.named,
         }
     }
-}
-
-/// Whether a read of the old object finds the new one: it has the same `id`, and whatever the new
-/// one has that the old one had not.
-fn is_same((old, found): (&Data, &Data), new: &Data) -> bool {
-    let id = |object: &Data| object.get("id").and_then(Data::as_str).map(str::to_owned);
-    let turned = |name: &String| found.get(name) == new.get(name);
-    id(found).is_some() && id(found) == id(new) && differing(old, new).iter().all(turned)
 }

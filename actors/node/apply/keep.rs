@@ -182,6 +182,7 @@ impl Run<'_> {
         if let Write::Put(record, _) = &mut write {
             self.world.note_secrets(record).await;
             self.report.config_hash = Some(record.config_hash.clone());
+            self.applied_at = record.applied_at;
         }
         let expects = match &write {
             Write::Put(_, None) => Revision::none(),
@@ -240,6 +241,7 @@ impl Run<'_> {
         let keep = Keep {
             address: self.address.clone(),
             object,
+            applied_at: self.applied_at,
         };
         self.world.evaluate(keep).await.map_err(Stopped::Whole)
     }

@@ -11,7 +11,8 @@ use crate::secrets::Secrets;
 use crate::transaction::Adopt;
 use crate::world::World;
 use pravo_plan::{Reason, Triggers};
-use pravo_state::{Operation, Severity};
+use pravo_state::{Operation, Record, Severity};
+use pravo_store::{Kept, Version};
 use std::sync::Arc;
 
 /// Finds the object of a node that says which one it is, and records it. From then on the node is
@@ -61,6 +62,7 @@ pub(super) async fn adopt(
         ))
     })?;
     record.applied_at = None;
+    record.extras.adopted = true;
     world.note_secrets(&mut record).await;
     let mut secrets = Secrets::default();
     secrets.take(&work.typed.schema.block, &object.data);
@@ -70,8 +72,7 @@ pub(super) async fn adopt(
         String::new()
     };
     record.extras.imported = Some(shown.clone());
-    let kept = work.transaction.send(Adopt(record)).await;
-    let kept = Arc::new(kept.map_err(|_| RunError::failed("the transaction ended"))??);
+    let kept = Arc::new(keep(world, work, record).await?);
     refreshed.written = match task.write {
         true => Some(generate::configuration(&asked, &object).await),
         false => None,
@@ -87,6 +88,19 @@ pub(super) async fn adopt(
     refreshed.imported = Some(object);
     work.record = Some(kept);
     Ok(())
+}
+
+/// Writes the record of an imported object, unless the plan writes no imports.
+async fn keep(world: &World, work: &PlanWork, record: Record) -> Result<Kept<Record>, RunError> {
+    if !world.may_write(&record.addr).await {
+        world.unwritten.add(&record.addr);
+        return Ok(Kept {
+            value: record,
+            version: Version::new(""),
+        });
+    }
+    let kept = work.transaction.send(Adopt(record)).await;
+    kept.map_err(|_| RunError::failed("the transaction ended"))?
 }
 
 /// Asks the provider for the object and reads it. What an import answers is only enough for that.

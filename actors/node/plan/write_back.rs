@@ -38,14 +38,23 @@ impl Refreshed {
         {
             return Ok(());
         }
+        let Some(stored) = world.unwritten.for_state(next) else {
+            if next.revision != read.revision {
+                world.unwritten.add(&work.address);
+            }
+            return Ok(());
+        };
         let message = WriteBack {
             read: Kept::clone(read),
-            next: next.value.clone(),
-            touched: Touched::new(work.address.clone(), done, read.revision, next.revision),
+            touched: Touched::new(stored.addr.clone(), done, read.revision, next.revision),
+            next: stored,
         };
         let written = work.transaction.send(message).await;
         match written.map_err(|_| RunError::failed("the transaction ended"))? {
-            Ok(Back::Written(kept)) => self.kept = Some(Arc::from(kept)),
+            Ok(Back::Written(kept)) => {
+                let (value, version) = (next.value.clone(), kept.version);
+                self.kept = Some(Arc::new(Kept { value, version }));
+            }
             Ok(Back::Held) => {}
             Ok(Back::Moved) => self.warnings.push(format!(
                 "{} was written by another command while the plan read it; its record is left as \

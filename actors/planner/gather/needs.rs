@@ -1,10 +1,11 @@
 //! Which changes a part of a saved plan has to take together.
 
+use super::renamed::may_be_one_object;
 use crate::estate::Estate;
 use crate::planner::findings::Findings;
 use pravo_plan::{Order, Plan};
 use pravo_state::Address;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// For each node that is changed or read, the nodes whose changes must not come in a later part.
 pub(super) fn find(
@@ -31,12 +32,13 @@ pub(super) fn find(
         .iter()
         .filter(|c| c.removed || c.order == Order::CreateFirst || !c.extras.deposed.is_empty());
     let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
+    let changes: HashMap<_, _> = plan.changes.iter().map(|c| (&c.address, c)).collect();
     for change in &plan.changes {
         let used = findings
             .records
             .get(&change.address)
             .into_iter()
-            .flat_map(|record| &record.dependencies);
+            .flat_map(|record| record.all_dependencies());
         for used in used.filter(|used| ending.contains(used)) {
             add(used, &change.address);
         }
@@ -46,8 +48,10 @@ pub(super) fn find(
                 .flatten()
                 .for_each(|node| add(&change.address, node));
         }
-        if let Some(heir) = &change.extras.heir {
-            add(heir, &change.address);
+        if let Some(heir) = change.extras.heir.as_ref().and_then(|at| changes.get(at))
+            && may_be_one_object(change, heir)
+        {
+            add(&heir.address, &change.address);
         }
     }
     needs

@@ -5,8 +5,9 @@ mod namesakes;
 use super::Entries;
 use crate::estate::{Declared, Estate};
 use crate::planner::findings::Findings;
+use pravo_plan::decide::same::is_named;
 use pravo_plan::order::{Heir, Making, Turn, heirs};
-use pravo_plan::{Action, Change, Frozen, Order};
+use pravo_plan::{Action, Change, Frozen};
 use pravo_state::Address;
 use pravo_state::diagnostic::{few, shell_word};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +17,7 @@ const MOST_NAMED: usize = 5;
 
 /// Notes which destroyed objects have an heir. Answers warnings about those that `state mv` keeps.
 pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) -> Vec<String> {
-    if !entries.changes.iter().any(ends) {
+    if !entries.changes.iter().any(Change::destroys_object) {
         return Vec::new();
     }
     let turns = entries.placed().zip(&entries.frozen);
@@ -50,7 +51,11 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
     ];
     let warnings = warnings.into_iter().flatten().collect();
     for heir in heirs {
-        changes[heir.old].extras.heir = Some(changes[heir.new].address.clone());
+        // `create_before_destroy` says that there can be a second one.
+        let is_made_first = entries.places[heir.new].is_some_and(|place| estate.renewed[place]);
+        if !is_made_first || may_be_one_object(&changes[heir.old], &changes[heir.new]) {
+            changes[heir.old].extras.heir = Some(changes[heir.new].address.clone());
+        }
     }
     warnings
 }
@@ -58,13 +63,11 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
 /// The address of an object that goes, and that of one like it that comes.
 type Pair<'a> = (&'a Address, &'a Address);
 
-/// Whether a change destroys an object.
-fn ends(change: &Change) -> bool {
-    match change.action {
-        Action::Delete => !change.gone,
-        Action::Replace => change.order != Order::LeaveOld,
-        _ => false,
-    }
+/// Returns true if the configuration that two changes share names their object. Without a name they
+/// are one only if there can be no second, as with a setting of a whole account.
+pub(super) fn may_be_one_object(old: &Change, new: &Change) -> bool {
+    let objects = old.before.as_deref().zip(new.after.as_deref());
+    objects.is_none_or(|(before, after)| is_named(&new.schema, before, after))
 }
 
 /// Whether a change makes an object.
@@ -75,7 +78,7 @@ fn makes(change: &Change) -> bool {
 /// Describes the object that a change destroys: its provider, type and configuration.
 fn old<'a>(findings: &'a Findings, place: Option<usize>, change: &Change) -> Option<Making<'a>> {
     let record = findings.records.of(place, &change.address);
-    let record = record.filter(|_| ends(change))?;
+    let record = record.filter(|_| change.destroys_object())?;
     // A record without a hash is one of an apply that did not end well.
     (!record.config_hash.is_empty()).then_some(Making {
         provider: &record.origin.provider,

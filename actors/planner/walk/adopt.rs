@@ -11,7 +11,8 @@ use crate::session::{Adopted, Options};
 use crate::transaction::Close;
 use crate::world::World;
 use pravo_plan::Reason;
-use pravo_state::{Address, Data, Mode, Status, TransactionKind};
+use pravo_state::{Address, Data, Diagnostic, Event, Mode, Status, TransactionKind};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -114,6 +115,21 @@ impl Walk<'_> {
         let mut report = plan::run(self.world, work).await;
         self.findings.note_read(&report);
         let written = report.written.take();
+        let (gate, records) = (self.gate(BTreeSet::new()), self.findings.records.clone());
+        if let Some(record) = records.at(place) {
+            self.findings.warnings.clear();
+            self.warn_of_twins(&gate, record);
+            for text in self.findings.warnings.values().flatten() {
+                let (addr, diagnostic) = (None, Diagnostic::warning(text));
+                self.world.tell(Event::Diagnosed { addr, diagnostic });
+            }
+            if let Ok(Planned::Entry(entry)) = &report.result {
+                match self.guard_replacement(&gate, record, entry).await {
+                    Ok(is_left) => self.spared(record).object = is_left,
+                    Err(error) => report.result = Err(error),
+                }
+            }
+        }
         let next = match report.result {
             Err(error) if !report.imported => return Err(error),
             Err(error) => Err(error),

@@ -79,22 +79,23 @@ impl Walk<'_> {
             records.get(address).is_some() && (destroy || estate.place(address).is_none())
         };
         for node in &estate.nodes {
-            let address = &node.decl.address;
-            add(address, if destroy { &[] } else { &node.dependencies });
-            for from in node
-                .decl
-                .extras
-                .from
-                .iter()
-                .filter(|from| !destroy && is_deleted(from))
-            {
-                add(address, std::slice::from_ref(from));
-                add(from, std::slice::from_ref(address));
-            }
+            add(
+                &node.decl.address,
+                if destroy { &[] } else { &node.dependencies },
+            );
         }
+        let gate = self.gate(BTreeSet::new());
         for record in records.sorted() {
             add(&record.addr, &[]);
-            for used in record.dependencies.iter().filter(|used| is_deleted(used)) {
+            // A record goes with the node that it is about to move to.
+            for place in gate.nodes_naming(record) {
+                if records.at(place).is_none() {
+                    let node = estate.graph.address(place);
+                    add(node, std::slice::from_ref(&record.addr));
+                    add(&record.addr, std::slice::from_ref(node));
+                }
+            }
+            for used in record.all_dependencies().filter(|used| is_deleted(used)) {
                 add(used, std::slice::from_ref(&record.addr));
             }
             if !destroy && is_deleted(&record.addr) {
@@ -114,7 +115,7 @@ impl Walk<'_> {
         let ending: BTreeSet<&Address> = ending.map(|change| &change.address).collect();
         let left_out = self.findings.left_out.iter();
         for user in left_out.filter_map(|address| self.findings.records.get(address)) {
-            if let Some(used) = user.dependencies.iter().find(|used| ending.contains(used)) {
+            if let Some(used) = user.all_dependencies().find(|used| ending.contains(used)) {
                 return Err(RunError::failed(format!(
                     "the selection is not closed under dependencies: {} still uses the object of \
                      {used} that is destroyed; select both or neither",

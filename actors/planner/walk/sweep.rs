@@ -1,12 +1,12 @@
-//! Reads the records that are older than their refresh age, the oldest first, and plans nothing.
+//! Finds drift: with a plan that reads every record, or with a sweep that reads the oldest records
+//! past their refresh age and plans nothing.
 
 use super::crew::{Crew, Role};
 use super::{LAST, Walk};
 use crate::evaluator::Load;
 use crate::node::plan::{Aim, PlanWork};
-use crate::planner::{Inbox, gather, instance_of, removed};
-use crate::run::RunError;
-use crate::session::Options;
+use crate::planner::{FindDrift, Inbox, gather, instance_of, removed};
+use crate::run::{Drift, RunError};
 use crate::world::World;
 use pravo_plan::drift::{Drifted, Report};
 use pravo_plan::{Reason, reach};
@@ -15,36 +15,82 @@ use pravo_store::Kept;
 use std::rc::Rc;
 use std::sync::Arc;
 
-/// Reads at most `limit` records. Answers what that found, and warnings.
-pub(in crate::planner) async fn sweep(
+/// Reports the drift that is known, also where some records could not be read.
+pub(in crate::planner) async fn find_drift(
     world: &Rc<World>,
     inbox: Inbox,
     wave: u64,
-    limit: usize,
-) -> Result<(Report, Vec<String>), RunError> {
-    let mut walk = Walk::new(
-        world,
-        (inbox, wave),
-        TransactionKind::Plan,
-        Options::default(),
-    )
-    .await?;
-    let report = walk.sweep(limit).await;
-    let summary = |report: &Report| {
-        format!(
-            "{} of {} records read, {} drifted",
-            report.read,
-            report.total,
-            report.changed.len()
-        )
+    FindDrift { options, limit }: FindDrift,
+) -> Result<Drift, RunError> {
+    let mut walk = Walk::new(world, (inbox, wave), TransactionKind::Plan, options).await?;
+    let found = match limit {
+        Some(limit) => walk.logged_sweep(limit).await,
+        None => {
+            let planned = walk.logged_plan().await;
+            planned.map(|plan| (Report::of(&plan), plan.warnings))
+        }
     };
-    let mut warnings = gather::warnings(&walk.findings);
-    warnings.extend(gather::under_other_config(&walk.findings));
-    warnings.extend(walk.log(report.as_ref().map(summary)).await);
-    Ok((report?, warnings))
+    let (report, warnings, error) = match found {
+        Ok((report, warnings)) => (report, warnings, None),
+        Err(error) => match walk.marks(0) {
+            report if report.is_drift() => (report, Vec::new(), Some(error)),
+            _ => return Err(error),
+        },
+    };
+    Ok(Drift {
+        report,
+        warnings,
+        error,
+    })
 }
 
 impl Walk<'_> {
+    async fn logged_sweep(&mut self, limit: usize) -> Result<(Report, Vec<String>), RunError> {
+        let report = self.sweep(limit).await;
+        let summary = |report: &Report| {
+            format!(
+                "{} of {} records read, {} drifted",
+                report.read,
+                report.total,
+                report.changed.len()
+            )
+        };
+        let mut warnings = gather::warnings(&self.findings);
+        warnings.extend(gather::under_other_config(&self.findings));
+        warnings.extend(self.log(report.as_ref().map(summary)).await);
+        Ok((report?, warnings))
+    }
+
+    /// Reports the records that a read has marked, in this run or an earlier one.
+    fn marks(&self, due: usize) -> Report {
+        let (records, reads) = (&self.findings.records, &self.findings.reads);
+        let resources = Vec::from_iter(records.sorted().filter(|kept| kept.mode == Mode::Managed));
+        let describe = |kept: &&Kept<Record>| {
+            let is_new = reads
+                .get(&kept.addr)
+                .is_some_and(|(_, found)| found.is_drift());
+            let since = kept.extras.drifted_at.filter(|_| !is_new);
+            let when = since.map_or(Reason::Drift, |time| Reason::DriftEarlier(time.to_string()));
+            Drifted {
+                address: kept.addr.clone(),
+                gone: kept.gone,
+                action: None,
+                reasons: std::iter::once(when).chain(reach::drift_in(kept)).collect(),
+                needs_change: true,
+            }
+        };
+        let read = resources
+            .iter()
+            .filter(|kept| reads.contains_key(&kept.addr));
+        let marked = resources.iter().filter(|kept| kept.is_marked());
+        Report {
+            total: resources.len(),
+            read: read.count(),
+            due,
+            changed: marked.map(describe).collect(),
+        }
+    }
+
     async fn sweep(&mut self, limit: usize) -> Result<Report, RunError> {
         self.world.evaluate(Load(self.input())).await?;
         gather::stopped_creates(self.world, &mut self.findings).await;
@@ -53,7 +99,6 @@ impl Walk<'_> {
             .sorted()
             .filter(|kept| kept.mode == Mode::Managed)
             .collect();
-        let total = due.len();
         due.retain(|kept| {
             self.world
                 .estate
@@ -70,24 +115,7 @@ impl Walk<'_> {
         }
         self.hear_records(Crew::is_idle).await?;
         self.finish()?;
-        let records = self.findings.records.sorted();
-        let marked = records.filter(|kept| kept.is_marked() && self.findings.is_read(&kept.addr));
-        let changed = marked.map(|kept| Drifted {
-            address: kept.addr.clone(),
-            gone: kept.gone,
-            action: None,
-            reasons: std::iter::once(Reason::Drift)
-                .chain(reach::drift_in(kept))
-                .collect(),
-            needs_change: true,
-        });
-        let read = self.findings.reads.len();
-        Ok(Report {
-            total,
-            read,
-            due: due.len() - read,
-            changed: changed.collect(),
-        })
+        Ok(self.marks(due.len() - self.findings.reads.len()))
     }
 
     /// The read of a record through the instance that wrote it, whatever is declared there now.

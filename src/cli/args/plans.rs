@@ -69,6 +69,9 @@ pub(crate) struct Plan {
     /// Keep others from changing what the plan changes for so long, such as 15m
     #[arg(long, value_name = "DURATION", value_parser = parse_span)]
     pub(crate) reserve: Option<Duration>,
+    /// Write nothing to the state: no reads, moves, imports or locks
+    #[arg(long, conflicts_with_all = ["store", "reserve"])]
+    pub(crate) read_only: bool,
     /// Exit with 2 when there are changes
     #[arg(long)]
     pub(crate) detailed_exitcode: bool,

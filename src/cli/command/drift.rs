@@ -3,8 +3,8 @@
 use super::run::Run;
 use crate::args;
 use crate::context::Context;
-use crate::exit::{Code, Failure};
-use pravo_actors::Options;
+use crate::exit::{self, Code, Failure};
+use pravo_actors::{Drift, Options, Writes};
 use pravo_plan::drift::{Drifted, Report};
 use pravo_state::json;
 
@@ -16,27 +16,40 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
             drift: true,
             deciding_values: arguments.due.then(Default::default),
             save: true,
+            writes: Writes::Reads,
             ..Options::default()
         },
     )?;
-    let found = match arguments.due {
-        true => run.sweep(arguments.limit.map_or(usize::MAX, usize::from)),
-        false => run.plan().map(|plan| (Report::of(&plan), plan.warnings)),
-    };
+    let limit = arguments.limit.map_or(usize::MAX, usize::from);
+    let found = run.drift(arguments.due.then_some(limit));
     run.settle(context.screen);
     run.close();
-    let (report, warnings) = found?;
+    let Drift {
+        report,
+        warnings,
+        error,
+    } = found?;
     for warning in &warnings {
         context.screen.warn(warning);
     }
     let counts = |node: &Drifted| node.needs_change || !arguments.changes_only;
     let is_drift = report.changed.iter().any(counts);
+    let mut document = document(&report);
+    let mut code = if is_drift { Code::Changes } else { Code::Done };
+    let errors = error.as_ref().map_or(&[][..], |error| &error.diagnostics);
+    if let Some(error) = &error {
+        // One document holds both, with the fields that a failed command has.
+        code = Code::of(error.class);
+        document["exit_code"] = error.class.code().into();
+        document["diagnostics"] = errors.iter().map(exit::entry).collect();
+    }
     context.screen.result(&if context.global.json {
-        json::pretty(&document(&report))
+        json::pretty(&document)
     } else {
         text(&report, is_drift)
     });
-    Ok(if is_drift { Code::Changes } else { Code::Done })
+    errors.iter().for_each(|error| context.screen.tell(error));
+    Ok(code)
 }
 
 fn text(report: &Report, is_drift: bool) -> String {

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::named::runnable;
 use crate::render::plan;
-use pravo_actors::Options;
+use pravo_actors::{Options, Writes};
 use pravo_plan::saved::Saved;
 use pravo_plan::{Plan, Shown, document};
 
@@ -23,6 +23,7 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     let options = Options {
         explain: arguments.include_skipped,
         save: file.is_some() || arguments.store,
+        writes: writes(arguments),
         ..arguments.scope.options(&arguments.planning)
     };
     let given = policies::given(context, &arguments.policy)?;
@@ -77,6 +78,17 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
             .result(&as_json(saved.plan, shown, arguments.redact, id.as_deref()));
     }
     Ok(if changes { Code::Changes } else { Code::Done })
+}
+
+/// A stored plan needs a state that can be written in any case.
+fn writes(arguments: &args::Plan) -> Writes {
+    if arguments.read_only {
+        Writes::Nothing
+    } else if arguments.store {
+        Writes::All
+    } else {
+        Writes::AllIfAllowed
+    }
 }
 
 /// The text of the plan document, with the id of a stored plan.

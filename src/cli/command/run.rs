@@ -14,13 +14,16 @@ use crate::screen::Screen;
 use crossbeam_channel::Sender;
 use pravo_actors::plugins::{Bundled, ConfigPlaces, LaunchOptions, Options as Places};
 use pravo_actors::{
-    Adopted, Applied, Class, Installed, Installer, Job, Loaded, Options, RunError, Session, Terms,
+    Adopted, Applied, Class, Drift, Installed, Installer, Job, Loaded, Options, RunError, Session,
+    Terms, Writes,
 };
+use pravo_plan::Plan;
 use pravo_plan::saved::{Inputs, Root};
-use pravo_plan::{Plan, drift};
+use pravo_plan::stale::new_dependents;
 use pravo_seal::Sealed;
 use pravo_spec::{ProviderDecl, Remembered};
 use pravo_state::Address;
+use pravo_state::policy::Role;
 use pravo_store::{Locker, Records, State};
 use printer::Printer;
 use std::collections::{BTreeMap, BTreeSet};
@@ -109,7 +112,7 @@ impl Run {
             }
             options.deciding_values = Some(plan.deciding_values.clone());
         }
-        let locker = context.writer(found)?;
+        let locker = locker(context, found, seal.as_deref(), &mut options.writes)?;
         let (inputs, lock_timeout) = (context.inputs(&specification), options.lock_timeout);
         let (events, received) = crossbeam_channel::unbounded();
         let job = Job {
@@ -181,12 +184,12 @@ impl Run {
         Ok(imported?)
     }
 
-    /// Reads at most so many records that are due. Answers what that found, and warnings.
+    /// Finds drift; with a `limit` only in so many records that are due.
     ///
     /// # Errors
-    /// Records that could not be read.
-    pub(super) fn sweep(&self, limit: usize) -> Result<(drift::Report, Vec<String>), Failure> {
-        Ok(self.session().sweep(limit)?)
+    /// Records that could not be read, if no drift is known.
+    pub(super) fn drift(&self, limit: Option<usize>) -> Result<Drift, Failure> {
+        Ok(self.session().drift(limit)?)
     }
 
     /// Reserves the nodes that a plan changes, all or none, and says so.
@@ -267,6 +270,22 @@ impl Drop for Run {
     }
 }
 
+/// Returns the locks of a run, and makes the plan of a reader read-only.
+fn locker(
+    context: &Context,
+    state: State,
+    seal: Option<&Sealed>,
+    writes: &mut Writes,
+) -> Result<Locker, Failure> {
+    if *writes == Writes::Nothing {
+        return Ok(context.locker(state));
+    }
+    if *writes != Writes::All && seal.is_some_and(|seal| seal.acting_as(Role::Writer).is_err()) {
+        *writes = Writes::Nothing;
+    }
+    context.writer(state)
+}
+
 /// Loads what a plan needs of the specification.
 ///
 /// # Errors
@@ -293,12 +312,11 @@ pub(super) fn differences(
     );
     let (installed, _) = installer(context, &specification)?
         .installed(Path::new("."), sources(&specification, &records))?;
-    Ok(why_stale(
-        plan,
-        &specification,
-        (state, &records),
-        &installed,
-    ))
+    let mut reasons = why_stale(plan, &specification, (state, &records), &installed);
+    let all = records.values().map(|kept| &kept.value);
+    let in_use = new_dependents(plan, plan.changes.iter(), &[], all).into_iter();
+    reasons.extend(in_use.map(|(used, by)| format!("{by} has come to depend on {used}")));
+    Ok(reasons)
 }
 
 /// Names the files, providers and records that are not those a plan was made from.

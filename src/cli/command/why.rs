@@ -5,7 +5,7 @@ use super::run::Run;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_actors::Options;
+use pravo_actors::{Options, Writes};
 use pravo_plan::{Action, Plan, Reason};
 use pravo_state::{Address, json};
 use std::collections::HashMap;
@@ -25,6 +25,7 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     context.screen.quiet = true;
     let options = Options {
         explain: true,
+        writes: Writes::Reads,
         ..arguments.scope.options(&arguments.planning)
     };
     let plan = Run::start(&context, options)?.plan()?;

@@ -2,7 +2,7 @@
 
 use crate::exit::{self, Code};
 use pravo_actors::Applied;
-use pravo_plan::{Plan, Summary};
+use pravo_plan::{Action, Plan, Reason, Summary};
 use pravo_state::{Diagnostic, Event, Operation};
 use serde_json::{Map, Value, json};
 
@@ -29,14 +29,19 @@ pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
 pub(crate) fn of_plan(plan: &Plan) -> impl Iterator<Item = Value> {
     let mut summary = Summary::default();
     plan.changes.iter().for_each(|change| summary.count(change));
-    let changes = plan.changes.iter().map(|change| {
-        json!({
-            "type": "planned_change",
-            "addr": change.address,
-            "resource_type": change.type_name,
-            "action": change.action.as_str(),
-            "reasons": change.reasons.iter().map(ToString::to_string).collect::<Vec<_>>(),
-        })
+    let changes = plan.changes.iter().flat_map(|change| {
+        let event = |action: Action, reasons: &[Reason]| {
+            json!({
+                "type": "planned_change",
+                "addr": change.address,
+                "resource_type": change.type_name,
+                "action": action.as_str(),
+                "reasons": reasons.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            })
+        };
+        let deposed = change.extras.deposed.iter();
+        let deposed = deposed.map(move |_| event(Action::Delete, &[Reason::Deposed]));
+        deposed.chain([event(change.action, &change.reasons)])
     });
     changes.chain([json!({
         "type": "change_summary",

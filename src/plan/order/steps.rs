@@ -36,6 +36,8 @@ pub struct Task<'a> {
     pub declared: &'a [Address],
     /// What its object depends on by its record; nothing without one.
     pub recorded: &'a [Address],
+    /// What its deposed objects depend on.
+    pub deposed: &'a [Address],
     /// Where an object is made that may be the one that is destroyed here.
     pub heir: Option<&'a Address>,
 }
@@ -74,6 +76,8 @@ enum Tie {
     Reach,
     /// A destroyed object was used by one that is changed in place and then does without it.
     Leave,
+    /// A destroyed object was used by a deposed one, whose edges may be older than all others.
+    Deposed,
     /// No other order works.
     Must,
 }
@@ -104,7 +108,7 @@ pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Addr
     let kept = between(tasks, estate);
     let mut edges = edges(tasks, estate, &kept);
     let count = 2 * tasks.len() + kept.len();
-    for tie in [Tie::Care, Tie::Same, Tie::Reach, Tie::Leave] {
+    for tie in [Tie::Care, Tie::Same, Tie::Reach, Tie::Leave, Tie::Deposed] {
         let (before, after) = neighbours(count, &edges);
         if sorted(&before, &after).is_some() {
             break;
@@ -203,6 +207,10 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
             if replaced {
                 tie(first, end, Tie::Care);
             }
+        }
+        let used = task.deposed.iter().filter_map(|used| places.get(used));
+        for used in used.filter(|used| **used != at && tasks[**used].fate.ends()) {
+            tie(end, end_of(*used), Tie::Deposed);
         }
         for used in task.recorded.iter().filter_map(|used| places.get(used)) {
             let other = &tasks[*used];

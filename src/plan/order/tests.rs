@@ -73,6 +73,7 @@ fn order_with(
             fate: *fate,
             declared,
             recorded,
+            deposed: &[],
             heir: heir(name),
         })
         .collect();
@@ -432,6 +433,7 @@ proptest! {
                 fate: fates[node]?,
                 declared: &reads[node],
                 recorded: &used[node],
+                deposed: &used[11 - node],
                 heir: heirs[node].map(|heir| &nodes[heir]),
             }))
             .collect();

@@ -38,6 +38,7 @@ fn present(dependencies: &[Address]) -> Present<'_> {
         waits_for: &[],
         dependencies,
         promises: Promises::default(),
+        ignored: &[],
         triggers: None,
     }
 }

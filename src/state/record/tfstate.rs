@@ -198,6 +198,7 @@ impl Resource {
                 private: old.private.clone(),
                 schema_version: old.schema_version,
                 provider_key: crate::Name::default(),
+                dependencies: Vec::new(),
                 txn: TransactionId::unknown(),
             })
         });

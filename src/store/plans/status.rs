@@ -3,7 +3,7 @@
 use super::{Claim, Done, Entry, Progress, Summary};
 use crate::{Error, Kept, Locker, Records, Version};
 use pravo_state::holder::standing;
-use pravo_state::{Address, Fit, Record, Revision, Standing, Time, TransactionId};
+use pravo_state::{Address, Fit, Mode, Record, Revision, Standing, Time, TransactionId};
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
@@ -71,7 +71,7 @@ impl Locker {
         let written = summary.changes.iter().map(|entry| &entry.addr);
         let addrs = Vec::from_iter(written.chain(summary.reads.keys()).cloned());
         let records = self.state().listed_records(&addrs).await?;
-        plan.split(summary, &records);
+        plan.split(summary, &records, &self.deletes_in_use(summary).await?);
         if plan.status.is_open() {
             plan.status = match self.why_all_is_stale(summary, &records).await? {
                 Some(reason) => PlanStatus::Stale(reason),
@@ -105,6 +105,24 @@ impl Locker {
             plan.status = PlanStatus::Expired;
         }
         Ok(plan)
+    }
+
+    /// Returns the addresses that a plan deletes although a record outside of it depends on them.
+    /// That record is newer than the plan, which would have changed it otherwise.
+    async fn deletes_in_use(&self, summary: &Summary) -> Result<BTreeSet<Address>, Error> {
+        let deletes = summary.changes.iter().filter(|it| it.action == "delete");
+        let deletes = BTreeSet::from_iter(deletes.map(|entry| &entry.addr));
+        if deletes.is_empty() {
+            return Ok(BTreeSet::new());
+        }
+        let planned = BTreeSet::from_iter(summary.changes.iter().map(|entry| &entry.addr));
+        let records = self.state().records().await?;
+        // The edges of a data source may be out of date.
+        let is_user =
+            |record: &Record| record.mode == Mode::Managed && !planned.contains(&record.addr);
+        let users = records.values().filter(|kept| is_user(kept));
+        let used = users.flat_map(|user| &user.dependencies);
+        Ok(used.filter(|at| deletes.contains(at)).cloned().collect())
     }
 
     fn is_dead(&self, claim: &Claim) -> bool {
@@ -177,7 +195,7 @@ impl Stored {
     }
 
     /// Sorts the changes that are not applied into conflicts and live ones.
-    fn split(&mut self, summary: &Summary, records: &Records) {
+    fn split(&mut self, summary: &Summary, records: &Records, in_use: &BTreeSet<Address>) {
         let Progress {
             applied, claims, ..
         } = &self.progress;
@@ -199,7 +217,8 @@ impl Stored {
                 .iter()
                 .filter_map(|claim| claim.txn.as_ref())
                 .any(|txn| is_made_by(entry, record, txn));
-            if has_moved(records, &entry.addr, expected) && !is_at_work {
+            let is_in_use = record.is_some() && in_use.contains(&entry.addr);
+            if is_in_use || has_moved(records, &entry.addr, expected) && !is_at_work {
                 open.push(&entry.addr);
             }
         }

@@ -309,3 +309,16 @@ fn the_log_names_the_signing_key_also_after_its_holder_has_left() {
     let signers = Vec::from_iter(signers.map(|txn| txn["signer"]["name"].as_str()));
     assert_eq!(signers, [Some("ada"), Some("dan"), Some("ada"), None]);
 }
+
+#[test]
+fn a_reader_plans_a_move_and_writes_nothing() {
+    let estate = seal(standing("a: T"));
+    edit(&estate, "b: T & {name: \"a\", $from: \"a\"}");
+    shell(&estate, "cp -r pravo.state before");
+    let printed = estate.by("rae").ends(0, "plan");
+    has(&printed, "has moved from a");
+    assert!(!printed.contains("Warning"), "{printed}");
+    estate.ends(0, "why");
+    estate.ends(0, "drift");
+    shell(&estate, "diff -r before pravo.state");
+}

@@ -1,7 +1,7 @@
 //! Objects that are one thing under two addresses although their configurations differ: a file of
 //! the same path, a table of the same name.
 
-use super::{ends, makes};
+use super::makes;
 use pravo_plan::Change;
 use pravo_plan::order::{Heir, Making, Turn, heirs};
 use pravo_state::{Block, Data, json};
@@ -15,7 +15,7 @@ pub(super) fn find(changes: &[Change], known: &[Heir]) -> Vec<Heir> {
     let new: BTreeSet<usize> = known.iter().map(|heir| heir.new).collect();
     let names = changes.iter().enumerate().map(|(at, change)| {
         let before = change.before.as_deref();
-        let before = before.filter(|_| ends(change) && !old.contains(&at));
+        let before = before.filter(|_| change.destroys_object() && !old.contains(&at));
         let after = change.after.as_deref();
         let after = after.filter(|_| makes(change) && !new.contains(&at));
         (

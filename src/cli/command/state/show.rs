@@ -88,6 +88,9 @@ fn comments(record: &Record, now: Time) -> String {
         None if record.config_hash.is_empty() => out.push_str("// last apply did not finish\n"),
         None => {}
     }
+    if let Some(from) = record.extras.moved_from.first() {
+        out.push_str(&format!("// moved from {from}, and not applied since\n"));
+    }
     if let Some(drifted) = ago(record.extras.drifted_at, "drifted") {
         out.push_str(&format!("// {drifted}\n"));
     }

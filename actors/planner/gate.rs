@@ -1,0 +1,198 @@
+//! Collects what speaks against destroying an object, and asks [`decide`].
+
+use crate::estate::Estate;
+use crate::known::Known;
+use crate::run::{Class, RunError};
+use pravo_plan::decide::destroy::{Cause, Objection, Request, Verdict, decide};
+use pravo_plan::decide::same;
+use pravo_state::{Address, Deposed, Diagnostic, Mode, Name, Record};
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+/// The specification and the records, as far as they bear on deletes.
+pub(super) struct Gate {
+    estate: Arc<Estate>,
+    records: Known,
+    is_destroy: bool,
+    /// The records that the plan removes.
+    going: BTreeSet<Address>,
+    /// For each address, a record that has come to depend on it since the plan was made.
+    pub(super) new_dependents: BTreeMap<Address, Address>,
+    /// The places of the nodes whose `$from` names an address.
+    successors: OnceCell<HashMap<Address, Vec<usize>>>,
+    /// The records that may hold one object, by type and [`same::key`].
+    alike: OnceCell<HashMap<Name, HashMap<String, Vec<Address>>>>,
+}
+
+impl Gate {
+    pub(super) fn new(
+        estate: &Arc<Estate>,
+        records: Known,
+        is_destroy: bool,
+        going: BTreeSet<Address>,
+    ) -> Self {
+        Self {
+            estate: Arc::clone(estate),
+            records,
+            is_destroy,
+            going,
+            new_dependents: BTreeMap::new(),
+            successors: OnceCell::new(),
+            alike: OnceCell::new(),
+        }
+    }
+
+    /// Decides about the object of a record that is removed.
+    pub(super) fn removal(&self, record: &Record) -> Verdict {
+        if self.is_destroy {
+            self.ask(record, Cause::Destroy)
+        } else {
+            self.ask(record, Cause::Removed)
+        }
+    }
+
+    /// Decides about the old object of a replacement.
+    pub(super) fn replacement(&self, record: &Record) -> Verdict {
+        self.ask(record, Cause::Replaced)
+    }
+
+    /// Decides about a deposed object.
+    pub(super) fn deposed(&self, record: &Record, old: &Deposed) -> Verdict {
+        self.ask(&record.of_deposed(old), Cause::Deposed)
+    }
+
+    fn ask(&self, record: &Record, cause: Cause) -> Verdict {
+        let estate = &self.estate;
+        let places = self.nodes_naming(record);
+        let written = |place: &usize| estate.promises(Some(*place), record);
+        let mut named_by = places.iter().map(|place| estate.graph.address(*place));
+        let unread = estate.unread_protection.as_ref().filter(|unread| {
+            cause == Cause::Destroy && (unread.is_broken || estate.open.keeps(record))
+        });
+        let stays =
+            |other: &&Record| !self.going.contains(&other.addr) || self.is_kept(other, record);
+        decide(&Request {
+            record,
+            cause,
+            written: places.iter().map(written).collect(),
+            named_by: named_by.find(|address| **address != record.addr),
+            unread_protection: unread.map(|unread| unread.place.as_str()),
+            also_held_by: self.twins(record).find(stays).map(|other| &other.addr),
+            new_dependent: self.new_dependents.get(&record.addr),
+        })
+    }
+
+    /// Returns true if `$lifecycle` keeps the object of a record. The old half of a move that was
+    /// killed has `destroy: false` too, but does not mean its `twin`.
+    fn is_kept(&self, record: &Record, twin: &Record) -> bool {
+        let promises = self
+            .estate
+            .promises(self.estate.place(&record.addr), record);
+        (promises.forget || promises.prevent_destroy) && !same::is_copy(record, twin)
+    }
+
+    /// Returns the places of the nodes that name a record: by its address, with `$from`, or by an
+    /// address that it had before a move that this specification does not ask for.
+    pub(super) fn nodes_naming(&self, record: &Record) -> Vec<usize> {
+        let estate = &self.estate;
+        let successors = self.successors.get_or_init(|| {
+            let mut successors = HashMap::<_, Vec<_>>::new();
+            for (place, node) in estate.nodes.iter().enumerate() {
+                for from in &node.decl.extras.from {
+                    successors.entry(from.clone()).or_default().push(place);
+                }
+            }
+            successors
+        });
+        let naming = |address| {
+            let successors = successors.get(address).into_iter().flatten().copied();
+            estate.place(address).into_iter().chain(successors)
+        };
+        let mut places: Vec<usize> = naming(&record.addr).collect();
+        if !estate.asks_for_move(record) {
+            let former = record.extras.moved_from.iter().flat_map(naming);
+            places.extend(former.filter(|place| self.records.at(*place).is_none()));
+        }
+        places
+    }
+
+    /// Returns the other records that hold the object of a record.
+    pub(super) fn twins<'a>(&'a self, record: &'a Record) -> impl Iterator<Item = &'a Record> {
+        let of_kind = self.alike().get(&record.origin.kind);
+        let alike = of_kind.and_then(|of_kind| of_kind.get(&same::key(record)));
+        let others = alike.into_iter().flatten().filter(|at| **at != record.addr);
+        let others = others.filter_map(|address| Some(&self.records.get(address)?.value));
+        others.filter(move |other| {
+            let typed = self.estate.type_of(record);
+            other.origin.provider == record.origin.provider
+                && typed.is_some_and(|typed| same::is_held_twice(&typed.block, record, other))
+        })
+    }
+
+    /// Only an import or a move gives an object a second record, so other types are left out.
+    fn alike(&self) -> &HashMap<Name, HashMap<String, Vec<Address>>> {
+        self.alike.get_or_init(|| {
+            let records = self.records.placed().map(|(_, kept)| &kept.value);
+            let resources: Vec<&Record> = records.filter(|r| r.mode == Mode::Managed).collect();
+            let kinds: HashSet<&Name> = resources
+                .iter()
+                .filter(|record| same::is_imported(record) || !record.extras.moved_from.is_empty())
+                .map(|record| &record.origin.kind)
+                .collect();
+            let mut alike = HashMap::<Name, HashMap<_, Vec<_>>>::new();
+            for record in resources.iter().filter(|r| kinds.contains(&r.origin.kind)) {
+                let of_kind = alike.entry(record.origin.kind.clone()).or_default();
+                let addresses = of_kind.entry(same::key(record)).or_default();
+                addresses.push(record.addr.clone());
+            }
+            alike
+        })
+    }
+
+    /// Returns the error about a delete that is refused, with the way out.
+    pub(super) fn refusal(&self, record: &Record, objection: &Objection) -> RunError {
+        let address = &record.addr;
+        let mut diagnostic = Diagnostic::error(match objection {
+            // It is the same for all records, and so is shown once.
+            Objection::UnreadProtection(place) => format!(
+                "nothing is destroyed, because pravo cannot tell what the $lifecycle at {place} \
+                 protects"
+            ),
+            _ => format!("{address}: would be destroyed, but {objection}"),
+        });
+        let advice = match objection {
+            Objection::Protected if self.nodes_naming(record).is_empty() => {
+                "if it has a new name, give that to its record with \"pravo state mv\"\n  if it may \
+                 go, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
+                 remove it"
+                    .to_owned()
+            }
+            _ => advice(address, objection),
+        };
+        diagnostic.detail = format!("  {advice}");
+        RunError::of(Class::Failed, diagnostic)
+    }
+}
+
+/// Returns what a person can do about an objection.
+pub(super) fn advice(address: &Address, objection: &Objection) -> String {
+    match objection {
+        Objection::Protected => "set $lifecycle: prevent_destroy: false first, if it may go".into(),
+        Objection::Named(other) => format!(
+            "move the record with \"pravo state mv\" if it belongs to {other}; otherwise remove the \
+             $from that names {address}"
+        ),
+        Objection::AlsoHeld(other) => format!(
+            "remove {address} or {other} from the specification; its record is forgotten, and the \
+             object stays"
+        ),
+        Objection::UnreadProtection(_) => {
+            "fix the errors in the specification, or apply it so that its conditions are decided"
+                .into()
+        }
+        Objection::Kept | Objection::UnconfirmedImport | Objection::NewDependent(_) => {
+            "run \"pravo plan\" again".into()
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! Moves records to the addresses that this specification has for them.
+//!
+//! A move that no apply has confirmed may come from a plan of another branch. So the record keeps
+//! its old addresses, and goes to whichever of them a specification declares or names in `$from`.
+
+use super::Walk;
+use crate::known::Known;
+use crate::run::RunError;
+use crate::transaction;
+use pravo_plan::Reason;
+use pravo_plan::decide::same::is_copy;
+use pravo_spec::{NodeDecl, SpecErrors};
+use pravo_state::record::Moves;
+use pravo_state::{Address, Mode, Record};
+use pravo_store::Kept;
+use std::collections::{HashMap, HashSet};
+
+/// A record and its new address.
+pub(super) type Move = (Kept<Record>, Address);
+
+impl Walk<'_> {
+    /// Undoes the unconfirmed moves whose old addresses this specification declares.
+    pub(super) async fn return_records(&mut self) -> Result<(), RunError> {
+        // One return can free the address for another. Each shortens a list of old addresses.
+        loop {
+            let returns = self.returns();
+            if returns.is_empty() {
+                return Ok(());
+            }
+            for (record, to) in &returns {
+                let text = format!(
+                    "{to} takes its record back from {}: a plan moved it there, and no apply has \
+                     confirmed that",
+                    record.addr
+                );
+                self.findings.warn(to, text);
+            }
+            self.relocate(returns).await?;
+        }
+    }
+
+    fn returns(&self) -> Vec<Move> {
+        let (estate, records) = (&self.world.estate, &self.findings.records);
+        let (mut returns, mut taken) = (Vec::new(), HashSet::new());
+        for (place, record) in records.placed() {
+            if estate.asks_for_move(record) || place.is_some_and(|place| self.answered[place]) {
+                continue;
+            }
+            let is_free = |address: &&Address| {
+                let place = estate.place(address);
+                place.is_some_and(|place| records.at(place).is_none() && !self.is_left_out(place))
+            };
+            let mut free = record.extras.moved_from.iter().filter(is_free);
+            if let Some(to) = free.find(|address| taken.insert(*address)) {
+                returns.push((record.clone(), to.clone()));
+            }
+        }
+        returns
+    }
+
+    /// Moves the records that `$from` names.
+    pub(super) async fn move_records(&mut self, moves: Vec<Move>) -> Result<(), RunError> {
+        // The record of a resource says itself where it comes from.
+        for (from, to) in moves.iter().filter(|(from, _)| from.mode == Mode::Data) {
+            let causes = self.requests.entry(to.clone()).or_default();
+            causes.push(Reason::Moved(from.addr.clone()));
+        }
+        self.relocate(moves).await
+    }
+
+    async fn relocate(&mut self, moves: Vec<Move>) -> Result<(), RunError> {
+        let Some((_, first)) = moves.first() else {
+            return Ok(());
+        };
+        if !self.world.may_write(first).await {
+            let moves = Moves::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
+            let records = self.findings.records.all();
+            let records = self.world.unwritten.move_records(&moves, records);
+            self.findings.records = Known::new(&self.world.estate, records);
+            return Ok(());
+        }
+        let patience = self.options.lock_timeout;
+        let moved = self.transaction.send(transaction::Move { moves, patience });
+        let moved = moved.await;
+        moved.map_err(|_| RunError::failed("the transaction ended"))??;
+        self.findings.records = Known::new(&self.world.estate, self.world.state.records().await?);
+        self.findings.locks = self.world.state.locks().await?;
+        Ok(())
+    }
+
+    /// Returns the records that `$from` names, each with its new address.
+    pub(super) fn moves(&self, is_wanted: impl Fn(usize) -> bool) -> Result<Vec<Move>, SpecErrors> {
+        let (estate, records) = (&self.world.estate, &self.findings.records);
+        let mut by_former = HashMap::new();
+        for (_, record) in records.placed() {
+            by_former.extend(record.extras.moved_from.iter().map(|from| (from, record)));
+        }
+        let find = |from| Some((from, records.get(from).or(by_former.get(from).copied())?));
+        let mut claimed = HashMap::new();
+        let (mut moves, mut errors) = (Vec::new(), SpecErrors::default());
+        for (place, decl) in estate.nodes.iter().map(|node| &node.decl).enumerate() {
+            let Some((from, record)) = decl.extras.from.iter().find_map(find) else {
+                continue;
+            };
+            if records.at(place).is_some() || self.is_left_out(place) {
+                continue;
+            }
+            let holder = estate.asks_for_move(record).then_some(&record.addr);
+            let problem = if *from == record.addr && estate.place(from).is_some() {
+                format!("{from} is still declared; remove it, or this line")
+            } else if let Some(other) = claimed.insert(&record.addr, &decl.address).or(holder) {
+                format!("{other} comes from {from} too; one record can move to one address")
+            } else if let Some(misfit) = misfit(record, decl) {
+                misfit
+            } else {
+                moves.extend(is_wanted(place).then(|| (record.clone(), decl.address.clone())));
+                continue;
+            };
+            errors.append(wrong(decl, &problem));
+        }
+        errors.into_result().map(|()| moves)
+    }
+
+    /// Deals with each `$from` that names a record although its own address is taken. That is an
+    /// error, unless the old address may just have been used again after the move.
+    pub(super) fn check_occupied(&mut self, moves: &[Move]) -> Result<(), SpecErrors> {
+        let (estate, records) = (&self.world.estate, self.findings.records.clone());
+        let leaving: HashSet<&Address> = moves.iter().map(|(from, _)| &from.addr).collect();
+        let arriving: HashMap<_, _> = moves.iter().map(|(from, to)| (to, from)).collect();
+        let named = |place: usize| {
+            let decl = &estate.nodes[place].decl;
+            let from = decl.extras.from.iter();
+            let from = from.filter(|from| **from != decl.address && !leaving.contains(from));
+            let mut found = from.filter_map(|from| records.get(from));
+            let first = found.find(|record| record.mode == Mode::Managed)?;
+            let own = records.at(place).or(arriving.get(&decl.address).copied())?;
+            (!is_copy(own, first)).then_some(first)
+        };
+        let mut errors = SpecErrors::default();
+        for place in 0..estate.nodes.len() {
+            let Some(record) = named(place).filter(|_| !self.is_left_out(place)) else {
+                continue;
+            };
+            let (decl, from) = (&estate.nodes[place].decl, &record.addr);
+            let to = &decl.address;
+            let both = format!("{from} cannot move here, because {to} has a record too");
+            let problem = match estate.place(from) {
+                Some(source) if named(source).is_some() => format!(
+                    "{both}; swap or shift records with \"pravo state mv\", and remove this line"
+                ),
+                None if !record.forget && !estate.open.keeps(record) => format!(
+                    "{both}; forget one of the two with \"pravo state rm\", or remove this line \
+                     to have {from} destroyed"
+                ),
+                _ => {
+                    let text = format!("{to}.$from: {both}; remove the line if the move is done");
+                    self.findings.warn(to, text);
+                    continue;
+                }
+            };
+            errors.append(wrong(decl, &problem));
+        }
+        errors.into_result()
+    }
+}
+
+fn wrong(decl: &NodeDecl, problem: &str) -> SpecErrors {
+    let text = format!("{}.$from: {problem}", decl.address);
+    SpecErrors::at(text, decl.position.as_ref())
+}
+
+/// Why a record can't become that of a declared node.
+fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
+    let (was, is) = if record.origin.kind != decl.offered.kind {
+        (
+            format!("a {}", record.origin.kind),
+            format!("a {}", decl.offered.kind),
+        )
+    } else if record.origin.provider != decl.offered.source {
+        (
+            format!("of {}", record.origin.provider),
+            format!("of {}", decl.offered.source),
+        )
+    } else if record.mode != decl.mode {
+        (record.mode.to_string(), decl.mode.to_string())
+    } else {
+        return None;
+    };
+    Some(format!(
+        "{} is {was}, not {is}; a move keeps the type",
+        record.addr
+    ))
+}

@@ -1,0 +1,122 @@
+//! What a plan may write to the state, and the moves and imports that it makes only in memory.
+
+use super::World;
+use pravo_state::record::Moves;
+use pravo_state::{Address, Record};
+use pravo_store::{Ending, Kept, Purpose, Records, Refusal};
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
+use std::sync::Arc;
+
+/// What a plan writes to the state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Writes {
+    /// What it reads, moves and imports.
+    #[default]
+    All,
+    /// The same, or nothing if the state refuses to be written.
+    AllIfAllowed,
+    /// Only what it reads.
+    Reads,
+    /// Nothing.
+    Nothing,
+}
+
+/// The differences between the records of a plan and those of the state.
+#[derive(Default)]
+pub(crate) struct Unwritten {
+    mode: Cell<Writes>,
+    /// Why the state refused to be written.
+    refusal: RefCell<Option<String>>,
+    /// By its address in the plan: each record that is stored otherwise, or not at all.
+    stored: RefCell<HashMap<Address, Option<Record>>>,
+}
+
+impl Unwritten {
+    pub(crate) fn new(mode: Writes) -> Self {
+        Self {
+            mode: Cell::new(mode),
+            ..Self::default()
+        }
+    }
+
+    pub(crate) fn writes_nothing(&self) -> bool {
+        self.mode.get() == Writes::Nothing
+    }
+
+    /// Notes a record that the plan has and the state has not.
+    pub(crate) fn add(&self, address: &Address) {
+        self.stored.borrow_mut().insert(address.clone(), None);
+    }
+
+    /// Returns the records as they would be after these moves.
+    pub(crate) fn move_records(&self, moves: &Moves, mut records: Records) -> Records {
+        let readers = records.values().filter(|kept| moves.is_followed_by(kept));
+        let addresses = moves.iter().map(|(from, _)| from);
+        let addresses = Vec::from_iter(addresses.chain(readers.map(|kept| &kept.addr)).cloned());
+        let mut stored = self.stored.borrow_mut();
+        for address in addresses {
+            let Some(kept) = records.remove(&address) else {
+                continue;
+            };
+            let (value, version) = (moves.apply(&kept), kept.version.clone());
+            let as_stored = stored.remove(&address);
+            let as_stored = as_stored.unwrap_or_else(|| Some(kept.value.clone()));
+            stored.insert(value.addr.clone(), as_stored);
+            records.insert(value.addr.clone(), Arc::new(Kept { value, version }));
+        }
+        records
+    }
+
+    /// Returns a record of the plan as the state has to hold it: without the moves that were not
+    /// written. Returns `None` if it is not to be written.
+    pub(crate) fn for_state(&self, record: &Record) -> Option<Record> {
+        if self.writes_nothing() {
+            return None;
+        }
+        let mut next = record.clone();
+        if let Some(stored) = self.stored.borrow().get(&record.addr) {
+            let stored = stored.as_ref()?;
+            (next.addr, next.name) = (stored.addr.clone(), stored.name.clone());
+            next.dependencies = stored.dependencies.clone();
+            next.extras.deposed = stored.extras.deposed.clone();
+            next.extras.triggers = stored.extras.triggers.clone();
+            next.extras.moved_from = stored.extras.moved_from.clone();
+        }
+        Some(next)
+    }
+
+    /// Returns what a person has to know about a plan that was not written.
+    pub(crate) fn warnings(&self, is_saved: bool) -> Vec<String> {
+        let refused = self.refusal.take().map(|refusal| {
+            format!("the state cannot be written, so this plan is read-only: {refusal}")
+        });
+        let differs = self.writes_nothing() && !self.stored.borrow().is_empty();
+        let stale = (is_saved && differs).then(|| {
+            "this plan is read-only and did not record what it moved, imported or found changed, \
+             so an apply will find it stale"
+                .to_owned()
+        });
+        refused.into_iter().chain(stale).collect()
+    }
+}
+
+impl World {
+    /// Returns true if a move or an import is to be written. To find out whether the state allows
+    /// that, it takes the lock of a node for an instant.
+    pub(crate) async fn may_write(&self, address: &Address) -> bool {
+        let mode = &self.unwritten.mode;
+        if mode.get() == Writes::AllIfAllowed {
+            let tried = match self.locker.acquire(address, &Purpose::default()).await {
+                Ok(held) => self.locker.release(held, Ending::Nothing).await,
+                Err(Refusal::State(error)) => Err(error),
+                Err(Refusal::Held { .. } | Refusal::Left { .. }) => Ok(()),
+            };
+            mode.set(tried.as_ref().map_or(Writes::Nothing, |()| Writes::All));
+            self.unwritten
+                .refusal
+                .replace(tried.err().map(|error| error.to_string()));
+        }
+        mode.get() == Writes::All
+    }
+}

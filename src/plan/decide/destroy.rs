@@ -1,0 +1,147 @@
+//! Decides whether an object may be destroyed.
+//!
+//! Every delete passes through [`decide`] twice: when it is planned, and when its apply holds the
+//! locks. That covers plans, destroys, replacements, deposed objects, and saved and stored plans.
+
+use pravo_state::{Address, Promises, Record};
+
+/// Why an object would be destroyed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// The specification does not declare its address.
+    Removed,
+    /// Everything is destroyed.
+    Destroy,
+    /// A new object takes its place.
+    Replaced,
+    /// A new object took its place in an earlier apply.
+    Deposed,
+}
+
+/// An object that would be destroyed, with all that speaks against it.
+#[derive(Clone, Debug)]
+pub struct Request<'a> {
+    /// Its record.
+    pub record: &'a Record,
+    /// Why it would be destroyed.
+    pub cause: Cause,
+    /// The `$lifecycle` of each resource that names the record, by its address or with `$from`.
+    /// The strictest counts. If there is none, the record's own does.
+    pub written: Vec<Promises>,
+    /// A resource at another address that names the record.
+    pub named_by: Option<&'a Address>,
+    /// The place of a protection in text that could not be evaluated.
+    pub unread_protection: Option<&'a str>,
+    /// Another record that holds the same object, and stays.
+    pub also_held_by: Option<&'a Address>,
+    /// A record that has come to depend on it since the plan was made.
+    pub new_dependent: Option<&'a Address>,
+}
+
+/// What happens to the object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// It is destroyed.
+    Destroy,
+    /// It stays, and its record lets go of it.
+    Leave(Objection),
+    /// Nothing is changed until somebody deals with the objection.
+    Refuse(Objection),
+}
+
+/// Why an object is not destroyed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Objection {
+    /// `prevent_destroy: true`.
+    Protected,
+    /// `destroy: false`.
+    Kept,
+    /// It was imported, and no apply has confirmed that.
+    UnconfirmedImport,
+    /// The record at this address holds it too.
+    AlsoHeld(Address),
+    /// The resource at this address names its record.
+    Named(Address),
+    /// The text at this place may protect it.
+    UnreadProtection(String),
+    /// The record at this address depends on it, which the plan did not know.
+    NewDependent(Address),
+}
+
+/// Decides what happens to an object that would be destroyed.
+pub fn decide(request: &Request<'_>) -> Verdict {
+    let Request { record, cause, .. } = *request;
+    let recorded = [record.promises()];
+    let promises = match &request.written[..] {
+        [] => &recorded,
+        written => written,
+    };
+    let is_protected = promises.iter().any(|promises| promises.prevent_destroy);
+    if is_protected && cause == Cause::Replaced {
+        return Verdict::Refuse(Objection::Protected);
+    }
+    if promises.iter().any(|promises| promises.forget) {
+        return Verdict::Leave(Objection::Kept);
+    }
+    if is_unconfirmed_import(request) {
+        return Verdict::Leave(Objection::UnconfirmedImport);
+    }
+    if let Some(other) = request.also_held_by {
+        let objection = Objection::AlsoHeld(other.clone());
+        return match cause {
+            Cause::Replaced => Verdict::Refuse(objection),
+            Cause::Removed | Cause::Destroy | Cause::Deposed => Verdict::Leave(objection),
+        };
+    }
+    let named_by = request
+        .named_by
+        .filter(|_| matches!(cause, Cause::Removed | Cause::Replaced));
+    let objections = [
+        is_protected.then_some(Objection::Protected),
+        named_by.cloned().map(Objection::Named),
+        (request.unread_protection).map(|place| Objection::UnreadProtection(place.to_owned())),
+        request.new_dependent.cloned().map(Objection::NewDependent),
+    ];
+    let first = objections.into_iter().flatten().next();
+    first.map_or(Verdict::Destroy, Verdict::Refuse)
+}
+
+/// Returns true if nobody has agreed that pravo manages the object. Whoever applies a replacement
+/// agrees, and so does whoever brings a state file and declares its resources.
+fn is_unconfirmed_import(request: &Request<'_>) -> bool {
+    let record = request.record;
+    match request.cause {
+        Cause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
+        Cause::Destroy | Cause::Removed => record.extras.imported.is_some(),
+        Cause::Replaced | Cause::Deposed => false,
+    }
+}
+
+impl Verdict {
+    /// Returns why the object is not destroyed, if it is not.
+    pub fn objection(&self) -> Option<&Objection> {
+        match self {
+            Self::Destroy => None,
+            Self::Leave(objection) | Self::Refuse(objection) => Some(objection),
+        }
+    }
+}
+
+impl std::fmt::Display for Objection {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Protected => f.write_str("prevent_destroy is set"),
+            Self::Kept => f.write_str("$lifecycle has destroy: false"),
+            Self::UnconfirmedImport => f.write_str("no apply has confirmed its import"),
+            Self::AlsoHeld(other) => write!(f, "{other} is the same object"),
+            Self::Named(other) => write!(f, "{other} names its record"),
+            Self::UnreadProtection(place) => write!(f, "the $lifecycle at {place} may protect it"),
+            Self::NewDependent(other) => {
+                write!(
+                    f,
+                    "{other} has come to depend on it since the plan was made"
+                )
+            }
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Tells whether two records or answers are about one object.
+//!
+//! An `id` alone does not say so: that of a file may be the hash of its content, and that of a
+//! password is the word `none`.
+
+use super::differing;
+use pravo_state::{Attributes, Block, Data, Record};
+use serde_json::Value;
+
+/// Returns a text that two records of one type share if they hold the same object.
+pub fn key(record: &Record) -> String {
+    let id = record.attributes.id().filter(|id| is_telling(id));
+    let identity = record.extras.identity.as_ref();
+    id.unwrap_or_else(|| identity.unwrap_or(&record.attributes).value().to_string())
+}
+
+fn is_telling(id: &str) -> bool {
+    !matches!(id, "" | "-" | "none")
+}
+
+/// Returns true if one of two records with the same [`key`] was imported or moved, and both hold
+/// the same object. Two objects that pravo created are never taken for one.
+pub fn is_held_twice(block: &Block, one: &Record, other: &Record) -> bool {
+    if is_copy(one, other) {
+        return true;
+    }
+    let are_from_one_file = one.is_from_tfstate() && other.is_from_tfstate();
+    if one.gone || other.gone || are_from_one_file || !(is_imported(one) || is_imported(other)) {
+        return false;
+    }
+    if let (Some(one), Some(other)) = (&one.extras.identity, &other.extras.identity) {
+        return one == other;
+    }
+    // An id may be used again in another account or region.
+    let is_same_place = one.extras.provider_config == other.extras.provider_config;
+    let (one, other) = (one.attributes.value(), other.attributes.value());
+    let agree = |name: &str| one[name] == other[name] || is_unset(&one[name], &other[name]);
+    let mut telling = block.attributes.iter();
+    telling.all(|attribute| agree(&attribute.name) || is_same_place && !attribute.required)
+}
+
+fn is_unset(one: &Value, other: &Value) -> bool {
+    one.is_null() || other.is_null()
+}
+
+/// Returns true if pravo did not create the object of a record.
+pub fn is_imported(record: &Record) -> bool {
+    record.extras.adopted || record.extras.imported.is_some()
+}
+
+/// Returns true if two records are the halves of a move that was killed.
+pub fn is_copy(one: &Record, other: &Record) -> bool {
+    let comes_from = |new: &Record, old: &Record| new.extras.moved_from.contains(&old.addr);
+    (comes_from(one, other) || comes_from(other, one))
+        && one.generation == other.generation
+        && one.attributes == other.attributes
+}
+
+/// A deposed object, and the object that took its place.
+#[derive(Clone, Copy, Debug)]
+pub struct Succession<'a> {
+    /// The old object, as it was recorded.
+    pub old: &'a Data,
+    /// What a read of the old object finds now.
+    pub found: &'a Data,
+    /// The new object.
+    pub new: &'a Data,
+    /// The identities of what was found and of the new object, if the provider gives both.
+    pub identities: Option<(&'a Attributes, &'a Attributes)>,
+    /// True if both belong to one provider instance.
+    pub is_same_instance: bool,
+}
+
+impl Succession<'_> {
+    /// Returns true if the read of the old object found the new one. A read need not report every
+    /// attribute, so only those that the type requires can tell two objects with one `id` apart.
+    pub fn is_one_object(&self, block: &Block) -> bool {
+        if let Some((found, new)) = self.identities.filter(|_| self.is_same_instance) {
+            return found == new && self.may_be_one_object();
+        }
+        let tells = |name: &&String| {
+            !self.is_same_instance || block.attribute(name).is_some_and(|a| a.required)
+        };
+        let changed = differing(self.old, self.new);
+        let has_turned = |name: &String| self.found.get(name) == self.new.get(name);
+        match id(self.found).filter(|found| Some(*found) == id(self.new)) {
+            Some(id) if is_telling(id) => changed.iter().filter(tells).all(has_turned),
+            Some(_) => changed.iter().all(has_turned),
+            None => false,
+        }
+    }
+
+    /// Returns true if nothing shows for certain that they are two objects.
+    pub fn may_be_one_object(&self) -> bool {
+        id(self.found) == id(self.new)
+    }
+}
+
+fn id(object: &Data) -> Option<&str> {
+    object.get("id")?.as_str()
+}
+
+/// Returns true if the configuration of a new object names it, so that it may be an old one with
+/// the same configuration: the type requires a text, or the old `id` is made of a configured one.
+pub fn is_named(block: &Block, old: &Data, new: &Data) -> bool {
+    let mut required = block.attributes.iter().filter(|a| a.required);
+    let id = id(old).unwrap_or_default();
+    required.any(|a| new.get(&a.name).and_then(Data::as_str).is_some()) || has_part_of(new, id)
+}
+
+fn has_part_of(value: &Data, id: &str) -> bool {
+    match value {
+        Data::String(text) => {
+            !text.is_empty() && (id.ends_with(text) || id.split(['/', ':', ',']).any(|p| p == text))
+        }
+        Data::Dynamic(_, inner) => has_part_of(inner, id),
+        Data::List(items) => items.iter().any(|item| has_part_of(item, id)),
+        Data::Map(entries) => entries.iter().any(|(_, entry)| has_part_of(entry, id)),
+        Data::Null | Data::Unknown | Data::Bool(_) | Data::Number(_) => false,
+    }
+}

@@ -1,0 +1,51 @@
+//! Literals, and records of earlier releases.
+
+use super::{LastChange, Trigger, TriggerNode, Triggers};
+use pravo_state::{Address, Data, Mode, Record, Time};
+
+fn record_of(triggers: &Triggers) -> Record {
+    let mut record = Record::new(Address::parse("job").unwrap(), Mode::Managed, "thing");
+    record.extras.triggers = triggers.known();
+    record.applied_at = Time::from_unix_ms(2000);
+    record
+}
+
+fn literals(values: &str) -> Triggers {
+    let names: Vec<String> = (0..values.len())
+        .map(|at| format!("replace_triggered_by[{at}]"))
+        .collect();
+    let values = values.chars().map(|c| Trigger::Value(c.to_string().into()));
+    Triggers::new(names.iter().zip(values))
+}
+
+#[test]
+fn a_literal_has_changed_only_if_another_took_its_place() {
+    let record = record_of(&literals("ab"));
+    for same in ["ab", "ba", "wab", "awb", "b", "", "aab"] {
+        assert_eq!(literals(same).changed(&record), [""; 0], "{same}");
+    }
+    for changed in ["ac", "bc", "aa", "c", "wac"] {
+        assert!(!literals(changed).changed(&record).is_empty(), "{changed}");
+    }
+}
+
+#[test]
+fn the_values_in_a_record_of_an_earlier_release_count_only_after_a_change() {
+    let name = "net".to_owned();
+    let values = Trigger::Value(Data::List(vec!["old".into()]));
+    let record = record_of(&Triggers::new([(&name, values)]));
+    let has_changed = |object: &str, last_change| {
+        let node = TriggerNode {
+            object: object.into(),
+            last_change,
+        };
+        let triggers = Triggers::new([(&name, Trigger::Nodes(vec![node]))]);
+        assert!(!triggers.are_of(&record));
+        triggers.changed(&record) == ["net"]
+    };
+    let at = |ms| LastChange::At(Time::from_unix_ms(ms).unwrap());
+    assert!(!has_changed("upgraded", at(1000)));
+    assert!(!has_changed("old", at(3000)));
+    assert!(has_changed("new", at(3000)));
+    assert!(has_changed("new", LastChange::Pending));
+}
