@@ -1,6 +1,8 @@
 //! Random estates of up to 60 nodes that are edited, drift, fail and are killed, with answers that
 //! come in any order. `PROPTEST_CASES` says how many.
 
+mod teams;
+
 use super::{actions, crash, waves::tamper};
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
