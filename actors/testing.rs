@@ -192,6 +192,8 @@ impl World {
             command: "pravo apply".into(),
             actor: self.actor.clone(),
             reason: None,
+            commit: None,
+            plan: None,
         };
         let processes = Arc::new(Present(format!("session {number}")));
         Ok(Locker::new(state, processes, outside, holder))

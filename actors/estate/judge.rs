@@ -6,7 +6,8 @@ use crate::run::{Class, RunError};
 use crate::secrets::Secrets;
 use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
 use pravo_state::policy::{Approved, Demand, Rule};
-use pravo_state::{Data, Diagnostic};
+use pravo_state::{Address, Data, Diagnostic, Mode};
+use pravo_store::Records;
 use serde_json::Value;
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -52,6 +53,19 @@ pub struct Verdict {
 
 impl Judge {
     pub(crate) fn new(estate: &Estate, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
+        let nodes = estate.nodes.iter().map(|node| &node.decl);
+        let nodes = nodes.map(|node| skipped(&node.address, node.mode, &node.offered.kind));
+        Self::of_nodes(nodes.collect(), plan, rules)
+    }
+
+    /// Prepares a judgement without a specification. The records stand in for the declared nodes.
+    pub fn of_records(records: &Records, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
+        let records = records.values();
+        let nodes = records.map(|record| skipped(&record.addr, record.mode, &record.origin.kind));
+        Self::of_nodes(nodes.collect(), plan, rules)
+    }
+
+    fn of_nodes(nodes: Vec<LeftAlone>, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
         let mut secrets = Secrets::default();
         for change in &plan.changes {
             secrets.join(&secrets_in(change, change.after.as_deref()));
@@ -63,7 +77,7 @@ impl Judge {
                 .chain(&output.after)
                 .for_each(|value| secrets.all(value));
         }
-        let mut frame = document(&as_judged(estate, plan), Shown::WithSkipped);
+        let mut frame = document(&as_judged(nodes, plan), Shown::WithSkipped);
         let changes = frame["changes"].take();
         let addrs = changes
             .as_array()
@@ -172,8 +186,7 @@ impl Judge {
 }
 
 /// The plan with an entry for each declared node, and the counts of the changes that are left.
-fn as_judged(estate: &Estate, plan: &Plan) -> Plan {
-    let nodes = estate.nodes.iter().map(|node| &node.decl);
+fn as_judged(nodes: Vec<LeftAlone>, plan: &Plan) -> Plan {
     let mut summary = Summary {
         add: 0,
         change: 0,
@@ -185,16 +198,20 @@ fn as_judged(estate: &Estate, plan: &Plan) -> Plan {
     };
     plan.changes.iter().for_each(|change| summary.count(change));
     Plan {
-        order: nodes.clone().map(|node| node.address.clone()).collect(),
-        left_alone: Vec::from_iter(nodes.map(|node| LeftAlone {
-            address: node.address.clone(),
-            mode: node.mode,
-            type_name: node.offered.kind.to_string(),
-            skipped: true,
-            reasons: Vec::new(),
-        })),
+        order: nodes.iter().map(|node| node.address.clone()).collect(),
+        left_alone: nodes,
         summary,
         ..plan.clone()
+    }
+}
+
+fn skipped(address: &Address, mode: Mode, type_name: &str) -> LeftAlone {
+    LeftAlone {
+        address: address.clone(),
+        mode,
+        type_name: type_name.to_owned(),
+        skipped: true,
+        reasons: Vec::new(),
     }
 }
 

@@ -221,6 +221,7 @@ fn header(world: &World, findings: &Findings, input: &Options) -> Header {
         host: Some(holder.host.name().to_owned()),
         actor: holder.actor.clone(),
         reason: holder.reason.clone(),
+        commit: holder.commit.clone(),
         lineage: world.state.lineage().unwrap_or_default().to_owned(),
         tags: input.tags.clone(),
         inject_vars: input.inject_vars,
@@ -456,7 +457,7 @@ fn refuse_reserved(world: &World, findings: &Findings, changes: &[Change]) -> Re
     }
     let changed: BTreeSet<&Address> = changes
         .iter()
-        .filter(|c| c.is_change() || c.deferred())
+        .filter(|c| c.needs_consent() || c.deferred())
         .map(|c| &c.address)
         .collect();
     let mut locks = findings.locks.iter();

@@ -64,7 +64,7 @@ fn a_protected_object_is_neither_destroyed_nor_replaced_until_that_is_lifted() {
         plan.changes[0].lifecycle(),
         ["prevent_destroy: true -> false"]
     );
-    assert!(!plan.has_changes() && plan.shows_anything());
+    assert!(plan.has_changes() && plan.shows_anything());
     world.apply(&thing("1", protected(false))).unwrap();
     assert_eq!(world.cloud.calls(), [""; 0]);
     assert!(!world.records()[&address("a")].prevent_destroy);

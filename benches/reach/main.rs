@@ -133,6 +133,8 @@ fn locker() -> Locker {
         command: String::new(),
         actor: None,
         reason: None,
+        commit: None,
+        plan: None,
     };
     Locker::new(
         state.unwrap().unwrap(),

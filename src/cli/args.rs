@@ -10,7 +10,7 @@ mod state;
 
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use keys::{Id, Protect};
-pub(crate) use plans::{Apply, Destroy, Drift, Plan, Show, Stored, Why};
+pub(crate) use plans::{Apply, Destroy, Drift, Plan, Policy, Show, Stored, Why};
 pub(crate) use refusal::Refusal;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::State;
@@ -142,6 +142,9 @@ pub(crate) enum Command {
     /// Look at the recorded resources and transactions, and release locks
     #[command(subcommand)]
     State(State),
+    /// Look at the policies that the state records
+    #[command(subcommand)]
+    Policy(Policy),
     /// Make or show your keys for sealed states
     #[command(subcommand)]
     Id(Id),

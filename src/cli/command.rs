@@ -21,7 +21,7 @@ mod stored;
 mod validate;
 mod why;
 
-use crate::args::{Command, Plugin};
+use crate::args::{Command, Plugin, Policy};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_state::json;
@@ -45,6 +45,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
             Some(command) => stored::run(context, command),
             None => plan::run(context, &arguments),
         },
+        Command::Policy(Policy::List) => state::policies::list(context),
         Command::Id(command) => keys::id(context, command),
         Command::Protect(command) => keys::protect(context, &command),
         Command::Why(arguments) => why::run(context, &arguments),

@@ -17,11 +17,12 @@ use pravo_spec::settings::Part;
 use pravo_spec::{
     Cache, Environment, LoadOptions, Remembered, Settings, Specification, root_package,
 };
+use pravo_state::transaction::Commit;
 use pravo_state::{Diagnostic, Holder, Host, Outside, Time};
 use pravo_store::{Locker, Refusal, State, SystemProcesses};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 const EVALUATING: &str = "evaluating the specification";
 
@@ -62,6 +63,10 @@ pub(crate) struct Context {
     buckets: state::Buckets,
     /// The sealed states that the command has opened.
     seals: seen::Seals,
+    /// The git commit of the root, once it was asked for.
+    commit: Arc<OnceLock<Option<Commit>>>,
+    /// The id of the stored plan that the command applies.
+    stored_plan: Option<String>,
     /// The warnings that [`Context::warn_once`] has told.
     told: Arc<Mutex<BTreeSet<String>>>,
 }
@@ -103,6 +108,8 @@ impl Context {
             root,
             buckets: Arc::default(),
             seals: Arc::default(),
+            commit: Arc::default(),
+            stored_plan: None,
             told: Arc::default(),
         };
         remote::read_as(&context);
@@ -131,6 +138,14 @@ impl Context {
         remote::pin(saved.inputs.remote.clone());
         named::remember(&context.global);
         context
+    }
+
+    /// The same command as the apply of a stored plan, which may take the plan's reservations.
+    pub(crate) fn for_stored_plan(&self, id: &str) -> Self {
+        Self {
+            stored_plan: Some(id.to_owned()),
+            ..self.clone()
+        }
     }
 
     /// The clock and randomness.
@@ -287,6 +302,11 @@ impl Context {
             command: self.recorded.clone(),
             actor: label(&self.global.actor, "PRAVO_ACTOR"),
             reason: label(&self.global.reason, "PRAVO_REASON"),
+            commit: self
+                .commit
+                .get_or_init(|| outside::git::commit(&self.root))
+                .clone(),
+            plan: self.stored_plan.clone(),
         }
     }
 

@@ -5,6 +5,8 @@
     reason = "this file is the door that the other rooms are kept from"
 )]
 
+pub(crate) mod git;
+
 use pravo_state::{Outside, Time};
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
@@ -12,6 +14,9 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// The variable that holds the identity of a job. No plugin and no specification is given it.
+pub(crate) const IDENTITY: &str = "PRAVO_IDENTITY";
 
 /// Milliseconds that are added to the clock of this machine.
 static CLOCK_SHIFT: AtomicI64 = AtomicI64::new(0);
@@ -84,14 +89,17 @@ pub(crate) fn pin_environment(variables: BTreeMap<String, Option<String>>) {
 /// One that is not set or not Unicode.
 pub(crate) fn environment(name: &str) -> Result<String, std::env::VarError> {
     match PINNED.get().and_then(|pinned| pinned.get(name)) {
+        _ if name == IDENTITY => Err(std::env::VarError::NotPresent),
         Some(value) => value.clone().ok_or(std::env::VarError::NotPresent),
         None => std::env::var(name),
     }
 }
 
-/// Every environment variable, for the processes that are started.
+/// The environment variables for the processes that are started.
 pub(crate) fn variables() -> Vec<(std::ffi::OsString, std::ffi::OsString)> {
-    std::env::vars_os().collect()
+    std::env::vars_os()
+        .filter(|(name, _)| name != IDENTITY)
+        .collect()
 }
 
 /// The arguments of the process, with the name it was called by.

@@ -3,6 +3,7 @@
 use crate::reason::imported_as;
 use crate::{Path, Reason};
 use pravo_state::schema::Block;
+use pravo_state::transaction::Authorship;
 use pravo_state::{Address, Data, Mode, Name, Rare, TransactionId, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -139,6 +140,9 @@ pub struct ChangeExtras {
     /// The node that gets an object of the same making as the one that is destroyed here, which may
     /// be that very object: it waits for this one.
     pub heir: Option<Address>,
+    /// For the delete of something undeclared: who created it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created: Option<Authorship>,
     /// Warnings about this node, one line each.
     pub warnings: Vec<String>,
     /// The transaction that applied it, where a saved plan is applied in parts.
@@ -155,6 +159,7 @@ impl Usual for ChangeExtras {
         spared: Vec::new(),
         imported: None,
         heir: None,
+        created: None,
         warnings: Vec::new(),
         applied: None,
     };
@@ -236,6 +241,7 @@ impl Change {
     pub fn lifecycle(&self) -> Vec<String> {
         let changes = self.reasons.iter().map(|reason| match reason {
             Reason::LifecycleChanged(was, now) => was.changes(*now),
+            Reason::TriggersDiffer => vec!["replace_triggered_by: other values".to_owned()],
             _ => Vec::new(),
         });
         changes.flatten().collect()
@@ -250,7 +256,19 @@ impl Change {
         }
     }
 
-    /// Whether the entry changes an object: what `-detailed-exitcode` and a prompt ask.
+    /// Returns true if the entry changes an object or what `$lifecycle` says of it. An apply asks
+    /// about such an entry, and `-detailed-exitcode` gives 2.
+    pub fn needs_consent(&self) -> bool {
+        let is_lifecycle = |reason: &Reason| {
+            matches!(
+                reason,
+                Reason::LifecycleChanged(..) | Reason::TriggersDiffer
+            )
+        };
+        self.is_change() || self.reasons.iter().any(is_lifecycle)
+    }
+
+    /// Returns true if the entry changes an object.
     pub fn is_change(&self) -> bool {
         self.action.is_change() || !self.extras.deposed.is_empty()
     }

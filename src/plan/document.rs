@@ -31,6 +31,10 @@ pub fn document(plan: &Plan, shown: Shown) -> Value {
     if let Some(reason) = &header.reason {
         top.insert("reason".into(), json!(reason));
     }
+    if let Some(commit) = &header.commit {
+        top.insert("commit".into(), json!(commit.hash));
+        flag(&mut top, "dirty", commit.dirty);
+    }
     top.insert("lineage".into(), json!(header.lineage));
     top.insert(
         "tags".into(),
@@ -219,8 +223,32 @@ fn entry(change: &Change) -> Value {
     if !change.extras.deposed.is_empty() {
         fields.insert("deposed".into(), json!(change.extras.deposed));
     }
+    let lifecycle = lifecycle(change);
+    if !lifecycle.is_empty() {
+        fields.insert("lifecycle".into(), lifecycle.into());
+    }
+    if let Some(author) = &change.extras.created {
+        fields.insert("created".into(), json!(author));
+    }
     list(&mut fields, "warnings", &change.extras.warnings);
     fields.into()
+}
+
+/// The fields of `$lifecycle` that change, with their new values.
+fn lifecycle(change: &Change) -> Map<String, Value> {
+    let mut fields = Map::new();
+    for reason in &change.reasons {
+        if let Reason::LifecycleChanged(was, now) = reason {
+            let changed = was.changed_fields(*now);
+            fields.extend(changed.map(|(name, value)| (name.to_owned(), value.into())));
+        }
+        flag(
+            &mut fields,
+            "replace_triggered_by",
+            *reason == Reason::TriggersDiffer,
+        );
+    }
+    fields
 }
 
 fn left_alone(node: &LeftAlone) -> Value {

@@ -1,7 +1,10 @@
 //! The whole of what a run found it has to do.
 
+mod authors;
+
 use crate::{Change, OutputChange, Reason, Summary};
-use pravo_state::policy::PolicyChange;
+use pravo_state::policy::{Demand, Policies, PolicyChange, Rule};
+use pravo_state::transaction::Commit;
 use pravo_state::{Address, Data, Mode, Revision, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +45,9 @@ pub struct Header {
     pub actor: Option<String>,
     /// The label of why, if any.
     pub reason: Option<String>,
+    /// The git commit of the root, if it is in a repository.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<Commit>,
     /// The lineage of the state.
     pub lineage: String,
     /// The tags of the specification, as typed (`name=value` or `name`).
@@ -194,15 +200,32 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Whether the plan changes an object, an output or a policy, so that an apply asks.
+    /// Returns true if the plan changes an object, a `$lifecycle`, an output or a policy, so that
+    /// an apply asks.
     pub fn has_changes(&self) -> bool {
-        self.is_judged() || !self.policies.is_empty()
+        self.changes.iter().any(Change::needs_consent)
+            || !self.outputs.is_empty()
+            || !self.policies.is_empty()
     }
 
-    /// Whether policies judge it. They let a plan of policies alone pass, or a rule that refuses
-    /// everything could never be mended.
+    /// The recorded rules that judge the plan, each with its name for messages.
+    pub fn judging_rules(&self, recorded: &Policies) -> Vec<(String, Rule)> {
+        let policies = recorded.values().filter(|_| self.is_judged());
+        let rules = policies.filter_map(|policy| Some((policy.name(), policy.in_force()?)));
+        rules.collect()
+    }
+
+    /// Returns true if policies judge the plan: it shows anything but policies. A plan of policies
+    /// alone passes, or a rule that refuses everything could never be corrected.
     pub fn is_judged(&self) -> bool {
-        self.changes.iter().any(Change::is_change) || !self.outputs.is_empty()
+        let is_shown = |change: &Change| change.is_change() || change.heading(false).is_some();
+        self.changes.iter().any(is_shown) || !self.outputs.is_empty()
+    }
+
+    /// The approval that the plan needs in a sealed state for changing or removing a policy.
+    pub fn own_demand(&self, recorded: &Policies) -> Option<Demand> {
+        let alters = self.policies.iter().any(|change| change.before.is_some());
+        Demand::of_admin(recorded).filter(|_| alters)
     }
 
     /// Whether the infrastructure is not as it should be, as far as the plan can tell: exit code 2

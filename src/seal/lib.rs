@@ -22,6 +22,7 @@ pub use envelope::is_envelope;
 pub use identity::Identity;
 pub use readers::{Member, READERS_FILE, Readers};
 pub use roster::{Access, roster_signer};
+pub use sealed::Overview;
 pub use sealed::Sealed;
 pub use seen::Seen;
 

@@ -4,6 +4,10 @@ mod objects;
 mod policies;
 mod records;
 
+mod overview;
+
+pub use overview::Overview;
+
 use crate::envelope::Opened;
 use crate::policy_list::{POLICY_LIST, PolicyList};
 use crate::roster::{Keys, Phase, ROSTER};

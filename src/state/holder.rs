@@ -1,6 +1,7 @@
 //! Who acts: the person, the process and the run behind a lock or a transaction.
 
 use crate::text::one_line;
+use crate::transaction::Commit;
 use crate::{Outside, Time};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -131,12 +132,21 @@ pub struct Holder {
     pub actor: Option<String>,
     /// Why.
     pub reason: Option<String>,
+    /// The git commit of its root. Transactions record it, locks don't.
+    pub commit: Option<Commit>,
+    /// The stored plan that it stores or applies. Reservations record it.
+    pub plan: Option<String>,
 }
 
 impl Holder {
     /// Who acts, for people and for reservations: the actor, else the user.
     pub fn who(&self) -> &str {
         self.actor.as_deref().unwrap_or(&self.user)
+    }
+
+    /// Whose work it is: the actor, else the name of its key in a sealed state, else the user.
+    pub fn author<'a>(&'a self, key_name: Option<&'a str>) -> &'a str {
+        self.actor.as_deref().or(key_name).unwrap_or(&self.user)
     }
 
     /// Returns a copy for messages, with each text escaped to stay on one line.

@@ -54,6 +54,8 @@ impl Lock {
                 command: unknown(),
                 actor: None,
                 reason: None,
+                commit: None,
+                plan: None,
             }
             .into(),
             nonce: String::new(),
@@ -86,6 +88,15 @@ impl Lock {
         self.kind == LockKind::Reservation && self.holder.who() == who
     }
 
+    /// Returns true if it is a reservation that this command may take: one of the stored plan that
+    /// the command applies, or one of its actor that belongs to no plan.
+    pub fn is_reserved_for(&self, holder: &Holder) -> bool {
+        match &self.holder.plan {
+            Some(_) => self.kind == LockKind::Reservation && self.holder.plan == holder.plan,
+            None => self.is_reserved_by(holder.who()),
+        }
+    }
+
     /// The clause of a refusal that names it: `web is locked by COMMAND (pid P on HOST, HOLDER,
     /// since TIME)` or `web is reserved by WHO (COMMAND until TIME, since TIME)`.
     pub fn refusal(&self) -> String {
@@ -95,7 +106,15 @@ impl Lock {
         let addr = &self.addr;
         match (self.kind, self.expires) {
             (LockKind::Reservation, Some(expires)) => {
-                format!("{addr} is reserved by {who} ({command} until {expires}, since {since})")
+                let plan = holder.plan.as_deref().map_or_else(String::new, |id| {
+                    format!(
+                        " for {}, until that is applied or dropped",
+                        crate::text::one_line(id)
+                    )
+                });
+                format!(
+                    "{addr} is reserved by {who} ({command} until {expires}, since {since}){plan}"
+                )
             }
             _ => {
                 let host = holder.host.name();
@@ -130,7 +149,9 @@ impl Lock {
             .put_some("actor", holder.actor.as_ref())
             .put_text("since", &self.since);
         match self.kind {
-            LockKind::Reservation => out.put("kind", "reservation"),
+            LockKind::Reservation => out
+                .put("kind", "reservation")
+                .put_some("plan", holder.plan.as_ref()),
             LockKind::Lock => out.put("kind", "lock"),
         };
         out.put_some("expires", self.expires.as_ref())
@@ -164,6 +185,8 @@ impl Lock {
                 command: fields.optional("command")?.unwrap_or_default(),
                 actor: fields.optional("actor")?,
                 reason: None,
+                commit: None,
+                plan: fields.optional("plan")?,
             }
             .into(),
             nonce: fields.take("nonce")?,

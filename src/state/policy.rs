@@ -4,6 +4,7 @@ mod approvals;
 
 pub use approvals::{Approval, Approved, Demand, Role};
 
+use crate::transaction::Authorship;
 use crate::{Address, Time, TransactionId, hash};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,6 +47,16 @@ pub struct Policy {
 pub type Policies = BTreeMap<Address, Policy>;
 
 impl Policy {
+    /// Its name in messages: `ADDRESS@VERSION`.
+    pub fn name(&self) -> String {
+        format!("{}@{}", self.addr, self.version)
+    }
+
+    /// Returns true if it is in force and its rule may ask for approvals.
+    pub fn asks_for_approvals(&self) -> bool {
+        !self.removed && self.rule.contains("approvals")
+    }
+
     /// Its rule, unless it was removed.
     pub fn in_force(&self) -> Option<Rule> {
         (!self.removed).then(|| Rule {
@@ -66,6 +77,9 @@ pub struct PolicyChange {
     pub before: Option<Rule>,
     /// The declared rule.
     pub after: Option<Rule>,
+    /// For a removal: who wrote the rule in force.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written: Option<Authorship>,
 }
 
 impl PolicyChange {
@@ -77,6 +91,7 @@ impl PolicyChange {
             version: recorded.get(addr).map_or(0, |policy| policy.version),
             before: recorded.get(addr).and_then(Policy::in_force),
             after: declared.get(addr).cloned(),
+            written: None,
         });
         changes
             .filter(|change| change.before != change.after)
@@ -125,16 +140,5 @@ impl PolicyChange {
             updated_at: now,
             removed: self.after.is_none(),
         }
-    }
-
-    /// The approval that the change itself needs: no writer may end a rule that asks for approvals.
-    pub fn demand(&self) -> Option<Demand> {
-        let asks = self.before.as_ref()?.source.contains("approvals");
-        asks.then(|| Demand {
-            min: 1,
-            role: Role::Admin,
-            own: false,
-            by: vec![format!("{}@{}", self.addr, self.version)],
-        })
     }
 }

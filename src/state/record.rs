@@ -98,6 +98,13 @@ impl Promises {
     /// What differs in others that take the place of these, each as a field of `$lifecycle` with
     /// its old and its new value.
     pub fn changes(self, now: Self) -> Vec<String> {
+        self.changed_fields(now)
+            .map(|(name, is)| format!("{name}: {} -> {is}", !is))
+            .collect()
+    }
+
+    /// The fields of `$lifecycle` that differ in `now`, with their values there.
+    pub fn changed_fields(self, now: Self) -> impl Iterator<Item = (&'static str, bool)> {
         let fields = [
             ("prevent_destroy", self.prevent_destroy, now.prevent_destroy),
             ("destroy", !self.forget, !now.forget),
@@ -108,9 +115,7 @@ impl Promises {
             ),
         ];
         let changed = fields.into_iter().filter(|(_, was, is)| was != is);
-        changed
-            .map(|(name, was, is)| format!("{name}: {was} -> {is}"))
-            .collect()
+        changed.map(|(name, _, is)| (name, is))
     }
 }
 

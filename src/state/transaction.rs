@@ -1,5 +1,9 @@
 //! One run: who, why, what it touched and how it ended, `txn/ID.json`.
 
+mod authorship;
+
+pub use authorship::{Authorship, Commit};
+
 use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
 use crate::policy::Approval;
@@ -270,6 +274,10 @@ impl Transaction {
             .put("changes", Value::Null)
             .put_some("actor", holder.actor.as_ref())
             .put_some("reason", holder.reason.as_ref());
+        if let Some(commit) = &holder.commit {
+            out.put("commit", commit.hash.as_str())
+                .put_if("dirty", commit.dirty);
+        }
         if running {
             out.put("pid", holder.pid)
                 .put_some("pid_start", holder.pid_start.as_ref())
@@ -301,6 +309,7 @@ impl Transaction {
             .into_iter()
             .map(|raw| Touched::parse(raw.get()))
             .collect();
+        let dirty = fields.optional("dirty")?.unwrap_or_default();
         Ok(Self {
             id: fields.take("id")?,
             kind: fields.take("kind")?,
@@ -312,6 +321,10 @@ impl Transaction {
                 command: fields.optional("command")?.unwrap_or_default(),
                 actor: fields.optional("actor")?,
                 reason: fields.optional("reason")?,
+                commit: fields
+                    .optional("commit")?
+                    .map(|hash| Commit { hash, dirty }),
+                plan: None,
             },
             started: fields.take("started")?,
             finished: fields.optional("finished")?,

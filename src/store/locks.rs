@@ -7,6 +7,7 @@
 mod all;
 mod by_hand;
 mod marks;
+mod of_plan;
 mod one;
 mod shared;
 #[cfg(test)]

@@ -5,6 +5,7 @@
 //! print; a line `…` there stands for any lines.
 
 mod aws;
+mod ci;
 mod cloud;
 mod kubernetes;
 

@@ -16,6 +16,7 @@ mod locks;
 mod policies;
 mod races;
 mod remote;
+mod review;
 mod rollback;
 mod sealed;
 mod stored;

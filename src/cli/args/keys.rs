@@ -20,6 +20,9 @@ pub(crate) enum Id {
 /// Commands below `protect`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Protect {
+    /// Print whether the state is sealed, and for which keys and roles
+    #[command(after_help = "Example:\n  pravo protect show")]
+    Show,
     /// Seal the state for the keys in .pravo/access/readers.txt
     #[command(after_help = "Example:\n  pravo protect init --encrypt")]
     Init {

@@ -107,6 +107,9 @@ pub(crate) enum Stored {
     Approve {
         /// The id, or at least its first six digits
         id: String,
+        /// Take your approval back
+        #[arg(long)]
+        withdraw: bool,
     },
     /// Remove plans that expired, were applied a day ago, or were found stale an hour ago
     #[command(after_help = "Example:\n  pravo plan gc --dry-run")]
@@ -121,6 +124,14 @@ pub(crate) enum Stored {
         /// The id, or at least its first six digits
         id: String,
     },
+}
+
+/// Commands below `policy`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Policy {
+    /// Print the policies that are in force, whatever this checkout declares
+    #[command(after_help = "Example:\n  pravo policy list")]
+    List,
 }
 
 /// Arguments of `why`.

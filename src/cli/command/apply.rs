@@ -17,6 +17,7 @@ use crate::render::{events, plan};
 use pravo_actors::{Applied, Options};
 use pravo_plan::Plan;
 use pravo_state::policy::Approved;
+use std::time::Instant;
 
 /// Runs `apply`.
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
@@ -43,7 +44,27 @@ pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Co
     plan_and_apply(context, arguments, arguments.planning.options(true))
 }
 
+/// Plans and applies. Within `-lock-timeout` it starts over if the command that it waited for has
+/// written the records of its plan.
 fn plan_and_apply(
+    context: &Context,
+    arguments: &args::Destroy,
+    mut options: Options,
+) -> Result<Code, Failure> {
+    let (started, patience) = (Instant::now(), options.lock_timeout);
+    loop {
+        match attempt(context, arguments, options.clone()) {
+            Err(failure) if failure.code == Code::Stale && !options.lock_timeout.is_zero() => {
+                let text = "The state changed while this apply waited; planning again.\n\n";
+                context.screen.say(text);
+                options.lock_timeout = patience.saturating_sub(started.elapsed());
+            }
+            result => return result,
+        }
+    }
+}
+
+fn attempt(
     context: &Context,
     arguments: &args::Destroy,
     options: Options,
@@ -74,7 +95,7 @@ fn plan_and_apply(
     let judged_by = asks.then(|| run.policies(context)).transpose()?;
     let mut terms = run.admit(context, &planned, &given, Approved::Unstored)?;
     if let Some(span) = arguments.reserve {
-        run.reserve(context, &planned, span)?;
+        run.reserve(context, &planned, span, None)?;
     }
     if asks && !confirmed(context, &run, &planned) {
         context

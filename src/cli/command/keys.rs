@@ -1,5 +1,7 @@
 //! `pravo id` and `pravo protect`: identities, and the sealing of a state.
 
+mod show;
+
 use super::schemas::Schemas;
 use crate::args::{Id, Protect};
 use crate::context::Context;
@@ -43,6 +45,7 @@ pub(super) fn id(context: &Context, command: Id) -> Result<Code, Failure> {
 pub(super) fn protect(context: &Context, command: &Protect) -> Result<Code, Failure> {
     let place = context.settings()?.state;
     let (work, yes) = match (command, &place) {
+        (Protect::Show, _) => return show::run(context, &place),
         (
             Protect::Init {
                 allow_local: false, ..

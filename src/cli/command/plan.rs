@@ -12,6 +12,7 @@ use crate::render::plan;
 use pravo_actors::{Options, Writes};
 use pravo_plan::saved::Saved;
 use pravo_plan::{Plan, Shown, document};
+use serde_json::Value;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Failure> {
@@ -41,30 +42,16 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
             .result(&plan::plan(&planned, context.screen.style()));
     }
     stored::warn_of_overlaps(context, &run.locker, &planned);
-    if let (_, Some(demand)) = run.judge(context, &planned, &given)? {
+    let (_, demand) = run.judge(context, &planned, &given)?;
+    if let Some(demand) = &demand {
         context.screen.say(&format!(
             "Unless an admin applies it, the plan needs {demand}.\n"
         ));
     }
-    if let Some(span) = arguments.reserve {
-        run.reserve(context, &planned, span)?;
-    }
+    // Reads and moves are no changes, but they can only be approved in a stored plan.
+    let is_stored = arguments.store && (planned.has_work() || demand.is_some());
     let saved = Saved::new(planned, run.inputs.clone());
-    let shelf = stored::Shelf {
-        locker: run.locker.clone(),
-        seal: run.seal.clone(),
-    };
-    run.close();
-    if let Some(file) = file {
-        file.write(shelf.state(), &saved)?;
-        let text = format!("\nSaved the plan to {file}. To apply exactly these actions, run:\n");
-        context.screen.say(&format!("{text}  {}\n", file.command()));
-    }
-    let id = if arguments.store {
-        shelf.store(context, &saved, arguments.ttl)?
-    } else {
-        None
-    };
+    let id = keep(context, run, &saved, arguments, is_stored, file)?;
     let changes = arguments.detailed_exitcode && saved.plan.has_work();
     // The document comes last, as an error would be a second one.
     if context.global.json {
@@ -91,8 +78,60 @@ fn writes(arguments: &args::Plan) -> Writes {
     }
 }
 
+/// Ends the run, and reserves, saves and stores its plan as asked. Returns the id of a stored one.
+fn keep(
+    context: &Context,
+    run: Run,
+    saved: &Saved,
+    arguments: &args::Plan,
+    is_stored: bool,
+    file: Option<PlanFile<'_>>,
+) -> Result<Option<String>, Failure> {
+    let shelf = stored::Shelf {
+        locker: run.locker.clone(),
+        seal: run.seal.clone(),
+    };
+    let draft = is_stored.then(|| shelf.draft(context, saved, arguments));
+    let draft = draft.transpose()?;
+    let id = draft.as_ref().map(|draft| draft.summary.id.clone());
+    if let Some(span) = arguments.reserve {
+        let span = draft.as_ref().map_or(span, |draft| span.min(draft.ttl));
+        run.reserve(context, &saved.plan, span, id.as_deref())?;
+    }
+    run.close();
+    let write = || -> Result<(), Failure> {
+        if let Some(file) = file {
+            file.write(shelf.state(), saved)?;
+            let text = format!("\nSaved the plan to {file}. To apply exactly these actions, run:");
+            context
+                .screen
+                .say(&format!("{text}\n  {}\n", file.command()));
+        }
+        match &draft {
+            Some(draft) => shelf.store(context, draft)?,
+            None if arguments.store => {
+                context
+                    .screen
+                    .say("\nThe plan has no changes, so it was not stored.\n");
+            }
+            None => {}
+        }
+        Ok(())
+    };
+    let written = write();
+    if let (Err(_), Some(draft)) = (&written, &draft) {
+        shelf.end_reservations(context, &draft.summary);
+    }
+    written.map(|()| id)
+}
+
 /// The text of the plan document, with the id of a stored plan.
-pub(super) fn as_json(mut plan: Plan, shown: Shown, redact: bool, id: Option<&str>) -> String {
+pub(super) fn as_json(plan: Plan, shown: Shown, redact: bool, id: Option<&str>) -> String {
+    document::text(&as_document(plan, shown, redact, id))
+}
+
+/// The plan document, with the id of a stored plan.
+pub(super) fn as_document(mut plan: Plan, shown: Shown, redact: bool, id: Option<&str>) -> Value {
     if redact {
         document::redact(&mut plan);
     }
@@ -100,5 +139,5 @@ pub(super) fn as_json(mut plan: Plan, shown: Shown, redact: bool, id: Option<&st
     if let Some(id) = id {
         whole["id"] = id.into();
     }
-    document::text(&whole)
+    whole
 }

@@ -192,7 +192,8 @@ impl Run {
         Ok(self.session().drift(limit)?)
     }
 
-    /// Reserves the nodes that a plan changes, all or none, and says so.
+    /// Reserves the nodes that a plan changes, all or none, and says so. The reservations belong
+    /// to the stored plan `id`, or else to the actor.
     ///
     /// # Errors
     /// Who holds one of them.
@@ -201,17 +202,16 @@ impl Run {
         context: &Context,
         plan: &Plan,
         span: Duration,
+        id: Option<&str>,
     ) -> Result<(), Failure> {
+        let locker = id.map_or_else(|| self.locker.clone(), |id| self.locker.for_plan(id));
         let pending = plan
             .changes
             .iter()
-            .filter(|c| c.is_change() || c.deferred());
+            .filter(|c| c.needs_consent() || c.deferred());
         let nodes: BTreeSet<Address> = pending.map(|change| change.address.clone()).collect();
         let until = context.wait(async {
-            let reserved = self
-                .locker
-                .reserve_all(&nodes, span, self.lock_timeout)
-                .await;
+            let reserved = locker.reserve_all(&nodes, span, self.lock_timeout).await;
             reserved.map_err(|refusal| RunError::rejected("plan", &refusal))
         })?;
         context.screen.say(&match nodes.len() {
@@ -297,26 +297,37 @@ pub(super) fn load(context: &Context, destroy: bool) -> Result<Remembered, Failu
     }
 }
 
-/// Compares a saved plan with the checkout and the state, as its apply would.
-///
-/// # Errors
-/// A specification, provider or record that can't be read.
-pub(super) fn differences(
-    context: &Context,
-    state: &State,
-    plan: &Plan,
-) -> Result<Vec<String>, Failure> {
-    let (specification, records) = (
-        load(context, plan.is_destroy())?,
-        context.wait(state.records())?,
-    );
-    let (installed, _) = installer(context, &specification)?
-        .installed(Path::new("."), sources(&specification, &records))?;
-    let mut reasons = why_stale(plan, &specification, (state, &records), &installed);
-    let all = records.values().map(|kept| &kept.value);
-    let in_use = new_dependents(plan, plan.changes.iter(), &[], all).into_iter();
-    reasons.extend(in_use.map(|(used, by)| format!("{by} has come to depend on {used}")));
-    Ok(reasons)
+/// The specification and the plugins of the root, for comparing saved plans with them.
+pub(super) struct Checkout {
+    specification: Remembered,
+    installed: BTreeMap<String, Installed>,
+}
+
+impl Checkout {
+    /// # Errors
+    /// A specification or a provider that can't be read.
+    pub(super) fn load(
+        context: &Context,
+        records: &Records,
+        destroy: bool,
+    ) -> Result<Self, Failure> {
+        let specification = load(context, destroy)?;
+        let (installed, _) = installer(context, &specification)?
+            .installed(Path::new("."), sources(&specification, records))?;
+        Ok(Self {
+            specification,
+            installed,
+        })
+    }
+
+    /// Compares a saved plan with the checkout and the state, as its apply would.
+    pub(super) fn differences(&self, plan: &Plan, state: &State, records: &Records) -> Vec<String> {
+        let mut reasons = why_stale(plan, &self.specification, (state, records), &self.installed);
+        let all = records.values().map(|kept| &kept.value);
+        let in_use = new_dependents(plan, plan.changes.iter(), &[], all).into_iter();
+        reasons.extend(in_use.map(|(used, by)| format!("{by} has come to depend on {used}")));
+        reasons
+    }
 }
 
 /// Names the files, providers and records that are not those a plan was made from.

@@ -7,6 +7,7 @@ mod graph;
 mod list;
 mod lock;
 mod log;
+pub(super) mod policies;
 mod query;
 mod show;
 mod tfstate;
@@ -20,6 +21,9 @@ use pravo_store::Listing;
 
 /// Runs one of the commands.
 pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
+    if let Some(name) = unjudged_edit(&command) {
+        policies::require_admin(context, name)?;
+    }
     match command {
         State::List { prefix, kind, mode } => {
             list::run(context, &list::Filter { prefix, kind, mode })
@@ -48,6 +52,16 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
             stale,
             force,
         } => lock::unlock(context, address.as_deref(), stale, force),
+    }
+}
+
+/// The name of a command that changes which object a record stands for, and that no policy judges.
+fn unjudged_edit(command: &State) -> Option<&'static str> {
+    match command {
+        State::Rm { .. } => Some("state rm"),
+        State::Mv { .. } => Some("state mv"),
+        State::ImportTfstate { dry_run: false, .. } => Some("state import-tfstate"),
+        _ => None,
     }
 }
 

@@ -1,6 +1,7 @@
 //! The commands below `pravo plan`, on plans that are stored in the state.
 
 mod list;
+mod review;
 mod shelf;
 mod store;
 
@@ -8,17 +9,18 @@ pub(super) use shelf::{Shelf, digits_of};
 pub(super) use store::warn_of_overlaps;
 
 use super::apply::warn;
-use super::plan::as_json;
+use super::plan::as_document;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::{self, text::counted};
-use pravo_plan::{Plan, Shown};
+use pravo_plan::{Plan, Shown, document};
 use pravo_state::Address;
 use pravo_state::diagnostic::shell_word;
 use pravo_state::policy::Role;
 use pravo_state::text::one_line;
 use pravo_store::plans::{ClaimKind, Collection, PlanStatus, Summary, Unclaimed};
+use review::{Review, Reviewer};
 use serde_json::json;
 use std::collections::BTreeSet;
 
@@ -30,7 +32,10 @@ pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Fail
         args::Stored::Show { id, redact } => {
             show(context, shelf, &shelf.find(context, &id)?, redact)
         }
-        args::Stored::Approve { id } => approve(context, shelf, &shelf.find(context, &id)?),
+        args::Stored::Approve { id, withdraw } => {
+            let act = if withdraw { withdraw_approval } else { approve };
+            act(context, shelf, &shelf.find(context, &id)?)
+        }
         args::Stored::Drop { id } => remove(context, shelf, &shelf.find(context, &id)?),
         args::Stored::Gc { dry_run } => collect(context, shelf, dry_run),
     }?;
@@ -51,45 +56,60 @@ fn show(context: &Context, shelf: &Shelf, summary: &Summary, redact: bool) -> Re
         list::ago(context, summary.created),
         stored.status
     );
-    for (approval, role) in shelf.approvals(context, summary, &stored.progress) {
-        head.push_str(&format!("  approved: {} ({role})\n", approval.name));
-    }
+    let mut review = Review::new(context, shelf, summary, &stored);
     if !matches!(stored.status, PlanStatus::Applied(_)) {
-        match super::run::differences(
-            &context.as_planned(&saved),
-            shelf.state(),
-            &saved.rest().plan,
-        ) {
-            Ok(reasons) => head.extend(
-                reasons
-                    .iter()
-                    .map(|reason| format!("  stale here: {reason}\n")),
-            ),
-            Err(failure) => context.tell_broken(
-                "the plan was not compared with this checkout",
-                &failure.errors,
-            ),
-        }
+        let reviewer = Reviewer::new(&context.as_planned(&saved), shelf, saved.plan.is_destroy())?;
+        reviewer.complete(&mut review, summary, &saved.rest().plan);
+    }
+    head.push_str(&review.lines(summary));
+    for reason in review.differences.iter().flatten() {
+        head.push_str(&format!("  stale here: {}\n", one_line(reason)));
+    }
+    if review.fits(&stored) == Some(true) {
+        head.push_str("  this checkout can apply it\n");
     }
     context.screen.say(&(head + "\n"));
     quote_warnings(context, &saved.plan);
-    context.screen.result(&match context.global.json {
-        true => as_json(saved.plan, Shown::Planned, redact, Some(id)),
-        false => render::plan::plan(&saved.plan, context.screen.style()),
-    });
+    if context.global.json {
+        let mut whole = as_document(saved.plan, Shown::Planned, redact, Some(id));
+        whole["review"] = review.fields(summary, &stored);
+        context.screen.result(&document::text(&whole));
+    } else {
+        let text = render::plan::plan(&saved.plan, context.screen.style());
+        context.screen.result(&text);
+    }
     Ok(())
 }
 
+fn withdraw_approval(context: &Context, shelf: &Shelf, summary: &Summary) -> Result<(), Failure> {
+    let (id, own) = (&summary.id, seal_of(shelf)?.acting_as(Role::Writer)?);
+    let locker = shelf.for_writing(context)?.locker;
+    let withdrawn = context.wait(async {
+        let withdrawn = locker.withdraw_approval(summary, &own.key).await;
+        withdrawn.map_err(|why| unclaimed(id, why))
+    })?;
+    let name = own.name;
+    if !withdrawn {
+        return Err(Failure::new(format!("{id} has no approval by {name}")));
+    }
+    context.report(
+        &format!("Withdrew the approval of {id} by {name}.\n"),
+        &json!({"id": id, "withdrawn_by": name}),
+    );
+    Ok(())
+}
+
+/// Approvals are signatures, so they need a seal.
+fn seal_of(shelf: &Shelf) -> Result<&pravo_seal::Sealed, pravo_store::Error> {
+    shelf.seal.as_deref().ok_or_else(|| {
+        shelf.state().unfit(
+            "is not sealed, so it has no keys that can approve; see \"pravo protect init --help\"",
+        )
+    })
+}
+
 fn approve(context: &Context, shelf: &Shelf, summary: &Summary) -> Result<(), Failure> {
-    let Some(seal) = &shelf.seal else {
-        return Err(shelf
-            .state()
-            .unfit(
-                "is not sealed, so it has no keys that can approve; see \"pravo protect init \
-             --help\"",
-            )
-            .into());
-    };
+    let seal = seal_of(shelf)?;
     shelf.author(summary)?;
     context.wait(shelf.state().plan_bytes(summary))?;
     let (id, approval, locker) = (
@@ -103,10 +123,15 @@ fn approve(context: &Context, shelf: &Shelf, summary: &Summary) -> Result<(), Fa
             .await
             .map_err(|why| unclaimed(id, why))
     })?;
-    if summary.key.as_ref() == Some(&approval.key) {
-        context.screen.warn(
-            "you stored this plan, so your approval counts only where a rule says self: true",
-        );
+    if summary.is_by_author(&approval) {
+        let why = if summary.key.as_ref() == Some(&approval.key) {
+            "you stored this plan"
+        } else {
+            "this plan was stored for you"
+        };
+        context.screen.warn(&format!(
+            "{why}, so your approval counts only where a rule says self: true"
+        ));
     }
     context.report(
         &format!("Approved {id} as {}.\n", approval.name),

@@ -132,10 +132,36 @@ impl Context {
     pub(crate) fn identity(&self) -> Result<Identity, String> {
         outside::forbid_core_dumps()
             .map_err(|error| format!("core dumps cannot be turned off: {error}"))?;
-        let path = self.config_dir()?.join(IDENTITY);
-        let shown = path.display();
-        let text = read(&path)?.ok_or_else(|| {
-            format!("there is no identity at {shown}; set PRAVO_CONFIG_DIR or run \"pravo id new\"")
+        // The value may be a damaged secret, so no message repeats it.
+        let named = outside::variable(outside::IDENTITY);
+        let (path, shown) = match &named {
+            Some(text) if text.contains("AGE-SECRET-KEY") => {
+                return Identity::parse(text).ok_or_else(|| {
+                    "PRAVO_IDENTITY is not an identity; want all lines of the file that \"pravo \
+                     id new\" writes"
+                        .to_owned()
+                });
+            }
+            Some(path) => (
+                self.start.join(path),
+                "the file of PRAVO_IDENTITY".to_owned(),
+            ),
+            None => {
+                let path = self.config_dir()?.join(IDENTITY);
+                (path.clone(), path.display().to_string())
+            }
+        };
+        let text = match (read(&path), named) {
+            (Ok(None) | Err(_), Some(_)) => {
+                Err("PRAVO_IDENTITY holds neither an identity nor the path of one".to_owned())
+            }
+            (text, _) => text,
+        };
+        let text = text?.ok_or_else(|| {
+            format!(
+                "there is no identity at {shown}; set PRAVO_IDENTITY or PRAVO_CONFIG_DIR, or run \
+                 \"pravo id new\""
+            )
         })?;
         if fs::metadata(&path).is_ok_and(|about| about.mode() & 0o004 != 0) {
             self.warn_once(format!("everybody may read {shown}; give it the mode 600"));

@@ -90,6 +90,9 @@ fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
     );
     let heading = format!("# {} (policy) will be {}", change.addr, change.action());
     out.push_str(&format!("  {}\n", paint.bold(&heading)));
+    if let Some(author) = &change.written {
+        out.push_str(&format!("    // written {author}\n"));
+    }
     let (mut differ, head) = (
         style.differ(BTreeSet::new()),
         &format!("{} ", labels(&change.addr)),
@@ -130,6 +133,9 @@ fn push_change(out: &mut String, change: &Change, destroy: bool, style: Style) {
     };
     let heading = format!("# {} ({}) {heading}", change.address, change.type_name);
     out.push_str(&format!("  {}\n", paint.bold(&heading)));
+    if let Some(author) = &change.extras.created {
+        out.push_str(&format!("    // {} {author}\n", author.verb()));
+    }
     push_body(out, change, style);
     for promise in change.lifecycle() {
         let labels = labels(&change.address);

@@ -60,6 +60,7 @@ fn plan() -> Plan {
             command: "pravo plan".into(),
             actor: None,
             reason: None,
+            commit: None,
             lineage: "l".into(),
             tags: vec![],
             inject_vars: false,

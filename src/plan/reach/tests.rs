@@ -250,6 +250,8 @@ fn a_lock_left_by_an_apply_names_it() {
             command: "pravo apply".into(),
             actor: None,
             reason: None,
+            commit: None,
+            plan: None,
         }
         .into(),
         nonce: "n".into(),

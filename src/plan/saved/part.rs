@@ -44,7 +44,7 @@ type Nodes<'a> = BTreeSet<&'a Address>;
 /// Whether people count it as a change. The others only write a record, and go with whatever needs
 /// them.
 fn counts(change: &Change) -> bool {
-    change.action != Action::NoOp || change.is_change()
+    change.action != Action::NoOp || change.needs_consent()
 }
 
 /// Returns the edges with their directions turned around.

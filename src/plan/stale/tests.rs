@@ -39,6 +39,7 @@ fn plan() -> Plan {
             command: String::new(),
             actor: None,
             reason: None,
+            commit: None,
             lineage: String::new(),
             tags: vec![],
             inject_vars: false,

@@ -1,5 +1,6 @@
 //! The approvals that rules ask for, and those that an apply has.
 
+use super::Policies;
 use crate::Time;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -36,7 +37,7 @@ pub struct Demand {
     /// The weakest role that counts.
     #[serde(default)]
     pub role: Role,
-    /// Whether the key that stored the plan counts.
+    /// True if the authors of the plan count.
     #[serde(default, rename = "self")]
     pub own: bool,
     /// The policies that ask.
@@ -45,12 +46,28 @@ pub struct Demand {
 }
 
 impl Demand {
+    /// What it takes to weaken or go around the policies: an admin, once any of them asks for
+    /// approvals. Otherwise one writer could undo what needs two.
+    pub fn of_admin(recorded: &Policies) -> Option<Self> {
+        let asking = recorded
+            .values()
+            .filter(|policy| policy.asks_for_approvals());
+        let by: Vec<String> = asking.map(super::Policy::name).collect();
+        (!by.is_empty()).then_some(Self {
+            min: 1,
+            role: Role::Admin,
+            own: false,
+            by,
+        })
+    }
+
     /// The demand that satisfies all of these.
     pub fn strongest(all: impl IntoIterator<Item = Self>) -> Option<Self> {
         all.into_iter()
             .filter(|demand| demand.min > 0)
             .reduce(|one, other| {
                 let mut by = [one.by, other.by].concat();
+                by.sort();
                 by.dedup();
                 Self {
                     min: one.min.max(other.min),
@@ -101,12 +118,24 @@ pub enum Approved {
     Stored {
         /// The id of the plan.
         id: String,
-        /// For each distinct key its role, and whether it stored the plan.
+        /// For each distinct key its role, and true if it is an author of the plan.
         keys: Vec<(Role, bool)>,
+        /// The name of the one among them that is an author because `--actor` names it.
+        actor: Option<String>,
     },
 }
 
 impl Approved {
+    /// Returns how many of the approvals count for a demand.
+    pub fn count(&self, demand: &Demand) -> usize {
+        let Self::Stored { keys, .. } = self else {
+            return 0;
+        };
+        keys.iter()
+            .filter(|(role, is_author)| *role >= demand.role && (demand.own || !is_author))
+            .count()
+    }
+
     /// Says what is missing for a demand.
     pub fn lack(&self, demand: &Demand) -> Option<String> {
         let (min, by) = (demand.min, demand.by.join(", "));
@@ -121,15 +150,12 @@ impl Approved {
                  protect init --help\""
             )),
             Self::Unstored => Some(format!("{needs}; store it with pravo plan --store")),
-            Self::Stored { id, keys } => {
-                let has = keys
-                    .iter()
-                    .filter(|(role, is_author)| *role >= demand.role && (demand.own || !is_author))
-                    .count();
-                let own = if demand.own {
-                    ""
-                } else {
-                    " The key that stored the plan does not count."
+            Self::Stored { id, actor, .. } => {
+                let has = self.count(demand);
+                let own = match actor {
+                    _ if demand.own => String::new(),
+                    Some(actor) => format!(" It was stored for {actor}, who does not count."),
+                    None => " The key that stored the plan does not count.".to_owned(),
                 };
                 (has < min).then(|| format!("the plan {id} needs {demand} and has {has}.{own}"))
             }

@@ -41,6 +41,8 @@ fn holder() -> Holder {
         command: "pravo apply".into(),
         actor: None,
         reason: None,
+        commit: None,
+        plan: None,
     }
 }
 

@@ -79,6 +79,8 @@ async fn open(memory: &Arc<MemoryObjects>, machine: &Arc<Machine>) -> Locker {
         command: "pravo state".into(),
         actor: None,
         reason: None,
+        commit: None,
+        plan: None,
     };
     Locker::new(
         state,

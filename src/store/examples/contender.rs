@@ -53,6 +53,8 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
         command: "contender".into(),
         actor: None,
         reason: None,
+        commit: None,
+        plan: None,
     };
     let locker = Locker::new(state, processes, Arc::new(Real), holder);
     let purpose = Purpose {

@@ -130,7 +130,7 @@ impl Locker {
             return refusal;
         };
         let mut held = locks.into_iter().filter(|lock| {
-            let own = lock.is_reserved_by(self.holder.who());
+            let own = lock.is_reserved_for(&self.holder);
             addrs.contains(&lock.addr) && !own && self.standing(lock) != Standing::Stale
         });
         match held.next() {

@@ -72,7 +72,7 @@ impl Locker {
 
     /// Whether a lock that is there may be replaced: it is stale, or an own reservation.
     fn may_take(&self, found: &Lock, purpose: &Purpose) -> Result<bool, Refusal> {
-        let own = found.is_reserved_by(self.holder.who());
+        let own = found.is_reserved_for(&self.holder);
         if !own && self.standing(found) != Standing::Stale {
             return Ok(false);
         }

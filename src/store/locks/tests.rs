@@ -47,6 +47,8 @@ impl Scene {
             command: format!("pravo apply {pid}"),
             actor: None,
             reason: None,
+            commit: None,
+            plan: None,
         };
         let processes = Arc::clone(&self.machine) as Arc<dyn Processes>;
         let outside = Arc::clone(&self.world) as Arc<dyn Outside>;

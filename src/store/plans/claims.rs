@@ -4,6 +4,7 @@ use super::{Claim, ClaimKind, Done, PROGRESS, PlanStatus, Progress, Stored, Summ
 use crate::{Error, Locker, Written};
 use pravo_state::policy::Approval;
 use pravo_state::{Address, Revision, TransactionId};
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -135,6 +136,28 @@ impl Locker {
             },
         )
         .await
+    }
+
+    /// Removes the approval of a key. Returns true if there was one.
+    ///
+    /// # Errors
+    /// Fails if it is too late: the plan is applied, or an apply has begun with that approval.
+    pub async fn withdraw_approval(&self, summary: &Summary, key: &str) -> Result<bool, Unclaimed> {
+        let was_there = Cell::new(false);
+        let withdraw = |stored: &mut Stored| {
+            if let PlanStatus::Applied(_) = stored.status {
+                return Err(Unclaimed::Closed(stored.status));
+            }
+            stored.progress.refuse(|_| true)?;
+            let approvals = &mut stored.progress.approvals;
+            if approvals.iter().any(|approval| approval.key == key) {
+                was_there.set(true);
+            }
+            approvals.retain(|approval| approval.key != key);
+            Ok(())
+        };
+        self.change_judged(summary, withdraw).await?;
+        Ok(was_there.get())
     }
 
     pub(super) fn draft_claim(&self, kind: ClaimKind) -> Claim {

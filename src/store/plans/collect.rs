@@ -125,6 +125,9 @@ impl Locker {
             false => Err(Unclaimed::Closed(stored.status)),
         })
         .await?;
+        if summary.reserves {
+            self.end_reservations(id).await?;
+        }
         if !state.delete(&key(id, PLAN), &plan.version).await? {
             return Err(state.conflict(&key(id, PLAN)).into());
         }

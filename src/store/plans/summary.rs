@@ -1,6 +1,7 @@
 //! The summary of a stored plan, `plans/ID.meta.json`: all that a listing needs.
 
-use pravo_state::policy::PolicyChange;
+use pravo_state::policy::{Approval, Approved, PolicyChange, Role};
+use pravo_state::transaction::Commit;
 use pravo_state::{Address, Revision, Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -26,6 +27,12 @@ pub struct Summary {
     /// The value of `--reason`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// The git commit that it was made from.
+    #[serde(flatten)]
+    pub commit: Option<Commit>,
+    /// True if it was stored with reservations.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reserves: bool,
     /// The command line.
     pub command: String,
     /// The time it was stored.
@@ -110,6 +117,28 @@ impl Summary {
         self.outputs.is_empty()
             && self.policies.is_empty()
             && changes.all(|entry| progress.applied.contains_key(&entry.addr))
+    }
+
+    /// Returns true for an approval by an author: the key that stored the plan, or the key that
+    /// `--actor` names, for whom a job stored it.
+    pub fn is_by_author(&self, approval: &Approval) -> bool {
+        let is_named = |actor: &String| actor.trim().to_lowercase() == approval.name.to_lowercase();
+        self.key.as_ref() == Some(&approval.key) || self.actor.as_ref().is_some_and(is_named)
+    }
+
+    /// What verified approvals, each with the role of its key, are worth for this plan.
+    pub fn approved(&self, approvals: &[(Approval, Role)]) -> Approved {
+        let keys = approvals
+            .iter()
+            .map(|(approval, role)| (*role, self.is_by_author(approval)));
+        let mut approvals = approvals.iter().map(|(approval, _)| approval);
+        let actor =
+            approvals.find(|one| self.is_by_author(one) && self.key.as_ref() != Some(&one.key));
+        Approved::Stored {
+            id: self.id.clone(),
+            keys: keys.collect(),
+            actor: actor.map(|approval| approval.name.clone()),
+        }
     }
 
     /// The entries that people count as changes. The others only write a record.

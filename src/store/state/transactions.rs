@@ -2,8 +2,9 @@
 
 use super::{Kept, Listing, State};
 use crate::{Error, Lasting, Object, Seal, Version, Written};
-use pravo_state::transaction::{Status, Touched, Transaction};
+use pravo_state::transaction::{Authorship, Status, Touched, Transaction};
 use pravo_state::{Time, TransactionId};
+use std::collections::{BTreeMap, BTreeSet};
 
 impl State {
     /// The transaction of that name; nothing when it is not, or no longer, recorded.
@@ -34,6 +35,23 @@ impl State {
             Transaction::parse(&object.bytes).map_err(|problem| self.broken(key, problem))
         };
         Ok(self.listing(&keys, read).await)
+    }
+
+    /// Returns who ran each of these transactions, as far as the log can be read.
+    pub async fn authors(
+        &self,
+        ids: BTreeSet<TransactionId>,
+    ) -> BTreeMap<TransactionId, Authorship> {
+        let keys: Vec<String> = ids.iter().map(transaction_key).collect();
+        let read = |key: &str, object: Object| {
+            let transaction = Transaction::parse(&object.bytes);
+            Ok(Authorship::of(
+                &transaction.map_err(|problem| self.broken(key, problem))?,
+            ))
+        };
+        let found = self.listing(&keys, read).await.found;
+        let all = ids.into_iter().map(Authorship::unknown).chain(found);
+        all.map(|author| (author.txn.clone(), author)).collect()
     }
 
     /// Records a run that starts to change things, as running. Its locks must all be held.

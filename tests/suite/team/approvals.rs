@@ -78,3 +78,80 @@ fn no_writer_ends_a_rule_that_asks_for_approvals() {
         "-1 removed",
     );
 }
+
+#[test]
+fn once_a_rule_asks_for_approvals_no_writer_goes_around_any() {
+    let other = "other: pravo.#Policy & {rule: summary: add: <9};";
+    let estate = seal(standing(&format!("{other}a: T; b: T")));
+    estate.by("dan").ends(0, "state mv b c");
+    estate.ends(0, "state mv c b");
+    let rules = format!("{CAREFUL}{other}");
+    edit(&estate, &format!("{rules}a: T; b: T"));
+    estate.apply();
+    for edited in [CAREFUL, &rules.replace("<9", "<99")] {
+        edit(&estate, &format!("{edited}a: T; b: T"));
+        has(
+            &estate.ends(0, "plan"),
+            "1 approval by an admin (careful@1)",
+        );
+        estate.ends(5, APPLY);
+    }
+    for line in [
+        "state mv a c",
+        "state rm a -auto-approve",
+        "state import-tfstate any",
+    ] {
+        has(&estate.ends(5, line), "needs the role admin");
+    }
+    estate.by("ada").ends(0, "state rm a -auto-approve");
+}
+
+#[test]
+fn the_key_that_the_actor_names_is_no_second_person() {
+    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+    let id = store(estate.by("dan"), "-destroy --actor Eve");
+    let (approve, apply) = (&format!("plan approve {id}"), &format!("apply {id}"));
+    has(&estate.by("eve").ends(0, approve), "was stored for you");
+    has(&estate.ends(5, apply), "has 0. It was stored for eve");
+    estate.by("ada").ends(0, approve);
+    estate.by("dan").ends(0, apply);
+}
+
+#[test]
+fn an_approval_can_be_withdrawn_until_it_is_used() {
+    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+    let id = store(estate.by("dan"), "-destroy");
+    let (approve, apply) = (&format!("plan approve {id}"), &format!("apply {id}"));
+    let withdraw = &format!("{approve} --withdraw");
+    estate.by("eve").ends(0, approve);
+    has(&estate.by("dan").ends(1, withdraw), "no approval by dan");
+    estate.by("eve").ends(0, withdraw);
+    has(&estate.ends(5, apply), "and has 0");
+    estate.ends(0, approve);
+    estate.ends(0, apply);
+    has(&estate.ends(1, withdraw), "is applied");
+}
+
+#[test]
+fn reads_moves_and_changes_of_lifecycle_are_judged_and_can_be_approved() {
+    let rule = "all: pravo.#Policy & {rule: approvals: min: 1};";
+    let estate = seal(standing(&format!("{rule}a: T; b: T")));
+    for (code, declared) in [
+        (2, "a: T & {$lifecycle: prevent_destroy: true}; b: T"),
+        (2, "a: T & {$lifecycle: prevent_destroy: false}; b: T"),
+        (2, "a: T & {$lifecycle: replace_triggered_by: [b.id]}; b: T"),
+        (2, "a: T; b: T"),
+        (0, "a: T; b: T; l: L & {name: \"x\"}"),
+    ] {
+        edit(&estate, &format!("{rule}{declared}"));
+        estate.by("dan").ends(code, "plan -detailed-exitcode");
+        estate.ends(5, APPLY);
+        let id = store(&estate, "");
+        estate.by("eve").ends(0, &format!("plan approve {id}"));
+        estate.by("dan").ends(0, &format!("apply {id}"));
+        has(&estate.ends(0, "plan -detailed-exitcode"), "No changes");
+    }
+    let moved = "a: T; c: T & {name: \"b\", $from: \"b\"}; l: L & {name: \"x\"}";
+    edit(&estate, &format!("{rule}{moved}"));
+    estate.ends(5, APPLY);
+}

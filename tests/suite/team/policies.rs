@@ -331,3 +331,14 @@ fn a_rule_that_builds_a_huge_list_is_an_error() {
         );
     }
 }
+
+#[test]
+fn a_rule_sees_which_protection_is_lifted() {
+    let rule = policy("changes: [...{lifecycle?: prevent_destroy?: true}]");
+    let estate = standing(&format!("{rule}a: T"));
+    for (code, value) in [(0, true), (5, false)] {
+        let declared = format!("{rule}a: T & {{$lifecycle: prevent_destroy: {value}}}");
+        edit(&estate, &declared);
+        estate.ends(code, APPLY);
+    }
+}

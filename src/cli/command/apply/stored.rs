@@ -31,6 +31,7 @@ pub(super) fn run(context: &Context, word: &str, request: Request) -> Result<Cod
     let shelf = &Shelf::open(context)?;
     let summary = &shelf.find(context, word)?;
     refuse_other_tags(context, summary, "apply")?;
+    let context = &context.for_stored_plan(&summary.id);
     shelf.author(summary)?;
     let (shelf, id) = (&shelf.for_writing(context)?, &summary.id);
     let addrs = match &request.selection {
@@ -148,15 +149,7 @@ impl Source for Claimed<'_> {
     }
 
     fn approved(&self) -> Approved {
-        let author = self.summary.key.as_ref();
-        let keys = self
-            .approvals
-            .iter()
-            .map(|(approval, role)| (*role, Some(&approval.key) == author));
-        Approved::Stored {
-            id: self.name(),
-            keys: keys.collect(),
-        }
+        self.summary.approved(&self.approvals)
     }
 
     fn add_to(&self, terms: &mut Terms) {
@@ -187,6 +180,9 @@ impl Source for Claimed<'_> {
             .counted()
             .filter(|addr| !progress.applied.contains_key(*addr))
             .count();
+        if left == 0 {
+            self.shelf.end_reservations(context, self.summary);
+        }
         self.needs_closing =
             left == 0 && progress.finished.is_none() && !self.summary.ends_with(&progress);
         Ok(left)

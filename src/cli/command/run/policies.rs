@@ -48,11 +48,22 @@ impl Run {
     /// and a partial plan leave them as they are.
     pub(crate) fn plan_with_policies(&self, context: &Context) -> Result<Plan, Failure> {
         let mut plan = self.plan()?;
+        let mut recorded = Policies::new();
         if !plan.is_destroy() && plan.left_out.is_empty() {
-            plan.policies = PolicyChange::between(&self.policies(context)?, self.session().rules());
+            recorded = self.policies(context)?;
+            plan.policies = PolicyChange::between(&recorded, self.session().rules());
             // A policy may stand in a part that only the apply decides.
             plan.policies
                 .retain(|change| change.after.is_some() || plan.open.is_empty());
+        }
+        let removed = plan.removed_work(&recorded);
+        if !removed.is_empty() {
+            let seal = self.seal.as_ref();
+            let member = seal.and_then(|seal| seal.acting_as(Role::Reader).ok());
+            let key_name = member.as_ref().map(|member| member.name.as_str());
+            let (state, actor) = (self.locker.state(), self.locker.holder().author(key_name));
+            let authors = context.wait(async { Ok::<_, Failure>(state.authors(removed).await) })?;
+            plan.note_authors(&recorded, &authors, actor, context.now());
         }
         Ok(plan)
     }
@@ -68,18 +79,15 @@ impl Run {
         plan: &Plan,
         given: &Named,
     ) -> Result<(Option<Judge>, Option<Demand>), Failure> {
-        // Without keys there is no admin, and such a rule could never be changed.
-        let changes = plan.policies.iter().filter(|_| self.seal.is_some());
-        let mut demands: Vec<Demand> = changes.filter_map(PolicyChange::demand).collect();
-        let mut rules = Named::new();
+        if !plan.is_judged() && plan.policies.is_empty() {
+            return Ok((None, None));
+        }
+        let recorded = self.policies(context)?;
+        // Without keys there is no admin, and a policy could never be changed.
+        let own = plan.own_demand(&recorded).filter(|_| self.seal.is_some());
+        let mut demands = Vec::from_iter(own);
+        let mut rules = plan.judging_rules(&recorded);
         if plan.is_judged() {
-            let recorded = self.policies(context)?.into_values();
-            rules.extend(recorded.filter_map(|policy| {
-                Some((
-                    format!("{}@{}", policy.addr, policy.version),
-                    policy.in_force()?,
-                ))
-            }));
             rules.extend_from_slice(given);
         }
         let judge = (!rules.is_empty()).then(|| self.session().judge(plan, rules));

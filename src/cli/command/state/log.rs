@@ -133,6 +133,9 @@ fn push(out: &mut String, transaction: &Transaction, interrupted: bool, wanted: 
     if let Some(signer) = &transaction.signer {
         out.push_str(&format!("  signed: {}\n", one_line(&signer.name)));
     }
+    if let Some(commit) = &holder.commit {
+        out.push_str(&format!("  commit: {commit}\n"));
+    }
     if !transaction.approvals.is_empty() {
         let names: Vec<&str> = transaction
             .approvals

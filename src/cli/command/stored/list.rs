@@ -1,6 +1,7 @@
-//! `pravo plan list`: the stored plans, judged by the state alone.
+//! `pravo plan list`: the stored plans, and what each still needs.
 
-use super::{Shelf, only_command};
+use super::review::{Review, Reviewer};
+use super::{Shelf, only_command, refuse_other_tags};
 use crate::context::Context;
 use crate::exit::Failure;
 use crate::render::text::counted;
@@ -8,7 +9,7 @@ use pravo_state::Time;
 use pravo_state::diagnostic::few;
 use pravo_state::text::one_line;
 use pravo_store::plans::{Counts, PlanStatus, Stored, Summary};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Runs the command.
@@ -21,6 +22,7 @@ pub(super) fn run(context: &Context, shelf: &Shelf, all: bool) -> Result<(), Fai
             .map(|(_, error)| Failure::from(error)),
     );
     let (mut text, mut plans) = (String::new(), Vec::new());
+    let mut reviewer = None;
     for summary in &listing.found {
         let judged = context.wait(shelf.locker.judge_plan(summary));
         if !all
@@ -34,17 +36,15 @@ pub(super) fn run(context: &Context, shelf: &Shelf, all: bool) -> Result<(), Fai
             Err(failure) => troubles.push(failure),
             Ok((stored, author)) => {
                 text.push_str(&lines(context, summary, &stored, &one_line(&author)));
-                plans.push(json!({
-                    "id": summary.id,
-                    "status": stored.status.to_string(),
-                    "author": author,
-                    "created": summary.created,
-                    "expires": summary.expires,
-                    "summary": summary.summary,
-                    "applied": Vec::from_iter(stored.progress.applied.keys()),
-                    "conflicts": stored.conflicts,
-                    "live": stored.live,
-                }));
+                let review = review(context, shelf, &mut reviewer, summary, &stored);
+                text.push_str(&review.lines(summary));
+                if let Some([reason, ..]) = review.differences.as_deref()
+                    && stored.status != PlanStatus::PartlyStale
+                {
+                    let reason = one_line(reason);
+                    text.push_str(&format!("  this checkout cannot apply it: {reason}\n"));
+                }
+                plans.push(entry(summary, &stored, &author, &review));
             }
         }
     }
@@ -58,6 +58,55 @@ pub(super) fn run(context: &Context, shelf: &Shelf, all: bool) -> Result<(), Fai
     }
     context.report(&text, &json!({"plans": plans}));
     Ok(())
+}
+
+/// Reviews a plan if it is open. The reviewer is made for the first such plan.
+fn review<'a>(
+    context: &Context,
+    shelf: &'a Shelf,
+    reviewer: &mut Option<Reviewer<'a>>,
+    summary: &Summary,
+    stored: &Stored,
+) -> Review {
+    let mut review = Review::new(context, shelf, summary, stored);
+    let mut complete = || -> Result<(), Failure> {
+        let reviewer = match &mut *reviewer {
+            Some(reviewer) => reviewer,
+            none => none.insert(Reviewer::new(context, shelf, false)?),
+        };
+        let saved = shelf.read(context, summary, &stored.progress)?;
+        reviewer.complete(&mut review, summary, &saved.rest().plan);
+        if let Err(reason) = refuse_other_tags(context, summary, "plan show") {
+            review.differences = Some(vec![reason]);
+        }
+        Ok(())
+    };
+    if stored.status.is_open()
+        && let Err(failure) = complete()
+    {
+        context.tell_broken(&format!("{} was not reviewed", summary.id), &failure.errors);
+    }
+    review
+}
+
+fn entry(summary: &Summary, stored: &Stored, author: &str, review: &Review) -> Value {
+    let mut entry = json!({
+        "id": summary.id,
+        "status": stored.status.to_string(),
+        "author": author,
+        "created": summary.created,
+        "expires": summary.expires,
+        "mode": summary.mode,
+        "summary": summary.summary,
+        "applied": Vec::from_iter(stored.progress.applied.keys()),
+        "conflicts": stored.conflicts,
+        "live": stored.live,
+    });
+    if let (Value::Object(all), Value::Object(more)) = (&mut entry, review.fields(summary, stored))
+    {
+        all.extend(more);
+    }
+    entry
 }
 
 fn lines(context: &Context, summary: &Summary, stored: &Stored, author: &str) -> String {

@@ -1,6 +1,7 @@
 //! `pravo plan --store`, and the warning of a new plan about stored ones.
 
 use super::{Shelf, apply_command, list};
+use crate::args;
 use crate::context::Context;
 use crate::exit::Failure;
 use pravo_plan::saved::Saved;
@@ -18,24 +19,25 @@ const DEFAULT_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 /// How many old plans are removed on the way.
 const MOST_COLLECTED: usize = 5;
 
+/// A plan that is ready to be stored.
+pub(crate) struct Draft {
+    pub(crate) summary: Summary,
+    pub(crate) ttl: Duration,
+    text: String,
+}
+
 impl Shelf {
-    /// Stores a plan that has changes, and returns its id.
-    pub(crate) fn store(
+    /// Prepares a plan for storing, which gives it its id.
+    pub(crate) fn draft(
         &self,
         context: &Context,
         saved: &Saved,
-        ttl: Option<Duration>,
-    ) -> Result<Option<String>, Failure> {
-        if !saved.plan.has_work() {
-            context
-                .screen
-                .say("\nThe plan has no changes, so it was not stored.\n");
-            return Ok(None);
-        }
+        arguments: &args::Plan,
+    ) -> Result<Draft, Failure> {
         let bytes = saved
             .to_bytes()
             .map_err(|error| format!("the plan cannot be stored: {error}"))?;
-        let ttl = ttl.unwrap_or(DEFAULT_TTL);
+        let ttl = arguments.ttl.unwrap_or(DEFAULT_TTL);
         let mut summary = summary(
             &saved.plan,
             hash::sha256_hex(&bytes),
@@ -43,13 +45,18 @@ impl Shelf {
             context.now(),
             ttl,
         );
+        summary.reserves = arguments.reserve.is_some();
         if let Some(seal) = &self.seal {
             seal.sign_plan(&mut summary);
         }
-        context.wait(
-            self.state()
-                .store_plan(&summary, String::from_utf8_lossy(&bytes).into_owned()),
-        )?;
+        let text = String::from_utf8_lossy(&bytes).into_owned();
+        Ok(Draft { summary, ttl, text })
+    }
+
+    /// Stores a plan.
+    pub(crate) fn store(&self, context: &Context, draft: &Draft) -> Result<(), Failure> {
+        let summary = &draft.summary;
+        context.wait(self.state().store_plan(summary, draft.text.clone()))?;
         let collection = Collection {
             dry_run: false,
             limit: Some(MOST_COLLECTED),
@@ -62,10 +69,20 @@ impl Shelf {
             "\nStored the plan as {}; unless it is applied it is removed after {}. To apply \
              exactly these actions, run:\n  {}\n",
             summary.id,
-            list::in_words(ttl, u64::div_ceil),
-            apply_command(&summary)
+            list::in_words(draft.ttl, u64::div_ceil),
+            apply_command(summary)
         ));
-        Ok(Some(summary.id))
+        Ok(())
+    }
+
+    /// Ends the reservations of a plan that needs them no more. A failure is only a warning.
+    pub(crate) fn end_reservations(&self, context: &Context, summary: &Summary) {
+        if summary.reserves
+            && let Err(failure) = context.wait(self.locker.end_reservations(&summary.id))
+        {
+            let text = format!("reservations of {} stay until they expire", summary.id);
+            context.tell_broken(&text, &failure.errors);
+        }
     }
 }
 
@@ -75,6 +92,7 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         addr: change.address.clone(),
         action: match change.action {
             Action::NoOp if change.is_change() => "delete-deposed".to_owned(),
+            Action::NoOp if change.needs_consent() => "lifecycle".to_owned(),
             action => action.as_str().to_owned(),
         },
         expects: plan
@@ -93,6 +111,8 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         host: holder.host.name().to_owned(),
         actor: header.actor,
         reason: header.reason,
+        commit: header.commit,
+        reserves: false,
         command: header.command,
         created: now,
         expires: now + ttl,
@@ -121,7 +141,7 @@ pub(crate) fn warn_of_overlaps(context: &Context, locker: &Locker, plan: &Plan) 
     let own: BTreeSet<&Address> = plan
         .changes
         .iter()
-        .filter(|change| change.is_change())
+        .filter(|change| change.needs_consent())
         .map(|change| &change.address)
         .collect();
     if own.is_empty() {

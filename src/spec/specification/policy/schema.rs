@@ -96,6 +96,7 @@ const CREATED: Type = Type::Struct(&[
     ("at", Type::String),
     ("commit", Type::String),
     ("dirty", Type::Bool),
+    ("adopted", Type::Bool),
 ]);
 
 const OUTPUT: Type = Type::Struct(&[

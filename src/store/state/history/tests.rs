@@ -20,6 +20,8 @@ fn log(lines: &str) -> Vec<Transaction> {
         command: String::new(),
         actor: None,
         reason: None,
+        commit: None,
+        plan: None,
     };
     let entry = |(n, line): (i64, &str)| {
         let words = Vec::from_iter(line.split(' '));

@@ -1,0 +1,46 @@
+//! Reservations that belong to a stored plan.
+
+use super::{Locker, lock_key};
+use crate::{Error, Lasting};
+use pravo_state::{Holder, LockKind};
+use std::sync::Arc;
+
+impl Locker {
+    /// The same locker for work on a stored plan: the reservations that it makes belong to the
+    /// plan, and it may take those that do.
+    pub fn for_plan(&self, id: &str) -> Self {
+        let holder = Holder {
+            plan: Some(id.to_owned()),
+            ..self.holder().clone()
+        };
+        Self {
+            holder: Arc::new(holder),
+            ..self.clone()
+        }
+    }
+
+    /// Ends the reservations of a plan. One that has been replaced in the meantime is left alone.
+    ///
+    /// # Errors
+    /// A state that can't be read or written.
+    pub async fn end_reservations(&self, id: &str) -> Result<(), Error> {
+        for mut kept in self.state.list_locks().await?.found {
+            if kept.kind != LockKind::Reservation || kept.holder.plan.as_deref() != Some(id) {
+                continue;
+            }
+            let key = lock_key(&kept.addr);
+            if kept.txn.is_none() {
+                self.state.delete(&key, &kept.version).await?;
+                continue;
+            }
+            // It also holds the trace of a stopped apply, which the next plan has to find.
+            kept.value.expires = Some(kept.since);
+            let (text, lasting) = (kept.to_text(), Lasting::Always);
+            let _ = self
+                .state
+                .replace(&key, text, &kept.version, lasting)
+                .await?;
+        }
+        Ok(())
+    }
+}
