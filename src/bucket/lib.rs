@@ -6,6 +6,7 @@
 
 mod client;
 mod copy;
+mod freed;
 mod probe;
 mod requests;
 mod writes;
@@ -14,6 +15,7 @@ pub use client::Traffic;
 pub use probe::Support;
 
 use copy::LocalCopy;
+use freed::FreedLocks;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_state::{BucketLocation, Outside, Time};
 use pravo_store::{
@@ -54,6 +56,7 @@ struct Store {
     options: Options,
     support: OnceCell<Support>,
     copy: Mutex<LocalCopy>,
+    freed: Mutex<FreedLocks>,
 }
 
 impl Bucket {
@@ -77,6 +80,7 @@ impl Bucket {
             options,
             support: OnceCell::new(),
             copy: Mutex::new(LocalCopy::new(file)),
+            freed: Mutex::default(),
         };
         Ok(Self {
             store: Arc::new(store),

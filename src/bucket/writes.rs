@@ -6,6 +6,7 @@
 //! Some stores ignore the condition on deletes. A delete there writes [`FREE`] over the object,
 //! which every reader treats as absent.
 
+use crate::freed::LOCKS;
 use crate::requests::{Deleted, Found, IfMatch, Listed, Tag};
 use crate::{Store, lock};
 use pravo_store::{Error, META, RECORDS, Written};
@@ -36,10 +37,9 @@ impl Store {
     ) -> Result<Written, Error> {
         let support = self.support().await?;
         // Some stores would create a missing object. That does no harm to the log, which a run
-        // writes again after a pruning, or to a lock that is given back.
-        let must_exist = over.is_some()
-            && !key.starts_with("txn/")
-            && !(key.starts_with("locks/") && bytes == FREE);
+        // writes again after a pruning, or to a lock or record that is being deleted.
+        let is_freed = bytes == FREE && (key.starts_with(LOCKS) || key.starts_with(RECORDS));
+        let must_exist = over.is_some() && !key.starts_with("txn/") && !is_freed;
         if must_exist && !support.refuses_missing && self.requests.get(key).await?.is_none() {
             return Ok(Written::Refused);
         }
@@ -92,8 +92,11 @@ impl Store {
             .support
             .get()
             .is_some_and(|support| !support.conditional_deletes);
-        if !keeps || !key.starts_with("locks/") {
+        if !keeps || !key.starts_with(LOCKS) {
             return Ok(None);
+        }
+        if lock(&self.freed).knows(key) {
+            return Ok(lock(&self.freed).take(key));
         }
         Ok(self
             .requests
@@ -117,13 +120,17 @@ impl Store {
                 )
                 .await;
         }
-        let is_freed = self.write(key, FREE, Some(tag)).await? != Written::Refused;
+        let Written::Done(freed) = self.write(key, FREE, Some(tag)).await? else {
+            return Ok(false);
+        };
         // Nobody makes these again while the caller holds their lock or claim. A freed lock has to
         // stay: a plain delete could hit the lock of the next holder.
-        if is_freed && (key.starts_with(RECORDS) || key.starts_with("plans/")) {
+        if key.starts_with(RECORDS) || key.starts_with("plans/") {
             self.requests.delete(key, None).await?;
+        } else if let Some(tag) = Tag::new(freed.as_str()) {
+            lock(&self.freed).insert(key, tag);
         }
-        Ok(is_freed)
+        Ok(true)
     }
 
     pub(crate) async fn delete_if(&self, key: &str, condition: IfMatch<'_>) -> Result<bool, Error> {
@@ -145,22 +152,22 @@ impl Store {
 
     /// Lists the objects that are not freed.
     pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Listed>, Error> {
-        let mut all = self.requests.list(prefix).await?;
-        all.retain(|listed| {
-            listed
-                .tag
-                .as_ref()
-                .is_none_or(|tag| tag.as_str() != FREE_TAG)
-        });
+        let has_free_tag = |listed: &Listed| listed.tag.as_ref().map(Tag::as_str) == Some(FREE_TAG);
+        let all = self.requests.list(prefix).await?.into_iter();
+        let (mut freed, mut rest): (Vec<_>, Vec<_>) = all.partition(has_free_tag);
         // A store that encrypts gives other tags.
         let may_be_free = |listed: &Listed| listed.size == FREE.len();
-        let keys = all
-            .iter()
-            .filter(|listed| may_be_free(listed))
-            .map(|listed| listed.key.clone());
-        let mut found = self.get_many(keys.collect()).await?.into_iter();
-        all.retain(|listed| !may_be_free(listed) || found.next().flatten().is_some());
-        Ok(all)
+        let keys = rest.iter().filter(|listed| may_be_free(listed));
+        let keys = keys.map(|listed| listed.key.clone()).collect();
+        let mut found = self.get_many(keys).await?.into_iter();
+        freed.extend(rest.extract_if(.., |listed| {
+            may_be_free(listed) && found.next().flatten().is_none()
+        }));
+        if prefix == LOCKS {
+            let tagged = |listed: Listed| Some((listed.key, listed.tag?));
+            lock(&self.freed).set_all(freed.into_iter().filter_map(tagged).collect());
+        }
+        Ok(rest)
     }
 }
 

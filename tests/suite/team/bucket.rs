@@ -229,7 +229,7 @@ fn requests_go_through_the_proxy_of_the_environment() {
 }
 
 #[test]
-fn a_freed_lock_is_taken_and_given_back_with_three_requests() {
+fn a_freed_lock_is_taken_and_given_back_with_two_requests() {
     let (estate, server) = served(&MINIO, "a: T");
     estate.ends(0, APPLY);
     edit(&estate, "a: T & {size: 2}");
@@ -239,5 +239,5 @@ fn a_freed_lock_is_taken_and_given_back_with_three_requests() {
     let verbs = log
         .iter()
         .filter_map(|(request, _)| request.strip_suffix(" locks/a.lock"));
-    assert_eq!(Vec::from_iter(verbs), ["GET", "PUT", "PUT"]);
+    assert_eq!(Vec::from_iter(verbs), ["PUT", "PUT"]);
 }
