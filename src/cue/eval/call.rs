@@ -135,7 +135,10 @@ impl Evaluator {
                     .or(Cond::FIELD_SET)
                     .or(Cond::SCALAR)
                     .or(Cond::DISJUNCTION);
-                self.eval_value(a, Flags { cond, ..flags })?
+                match self.eval_value(a, Flags { cond, ..flags })? {
+                    val if f.package.is_empty() => val,
+                    val => self.unified_argument(val)?,
+                }
             };
             match val.data {
                 Data::Unset => {}
@@ -145,6 +148,24 @@ impl Evaluator {
             self.reg.errs = self.combine(saved, self.reg.errs);
         }
         Ok((!self.has_err() && values.len() == args.len as usize).then_some(values))
+    }
+
+    /// Unifies the result of `and`, which is only a list of conjuncts. A function of a package takes
+    /// their value. The predeclared functions do not, as in the reference.
+    fn unified_argument(&mut self, val: Val) -> R<Val> {
+        let Data::Conj(id) = val.data else {
+            return Ok(val);
+        };
+        let is_element = |part: &Val| matches!(part.data, Data::Vertex(_));
+        if !self.conjs[id.0 as usize].iter().all(is_element) {
+            return Ok(val);
+        }
+        let (item, env, info) = (Item::Val(val), EnvId::NONE, self.reg.info);
+        let unified = self.inline_vertex([Conjunct { item, env, info }]);
+        self.finalize_inner(unified)?;
+        let unified = self.or_unknown(Val::bare(Data::Vertex(unified)));
+        let (val, _) = self.default_of(unified)?;
+        Ok(self.unwrap(val))
     }
 
     fn call_with(&mut self, x: XId, f: &'static Func, args: Vec<Val>) -> R<Val> {
