@@ -150,8 +150,8 @@ impl Evaluator {
         Ok((!self.has_err() && values.len() == args.len as usize).then_some(values))
     }
 
-    /// Unifies the result of `and`, which is only a list of conjuncts. A function of a package takes
-    /// their value. The predeclared functions do not, as in the reference.
+    /// Unifies the result of `and`, which is only a list of conjuncts. A function of a package
+    /// takes their value. The predeclared functions do not, as in the reference.
     fn unified_argument(&mut self, val: Val) -> R<Val> {
         let Data::Conj(id) = val.data else {
             return Ok(val);

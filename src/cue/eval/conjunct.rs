@@ -402,6 +402,11 @@ impl Evaluator {
             return Ok(());
         }
         self.nm(v).arc_map.push(arc);
+        self.copy_conjuncts(v, arc, info)
+    }
+
+    /// Schedules the conjuncts of `arc` in `v`, or its value where that is enough.
+    fn copy_conjuncts(&mut self, v: VId, arc: VId, info: CloseInfo) -> R<()> {
         if self.expects_answers() && self.copy_unknowns(v, arc, info)? {
             return Ok(());
         }

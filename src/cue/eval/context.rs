@@ -138,8 +138,8 @@ pub struct Evaluator {
     /// Whether fields can be read that stand in a struct of which a clause is undecided. Else they
     /// are as undecided as the struct, where it was evaluated first.
     pub partial: bool,
-    /// If true, a reference to an evaluated scalar takes its value and not its conjuncts. A chain of
-    /// references then costs linear time, but a conflict names fewer positions.
+    /// If true, a reference to an evaluated scalar takes its value and not its conjuncts. A chain
+    /// of references then costs linear time, but a conflict names fewer positions.
     pub copies_scalars: bool,
     /// What is known about values that are still to come, where answers are expected.
     pub(crate) unknowns: Option<Box<super::unknown::Unknowns>>,

@@ -76,10 +76,7 @@ impl Evaluator {
             free_nodes: Vec::new(),
             tasks: Vec::new(),
             free_tasks: Vec::new(),
-            groups: vec![Group {
-                parent: 0,
-                pos: Pos::NONE,
-            }],
+            groups: Vec::new(),
             numbers: Vec::new(),
             number_index: FxHashMap::default(),
             bytes: Vec::new(),
@@ -125,6 +122,10 @@ impl Evaluator {
 
     /// Makes the entries that fixed ids stand for.
     fn reserve(&mut self) {
+        self.groups.push(Group {
+            parent: 0,
+            pos: Pos::NONE,
+        });
         let none = |code| Bottom {
             code,
             messages: Vec::new(),
