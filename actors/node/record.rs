@@ -82,7 +82,9 @@ impl Writer<'_> {
             Succession::Replaces => None,
         };
         record.generation = kept.or_else(|| Some(self.txn.clone()));
-        record.updated_at = Some(self.now);
+        // Generations are told apart by time, so a slow clock must not make the new one look older.
+        let replaced = old.filter(|_| succession == Succession::Replaces);
+        record.updated_at = Some(self.now).max(replaced.and_then(|old| old.updated_at));
         record.txn = Some(self.txn.clone());
     }
 }

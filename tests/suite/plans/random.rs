@@ -157,6 +157,7 @@ proptest! {
                 edit(&estate, &texts[*who]);
                 run(&estate, command);
             }
+            estate.ends(0, "state verify");
             let deeds = estate.deeds();
             for (at, edit) in edits.iter().enumerate() {
                 let (_, by_apply, by_destroy) = if who == 0 { EDITS[0] } else { *edit };

@@ -253,6 +253,32 @@ fn ordinary_work_of_several_machines_raises_no_alarm() {
 }
 
 #[test]
+fn a_move_that_no_transaction_tells_is_no_removal() {
+    let estate = seal(standing("a: T"));
+    shell(&estate, "cp -r pravo.state/txn log");
+    edit(&estate, "m: T & {name: \"a\", $from: \"a\"}");
+    estate.plan();
+    shell(&estate, "rm -r pravo.state/txn; mv log pravo.state/txn");
+    assert_eq!(estate.ends(0, "state list"), "m\n");
+    assert_eq!(problems(on_a_fresh_machine(&estate)), [""; 0]);
+}
+
+#[test]
+fn a_replacement_by_a_machine_with_a_slower_clock_is_no_rollback() {
+    let estate = standing("a: T");
+    estate
+        .world
+        .alter("pravo.state/resources/a.json", |record| {
+            record["updated_at"] = "2200-01-01T00:00:00Z".into();
+        });
+    let estate = seal(estate);
+    estate.ends(0, "state list");
+    let line = "apply -auto-approve -replace a -refresh=false";
+    estate.by("dan").ends(0, line);
+    assert_eq!(problems(estate.by("ada")), [""; 0]);
+}
+
+#[test]
 fn a_listing_that_lags_behind_is_no_rollback() {
     let (estate, server) = served(&[], "a: T");
     let estate = seal(estate);
