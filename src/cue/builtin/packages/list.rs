@@ -46,8 +46,8 @@ const SOURCE: &str = "
 /// What an element of a result takes before it is evaluated.
 const ELEMENT_BYTES: usize = 32;
 
-/// What it takes at least once it is evaluated.
-const EVALUATED_BYTES: usize = 64;
+/// The bytes that an element of a range counts for. The default limit allows ten million of them.
+const RANGE_BYTES: usize = 20;
 
 static MEMBERS: &[Member] = &[
     function("Drop", &[LIST, INT], Kind::LIST, |c| {
@@ -348,7 +348,7 @@ fn range(c: &mut Call<'_>) -> Outcome {
     };
     let count = limit.sub(&start).and_then(|span| span.quo(&step));
     let count = count.map_or(f64::MAX, |count| count.to_f64());
-    c.room(count as usize, EVALUATED_BYTES)?;
+    c.room(count as usize, RANGE_BYTES)?;
     let mut out = Vec::new();
     let mut at = start;
     while at.order(&limit) == before_end {
