@@ -6,6 +6,7 @@ use crate::run::{Class, RunError};
 use crate::secrets::Secrets;
 use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
 use pravo_state::policy::{Approved, Demand, Rule};
+use pravo_state::text::one_line;
 use pravo_state::{Address, Data, Diagnostic, Mode};
 use pravo_store::Records;
 use serde_json::Value;
@@ -229,9 +230,8 @@ fn secrets_in(change: &Change, after: Option<&Data>) -> Secrets {
 }
 
 fn refusal(name: &str, rule: &Rule, lines: &[String], secrets: &Secrets) -> Diagnostic {
-    let mut error = Diagnostic::error(
-        format!("policy {name} refuses the plan: {}", rule.description).trim_end(),
-    );
+    let summary = format!("policy {name} refuses the plan: {}", rule.description);
+    let mut error = Diagnostic::error(one_line(summary.trim_end()));
     let mut lines = Vec::from_iter(lines);
     lines.dedup();
     for line in lines.iter().take(MOST_LINES) {

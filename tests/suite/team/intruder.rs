@@ -118,7 +118,7 @@ fn another_roster_or_a_clear_state_is_refused_or_told() {
         (
             "clear",
             "was sealed and is not any more",
-            1,
+            0,
             "Warning: state at ./pravo.state is not sealed",
         ),
         ("old", "is older than", 0, "differ in eve, rae"),

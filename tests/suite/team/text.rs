@@ -77,3 +77,13 @@ fn a_message_of_a_provider_is_escaped_and_gets_no_flags() {
         has(&told, r#"see "pravo plan" \u001b[2J"#);
     }
 }
+
+#[test]
+fn the_description_of_a_policy_is_escaped_and_gets_no_flags() {
+    let description = json!(format!("No \"pravo apply\" {ODD}"));
+    let policy = format!("{{description: {description}, rule: summary: destroy: 0}}");
+    let estate = standing(&format!("a: T; p: pravo.#Policy & {policy}"));
+    let here = estate.world.dir.display().to_string();
+    let told = printed(&estate, &["-C", &here, "plan", "-destroy"]);
+    has(&told, &format!("No \"pravo apply\" {ESCAPED}\n"));
+}
