@@ -92,7 +92,6 @@ fn attempt(
     }
     warn_of_overlaps(context, &run.locker, &planned);
     let asks = planned.has_changes() && !arguments.auto_approve;
-    let judged_by = asks.then(|| run.policies(context)).transpose()?;
     let mut terms = run.admit(context, &planned, &given, Approved::Unstored)?;
     if let Some(span) = arguments.reserve {
         run.reserve(context, &planned, span, None)?;
@@ -103,7 +102,7 @@ fn attempt(
             .result("Apply cancelled; nothing was changed.\n");
         return Ok(Code::Error);
     }
-    if asks && judged_by != Some(run.policies(context)?) {
+    if asks && run.have_policies_changed(context)? {
         terms = run.admit(context, &planned, &given, Approved::Unstored)?;
     }
     let policies = plan::policies_line(&planned);

@@ -23,9 +23,10 @@ use pravo_plan::stale::new_dependents;
 use pravo_seal::Sealed;
 use pravo_spec::{ProviderDecl, Remembered};
 use pravo_state::Address;
-use pravo_state::policy::Role;
+use pravo_state::policy::{Policies, Role};
 use pravo_store::{Locker, Records, State};
 use printer::Printer;
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -53,6 +54,8 @@ pub(super) struct Run {
     pub(super) locker: Locker,
     pub(super) seal: Option<Arc<Sealed>>,
     lock_timeout: Duration,
+    /// The recorded policies, once they are read.
+    policies: RefCell<Option<Policies>>,
     /// What the specification took from this machine.
     pub(super) inputs: Inputs,
 }
@@ -152,6 +155,7 @@ impl Run {
             locker,
             seal,
             lock_timeout,
+            policies: RefCell::default(),
             inputs,
         })
     }
@@ -277,6 +281,9 @@ fn locker(
     seal: Option<&Sealed>,
     writes: &mut Writes,
 ) -> Result<Locker, Failure> {
+    if *writes != Writes::All && !state.is_sealed() && context.wants_seal() {
+        *writes = Writes::Nothing;
+    }
     if *writes == Writes::Nothing {
         return Ok(context.locker(state));
     }

@@ -39,9 +39,18 @@ pub(crate) fn given(context: &Context, paths: &[PathBuf]) -> Result<Named, Failu
 }
 
 impl Run {
-    /// The policies that the state records now.
-    pub(crate) fn policies(&self, context: &Context) -> Result<Policies, Failure> {
-        context.wait(self.locker.state().policies())
+    /// Returns the recorded policies. They are read once, after the plan is made.
+    fn policies(&self, context: &Context) -> Result<Policies, Failure> {
+        if self.policies.borrow().is_none() {
+            self.have_policies_changed(context)?;
+        }
+        Ok(self.policies.borrow().clone().unwrap_or_default())
+    }
+
+    /// Reads the recorded policies again. Returns true if they differ from those read before.
+    pub(crate) fn have_policies_changed(&self, context: &Context) -> Result<bool, Failure> {
+        let now = Some(context.wait(self.locker.state().policies())?);
+        Ok(self.policies.replace(now.clone()) != now)
     }
 
     /// Makes a plan that also brings the recorded policies up to the declared ones. A destroy
