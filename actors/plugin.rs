@@ -7,8 +7,8 @@ pub(crate) use masked::Masking;
 pub(crate) use pool::Pool;
 
 use pravo_provider::{
-    Applied, ApplyRequest, CallError, Client, Imported, LaunchOptions, Located, Opened,
-    PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
+    Applied, ApplyRequest, CallError, Client, ImportKey, Imported, LaunchOptions, Located,
+    MoveRequest, Opened, PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 use pravo_state::schema::Unasked;
 use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema};
@@ -97,7 +97,12 @@ pub trait Plugin: Send + Sync + 'static {
     ) -> Answer<'a, Upgraded>;
 
     /// Finds an object that exists, by the text that its type is named by.
-    fn import<'a>(&'a self, kind: &'a str, id: &'a str) -> Answer<'a, Imported>;
+    fn import<'a>(&'a self, kind: &'a str, key: &'a ImportKey) -> Answer<'a, Imported>;
+
+    /// Converts a recorded object of another type or provider.
+    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
+        not_offered("conversion to", &request.kind)
+    }
 
     /// Reads an object.
     fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read>;
@@ -273,8 +278,12 @@ impl Plugin for Process {
         Box::pin(self.client.upgrade(kind, version, recorded.value()))
     }
 
-    fn import<'a>(&'a self, kind: &'a str, id: &'a str) -> Answer<'a, Imported> {
-        Box::pin(self.client.import(kind, id))
+    fn import<'a>(&'a self, kind: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
+        Box::pin(self.client.import(kind, key))
+    }
+
+    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
+        Box::pin(self.client.move_state(request))
     }
 
     fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read> {

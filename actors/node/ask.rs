@@ -9,7 +9,7 @@ use pravo_plan::normal::canonical;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::{Action, Path};
 use pravo_provider::contract::check_plan;
-use pravo_provider::{Identity, PlanRequest, Planned, ReadRequest};
+use pravo_provider::{Identity, ImportKey, PlanRequest, Planned, ReadRequest};
 use pravo_state::{Attributes, Data, Diagnostic, Mode, Record, json};
 
 /// An object as it is known, with what its provider keeps beside it.
@@ -127,7 +127,8 @@ impl Asked<'_> {
 
     /// The existing object that a text names, read as a whole; with null values when there is none.
     pub(crate) async fn import(&self, id: &str) -> Result<(Object, Vec<Diagnostic>), Problem> {
-        let imported = self.plugin.import(self.kind, id).await?;
+        let key = &ImportKey::Id(id.to_owned());
+        let imported = self.plugin.import(self.kind, key).await?;
         let stub = Object {
             data: imported.state,
             private: imported.private,

@@ -6,8 +6,8 @@ use crate::evaluator::{Evaluator, KnownSecrets};
 use crate::secrets::Secrets;
 use actix::Addr;
 use pravo_provider::{
-    Applied, ApplyRequest, CallError, Imported, Opened, PlanRequest, Planned, Read, ReadData,
-    ReadRequest, Renewed, Upgraded,
+    Applied, ApplyRequest, CallError, ImportKey, Imported, MoveRequest, Opened, PlanRequest,
+    Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 use pravo_state::text::verbatim;
 use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
@@ -137,9 +137,16 @@ impl Plugin for Masked {
         })
     }
 
-    fn import<'a>(&'a self, kind: &'a str, id: &'a str) -> Answer<'a, Imported> {
+    fn import<'a>(&'a self, kind: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
         Box::pin(async move {
-            let answer = self.plugin.import(kind, id).await;
+            let answer = self.plugin.import(kind, key).await;
+            self.mask(None, &[], answer, |a| &mut a.warnings).await
+        })
+    }
+
+    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
+        Box::pin(async move {
+            let answer = self.plugin.move_state(request).await;
             self.mask(None, &[], answer, |a| &mut a.warnings).await
         })
     }

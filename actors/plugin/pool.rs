@@ -40,6 +40,16 @@ impl Pool {
         }
     }
 
+    /// Returns a process of a provider for a call that needs no configuration.
+    pub(crate) async fn any(&self, source: &str) -> Result<Arc<dyn Plugin>, CallError> {
+        let started = self.of(source).await;
+        let mut locked = started.lock().await;
+        match locked.newest_taken() {
+            Some(plugin) => Ok(plugin),
+            None => self.unconfigured(source, &mut locked).await,
+        }
+    }
+
     /// Calls a function of a provider.
     pub(crate) async fn call(
         &self,
@@ -48,12 +58,7 @@ impl Pool {
         arguments: &[Data],
     ) -> Result<Data, CallError> {
         let started = self.of(source).await;
-        let mut locked = started.lock().await;
-        let plugin = match locked.newest_taken() {
-            Some(plugin) => plugin,
-            None => self.unconfigured(source, &mut locked).await?,
-        };
-        drop(locked);
+        let plugin = self.any(source).await?;
         let answer = plugin.call(name, arguments).await;
         if !answer.as_ref().is_err_and(CallError::is_outcome_unknown) {
             return answer;

@@ -381,8 +381,14 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn import<'a>(&'a self, kind: &'a str, id: &'a str) -> Answer<'a, Imported> {
+    fn import<'a>(
+        &'a self,
+        kind: &'a str,
+        key: &'a pravo_provider::ImportKey,
+    ) -> Answer<'a, Imported> {
         Box::pin(async move {
+            let id = key.to_string();
+            let id = id.as_str();
             let about = with(&Data::Map(Entries::new()), &[("name", id.into())]);
             let _work = self.begin("import", &about).await?;
             Ok(Imported {

@@ -81,7 +81,7 @@ impl Plugin for Instant {
         })
     }
 
-    fn import<'a>(&'a self, _: &'a str, _: &'a str) -> Answer<'a, Imported> {
+    fn import<'a>(&'a self, _: &'a str, _: &'a pravo_provider::ImportKey) -> Answer<'a, Imported> {
         unreachable!("no import is declared")
     }
 

@@ -50,7 +50,7 @@ struct Shared {
     offer: OnceCell<Arc<Offer>>,
     /// The types of the resources that were asked about, by name.
     types: Mutex<BTreeMap<String, Arc<Type>>>,
-    identities: OnceCell<HashMap<String, (i64, Type)>>,
+    identities: OnceCell<HashMap<String, provider::IdentitySchema>>,
 }
 
 impl std::fmt::Debug for Client {

@@ -29,8 +29,8 @@ pub use find::{
 };
 pub use launch::{Ended, LaunchError, LaunchOptions, Protocol, warm_up};
 pub use request::{
-    Applied, ApplyRequest, Identity, Imported, Opened, PlanRequest, Planned, Read, ReadData,
-    ReadRequest, Renewed, Upgraded,
+    Applied, ApplyRequest, Identity, ImportKey, Imported, MoveRequest, Opened, PlanRequest,
+    Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 
 /// What a plugin offers: its schema and what it can do. Read from its answer.

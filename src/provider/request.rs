@@ -1,6 +1,7 @@
 //! What calls take and what they answer.
 
-use pravo_state::{AttributePath, Data, Diagnostic};
+use pravo_state::{AttributePath, Data, Diagnostic, Entries, json};
+use std::fmt;
 use std::time::SystemTime;
 
 /// What tells an object from all others, beside its state. Plugins that know it must get back
@@ -162,4 +163,47 @@ pub struct Renewed {
     pub renew_at: Option<SystemTime>,
     /// Warnings.
     pub warnings: Vec<Diagnostic>,
+}
+
+/// What names an existing object for an import.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ImportKey {
+    /// A text whose form the type of resource defines.
+    Id(String),
+    /// Attributes of its identity. Optional ones may be left out.
+    Identity(Entries),
+}
+
+/// An identity is written as `name=value,…`.
+impl fmt::Display for ImportKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let attributes = match self {
+            Self::Id(id) => return f.write_str(id),
+            Self::Identity(attributes) => attributes.iter().filter(|(_, value)| !value.is_null()),
+        };
+        let shown = attributes.map(|(name, value)| match value {
+            Data::String(text) => format!("{name}={text}"),
+            other => format!("{name}={}", json::to_plain(other).unwrap_or_default()),
+        });
+        f.write_str(&Vec::from_iter(shown).join(","))
+    }
+}
+
+/// A request to convert a recorded object into one of another type.
+#[derive(Clone, Debug)]
+pub struct MoveRequest {
+    /// The type that it is to have.
+    pub kind: String,
+    /// The source of the provider that recorded it.
+    pub from_provider: String,
+    /// The recorded type.
+    pub from_kind: String,
+    /// The schema version of the recorded attributes.
+    pub schema_version: i64,
+    /// The recorded attributes.
+    pub attributes: serde_json::Value,
+    /// What the old provider kept beside them.
+    pub private: Vec<u8>,
+    /// The recorded identity.
+    pub identity: Option<Identity>,
 }

@@ -448,7 +448,11 @@ impl Provider for Service {
         let request = request.into_inner();
         let (schema, object) = self.schema(&request.type_name);
         let rule = rule("import", &request.id);
-        let named = Data::Map([("name".to_owned(), request.id.into())].into());
+        let name = match &request.identity {
+            Some(identity) => format!("identity {}", identified(Some(identity))),
+            None => request.id,
+        };
+        let named = Data::Map([("name".to_owned(), name.into())].into());
         let state = fill(&schema.block, &named, &|_| false, &|_| Data::Null);
         let one = wire::import_resource_state::ImportedResource {
             type_name: request.type_name,

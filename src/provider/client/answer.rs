@@ -1,5 +1,6 @@
 //! From wire answers to ours: diagnostics, values, identities.
 
+use super::provider::IdentitySchema;
 use crate::error::CallError;
 use crate::request::Identity;
 use crate::{Client, contract};
@@ -128,7 +129,7 @@ impl Client {
         let Some(data) = identity.and_then(|identity| identity.identity_data) else {
             return Ok(None);
         };
-        let Some((version, of)) = self.identities().await?.get(kind) else {
+        let Some(IdentitySchema { version, of, .. }) = self.identities().await?.get(kind) else {
             return Err(self.breach(format!("gave an identity for {kind}, which has none")));
         };
         let data = self.read_value("an identity", Some(&data), of)?;
@@ -148,7 +149,7 @@ impl Client {
         let Some(identity) = identity else {
             return Ok(None);
         };
-        let Some((version, of)) = self.identities().await?.get(kind) else {
+        let Some(IdentitySchema { version, of, .. }) = self.identities().await?.get(kind) else {
             return Ok(None);
         };
         match identity.version.cmp(version) {

@@ -47,7 +47,7 @@ impl Client {
     }
 
     /// The versions and types of the identities of resources, by their type. They are asked once.
-    pub(super) async fn identities(&self) -> Result<&HashMap<String, (i64, Type)>, CallError> {
+    pub(super) async fn identities(&self) -> Result<&HashMap<String, IdentitySchema>, CallError> {
         let ask = || async {
             let request = wire::get_resource_identity_schemas::Request {};
             let answer = self.call("GetResourceIdentitySchemas", request).await;
@@ -60,7 +60,12 @@ impl Client {
                 let of = identity_type(&schema).map_err(|error| {
                     self.breach(format!("has an invalid identity of {kind}: {error}"))
                 })?;
-                Ok((kind, (schema.version, of)))
+                let schema = IdentitySchema {
+                    version: schema.version,
+                    of,
+                    attributes: schema.identity_attributes,
+                };
+                Ok((kind, schema))
             };
             answer.identity_schemas.into_iter().map(one).collect()
         };
@@ -166,6 +171,14 @@ pub(super) fn known(located: &Located) -> Option<Arc<Offer>> {
         meta: unasked.meta,
         capabilities,
     }))
+}
+
+/// What the identity of a type of resource consists of.
+#[derive(Debug)]
+pub(super) struct IdentitySchema {
+    pub(super) version: i64,
+    pub(super) of: Type,
+    pub(super) attributes: Vec<wire::resource_identity_schema::IdentityAttribute>,
 }
 
 fn identity_type(schema: &wire::ResourceIdentitySchema) -> Result<Type, pravo_proto::ValueError> {

@@ -3,12 +3,13 @@
 use super::answer::{capabilities, end_at_sets, to_wire, warnings};
 use crate::error::CallError;
 use crate::request::{
-    Applied, ApplyRequest, Identity, Imported, PlanRequest, Planned, Read, ReadRequest, Upgraded,
+    Applied, ApplyRequest, Identity, ImportKey, Imported, MoveRequest, PlanRequest, Planned, Read,
+    ReadRequest, Upgraded,
 };
 use crate::{Client, object};
 use pravo_proto::tfplugin6 as wire;
 use pravo_proto::{diagnostic, json, value};
-use pravo_state::{Data, Diagnostic, Severity};
+use pravo_state::{Data, Diagnostic, Entries, Severity};
 
 impl Client {
     /// Checks the configuration of a resource, unknown values included. Returns warnings. It
@@ -189,18 +190,95 @@ impl Client {
         })
     }
 
-    /// Finds an object that exists already, by the text that its type of resource is named by.
+    /// Converts an object of another type or provider. It takes the place of an upgrade.
+    ///
+    /// # Errors
+    /// A plugin that does not take over that type, among others.
+    pub async fn move_state(&self, request: &MoveRequest) -> Result<Read, CallError> {
+        let offer = self.schema().await?;
+        let kind = request.kind.as_str();
+        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
+        if !offer.capabilities.move_state {
+            return Err(refusal("the provider converts no objects".to_owned()));
+        }
+        let raw = |json: &serde_json::Value| value::raw_state(json.to_string().into_bytes());
+        let identity = request.identity.as_ref();
+        let plain = identity.and_then(|old| pravo_state::json::to_plain(&old.data).ok());
+        let request = wire::move_resource_state::Request {
+            source_provider_address: request.from_provider.clone(),
+            source_type_name: request.from_kind.clone(),
+            source_schema_version: request.schema_version,
+            source_state: Some(raw(&request.attributes)),
+            target_type_name: kind.to_owned(),
+            source_private: request.private.clone(),
+            source_identity: plain.as_ref().map(raw),
+            source_identity_schema_version: identity.map_or(0, |old| old.version),
+        };
+        let answer = self.call("MoveResourceState", request).await?;
+        let answer: wire::move_resource_state::Response = answer;
+        let warnings = warnings(answer.diagnostics)?;
+        let of = self.type_of(kind, schema);
+        let state = self.read_value("an object", answer.target_state.as_ref(), &of)?;
+        // A null object would be taken for one that is gone.
+        if state.is_null() || !state.is_wholly_known() {
+            return Err(refusal("the provider returned no whole object".to_owned()));
+        }
+        self.refuse_write_only(&schema.block, &state)?;
+        Ok(Read {
+            state: object::normalise(&schema.block, state),
+            private: answer.target_private,
+            identity: self
+                .identity_from_wire(kind, answer.target_identity)
+                .await?,
+            warnings,
+        })
+    }
+
+    /// Checks the attributes that name an object, and adds the optional ones as null.
+    async fn whole_identity(&self, kind: &str, given: &Entries) -> Result<Identity, CallError> {
+        let Some(schema) = self.identities().await?.get(kind) else {
+            let text = format!("a {kind} has no identity; give its ID as a string");
+            return Err(refusal(text));
+        };
+        let names = || schema.attributes.iter().map(|a| a.name.as_str());
+        let wrong = |what: String| {
+            let all = Vec::from_iter(names()).join(", ");
+            Err(refusal(format!(
+                "{what}; the identity of a {kind} has {all}"
+            )))
+        };
+        if let Some((name, _)) = given.iter().find(|(name, _)| !names().any(|n| n == *name)) {
+            return wrong(format!("{name} is not known"));
+        }
+        let value = |name: &str| given.get(name).cloned().unwrap_or_default();
+        let mut required = schema.attributes.iter().filter(|a| a.required_for_import);
+        if let Some(missing) = required.find(|a| value(&a.name).is_null()) {
+            return wrong(format!("{} is required", missing.name));
+        }
+        Ok(Identity {
+            version: schema.version,
+            data: Data::Map(names().map(|name| (name, value(name))).collect()),
+        })
+    }
+
+    /// Finds an object that exists already.
     ///
     /// # Errors
     /// The plugin's complaints among others; no object, or more than one.
-    pub async fn import(&self, kind: &str, id: &str) -> Result<Imported, CallError> {
+    pub async fn import(&self, kind: &str, key: &ImportKey) -> Result<Imported, CallError> {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
+        let (id, identity) = match key {
+            ImportKey::Id(id) => (id.clone(), None),
+            ImportKey::Identity(given) => {
+                (String::new(), Some(self.whole_identity(kind, given).await?))
+            }
+        };
         let request = wire::import_resource_state::Request {
             type_name: kind.to_owned(),
-            id: id.to_owned(),
+            id,
             client_capabilities: capabilities(),
-            identity: None,
+            identity: self.identity_to_wire(kind, identity.as_ref()).await?,
         };
         let answer = self.call("ImportResourceState", request).await?;
         let mut answer: wire::import_resource_state::Response = answer;
@@ -228,6 +306,10 @@ impl Client {
             warnings,
         })
     }
+}
+
+fn refusal(text: String) -> CallError {
+    CallError::Diagnostics(vec![Diagnostic::error(text)])
 }
 
 /// A breach in an answer to a change, with what the plugin itself complained of.

@@ -544,14 +544,18 @@ async fn a_killed_plugin_is_gone() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_import_is_one_object() {
     let client = start("", "5").await;
-    let found = client.import("test_thing", "a").await.unwrap();
+    let found = client
+        .import("test_thing", &pravo_provider::ImportKey::Id("a".into()))
+        .await
+        .unwrap();
     assert_eq!(found.state.get("name"), Some(&"a".into()));
     assert_eq!(found.private, b"imported");
     for (id, problem) in [
         ("two", "gave 2 objects for one import"),
         ("none", "gave no object for an import"),
     ] {
-        let error = client.import("test_thing", id).await.unwrap_err();
+        let key = pravo_provider::ImportKey::Id(id.into());
+        let error = client.import("test_thing", &key).await.unwrap_err();
         assert!(error.to_string().contains(problem), "{error}");
     }
 }
