@@ -7,6 +7,7 @@
 
 pub(crate) mod apply;
 pub(crate) mod ask;
+pub(crate) mod convert;
 pub(crate) mod plan;
 mod record;
 pub(crate) mod stored;

@@ -10,10 +10,11 @@ mod carry;
 mod findings;
 mod gate;
 mod gather;
+mod instance;
 mod removed;
 mod walk;
 
-pub(crate) use removed::instance_of;
+pub(crate) use instance::{instance_of, instance_of_deposed, instance_of_replaced};
 
 use crate::node::{apply, turn};
 use crate::provider::{Interrupt as InterruptProvider, Provider};

@@ -13,11 +13,13 @@ mod transients;
 use crate::estate::transients::Reader;
 use crate::estate::{Estate, Instance};
 use crate::known::Known;
+use crate::node::convert::is_foreign;
 use crate::secrets::Secrets;
 use crate::specified::Specified;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::triggers::{LastChange, Trigger, TriggerNode};
 use pravo_plan::{OutputValue, Reason, Refresh, Triggers};
+use pravo_provider::ImportKey;
 use pravo_spec::saved::Proof;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Mode, Record, Time, hash};
@@ -107,7 +109,7 @@ pub(crate) struct Task {
     /// Why its record is read.
     pub(crate) read: Option<ReadCause>,
     /// The existing object that the node says it is, where that is not recorded yet.
-    pub(crate) import: Option<String>,
+    pub(crate) import: Option<ImportKey>,
     /// Whether the configuration is to be written after the imported object.
     pub(crate) write: bool,
     /// The instance that does it.
@@ -336,7 +338,9 @@ impl Desk {
     /// The values that the record of a node holds.
     fn recorded(&self, place: usize) -> Result<Option<Data>, SpecErrors> {
         let node = &self.estate.nodes[place];
-        let fits = |r: &&Record| r.schema_version == node.typed.schema.version;
+        let fits = |r: &&Record| {
+            r.schema_version == node.typed.schema.version && !is_foreign(r, &node.decl)
+        };
         let Some(record) = self.record(place).filter(fits) else {
             return Ok(None);
         };
@@ -466,7 +470,7 @@ impl Desk {
     /// # Errors
     /// A name that is not known yet, or another one than the object was imported under that no
     /// apply has seen.
-    fn import(&mut self, place: usize) -> Result<Option<String>, SpecErrors> {
+    fn import(&mut self, place: usize) -> Result<Option<ImportKey>, SpecErrors> {
         let estate = Arc::clone(&self.estate);
         let decl = &estate.nodes[place].decl;
         let imported = self
@@ -481,13 +485,19 @@ impl Desk {
             Err(SpecErrors::at(text, decl.position.as_ref()))
         };
         let id = self.spec.import(address);
-        let Data::String(id) = self.discreet(id)? else {
-            return wrong("the ID has to be known before an apply; write it down or take it from a data source"
-                    .to_owned());
+        let id = self.discreet(id)?;
+        let id = match (id.is_wholly_known(), id) {
+            (true, Data::String(id)) => ImportKey::Id(id),
+            (true, Data::Map(identity)) => ImportKey::Identity(identity),
+            _ => {
+                let text = "the ID has to be known before an apply; write it down or take it from \
+                            a data source";
+                return wrong(text.to_owned());
+            }
         };
         match imported.flatten() {
             None => Ok(Some(id)),
-            Some(was) if was.is_empty() || was == id => Ok(None),
+            Some(was) if was.is_empty() || was == id.to_string() => Ok(None),
             Some(was) => self.discreet(wrong(format!(
                 "the object {was:?} was imported here already; to import another one, run \
                  \"pravo state rm {address}\" first"
@@ -580,7 +590,8 @@ impl Desk {
         let is_known = points.is_wholly_known();
         let digest = match is_known {
             true => hash::provider_config(&points, &schema.block)
-                .map_err(|problem| SpecErrors::one(format!("provider {key}: {problem}")))?,
+                .map_err(|problem| SpecErrors::one(format!("provider {key}: {problem}")))?
+                .or_else(|| hash::hidden_config(&config)),
             false => None,
         };
         let asleep = is_known && !config.is_wholly_known() && self.lacks(Reader::Instance(key));

@@ -4,6 +4,7 @@
 mod change;
 mod clear;
 mod keep;
+mod origin;
 
 use super::plan::name_places;
 use crate::estate::Declared;
@@ -239,6 +240,9 @@ impl Run<'_> {
             && !(change.removed || node.decl.extras.lifecycle.triggers.is_empty())
         {
             self.triggers = self.evaluate_triggers(node).await?;
+        }
+        if let Some(node) = declared {
+            self.update_origin(node).await?;
         }
         let leaves = change.action == Action::Forget && !change.gone;
         if self.work.part == Part::End && !leaves {

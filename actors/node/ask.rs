@@ -125,9 +125,11 @@ impl Asked<'_> {
         ))
     }
 
-    /// The existing object that a text names, read as a whole; with null values when there is none.
-    pub(crate) async fn import(&self, id: &str) -> Result<(Object, Vec<Diagnostic>), Problem> {
-        let key = &ImportKey::Id(id.to_owned());
+    /// The existing object that a key names, read as a whole; with null values when there is none.
+    pub(crate) async fn import(
+        &self,
+        key: &ImportKey,
+    ) -> Result<(Object, Vec<Diagnostic>), Problem> {
         let imported = self.plugin.import(self.kind, key).await?;
         let stub = Object {
             data: imported.state,

@@ -369,7 +369,6 @@ async fn declared(
     asked: &Asked<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
-    refuse_other_kind(work)?;
     let prior = match refreshed.imported.clone() {
         Some(object) => Prior::from(object),
         None => Prior::load(world, work, asked).await?,
@@ -475,28 +474,6 @@ fn entry(
             config_hash: task.hash.as_deref().map(Box::from),
         }),
     }
-}
-
-/// A record of another type or provider is not replaced yet; taking it for one of this type would
-/// lose its object.
-fn refuse_other_kind(work: &PlanWork) -> Result<(), Problem> {
-    let Some(record) = &work.record else {
-        return Ok(());
-    };
-    let what = if record.mode != work.mode || record.origin.kind != work.kind {
-        format!(
-            "{} {} to {} {}",
-            record.mode, record.origin.kind, work.mode, work.kind
-        )
-    } else if record.origin.provider != work.source {
-        format!("{} to {}", record.origin.provider, work.source)
-    } else {
-        return Ok(());
-    };
-    let mut diagnostic =
-        Diagnostic::error(format!("changing {what} at one address is not supported"));
-    diagnostic.detail = "remove it, apply, then add it again".to_owned();
-    Err(Problem::Refused(vec![diagnostic]))
 }
 
 async fn delete(

@@ -1,19 +1,18 @@
 //! What is recorded and no longer wanted.
 
 use super::gate::Gate;
+use super::instance::instance_of;
 use crate::estate::Typed;
-use crate::evaluator::ConfigureForRecorded;
 use crate::evaluator::desk::ProviderNow;
 use crate::node::plan::{Aim, Entry, PlanWork};
-use crate::run::{Class, RunError};
+use crate::run::RunError;
 use crate::transaction::Transaction;
 use crate::world::World;
 use actix::Addr;
 use pravo_plan::decide::destroy::{Objection, Verdict};
-use pravo_plan::propose::empty_value;
 use pravo_plan::reach::{Look, read_cause};
 use pravo_plan::{Action, Reason, Refresh};
-use pravo_state::{Address, Diagnostic, Lock, Mode, Rare, Record, Time, TransactionId};
+use pravo_state::{Lock, Mode, Rare, Record, Time, TransactionId};
 use pravo_store::Kept;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -30,62 +29,6 @@ pub(super) enum Follows {
     Missing,
     /// It must not go, or can't.
     Failed(RunError),
-}
-
-/// The instance that wrote a record, configured so that it finds the recorded object; one that
-/// needs no configuration also where it is no longer declared.
-///
-/// # Errors
-/// Nothing when there is none; what is wrong with its configuration.
-pub(crate) async fn instance_of(
-    world: &World,
-    record: &Record,
-) -> Result<ProviderNow, Option<RunError>> {
-    let key = record.origin.provider_key.clone();
-    let declared = world.estate.instances.get(key.as_str());
-    if declared.is_some_and(|instance| instance.decl.source == record.origin.provider) {
-        let ready = world.run_errands_for_delete(&key).await;
-        ready.map_err(Some)?;
-        let asked = world
-            .evaluator
-            .send(ConfigureForRecorded(key.to_string()))
-            .await;
-        return match asked {
-            Ok(Ok(now)) => Ok(now),
-            Ok(Err(errors)) => Err(Some(errors.into())),
-            Err(_) => Err(Some(RunError::failed("the evaluator ended"))),
-        };
-    }
-    let Some(plugin) = world.estate.installed.get(record.origin.provider.as_str()) else {
-        return Err(None);
-    };
-    let block = &plugin.schema.provider.block;
-    let needs =
-        block.attributes.iter().any(|a| a.required) || block.blocks.iter().any(|b| b.min_items > 0);
-    // Without the configuration that it had, it would look for the object in another place.
-    if needs || declared.is_some() || record.extras.provider_config.is_some() {
-        return Err(None);
-    }
-    Ok(ProviderNow {
-        key: key.to_string(),
-        config: Arc::new(empty_value(block)),
-        digest: None,
-        asleep: false,
-    })
-}
-
-/// The error about records whose instance is gone.
-pub(super) fn missing(key: &str, source: &str, addresses: &[Address]) -> RunError {
-    let names: Vec<&str> = addresses.iter().map(Address::as_str).collect();
-    let mut diagnostic = Diagnostic::error(format!(
-        "the provider instance {key} ({source}) is not declared, but records need it: {}",
-        names.join(", ")
-    ));
-    diagnostic.detail = format!("  put ${key} back for one apply");
-    RunError {
-        class: Class::Failed,
-        diagnostics: vec![diagnostic],
-    }
 }
 
 /// Decides what follows for a record that is not declared, or that a destroy takes.

@@ -314,8 +314,10 @@ impl<'a> Walk<'a> {
             }
         }
         for ((key, source), addresses) in missing {
-            self.errors
-                .push((LAST, removed::missing(&key, &source, &addresses)));
+            self.errors.push((
+                LAST,
+                super::instance::missing(&self.world.estate, &key, &source, &addresses),
+            ));
         }
         self.hear_records(Crew::is_idle).await?;
         self.guard_old_objects(&gate).await;

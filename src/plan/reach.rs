@@ -229,10 +229,12 @@ pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
 }
 
 /// Returns true if the provider instance is configured differently than when the record was
-/// written. A record that comes from a state file does not say how it was configured.
+/// written. A record that comes from a state file does not say how it was configured, and one of
+/// an earlier release does not say whether it had a hidden configuration.
 pub fn has_other_provider_config(record: &Record, digest: Option<&str>) -> bool {
     let recorded = record.extras.provider_config.as_deref();
-    recorded != digest && !(recorded.is_none() && record.is_from_tfstate())
+    let may_not_say = record.is_from_tfstate() || digest == Some(pravo_state::hash::HIDDEN_CONFIG);
+    recorded != digest && !(recorded.is_none() && may_not_say)
 }
 
 /// Whether, and why, a plan reads the record of a resource.

@@ -51,6 +51,23 @@ pub fn provider_config(config: &Data, block: &Block) -> Result<Option<String>, E
     Ok((!left.is_empty()).then(|| digest(Value::Object(left))))
 }
 
+/// Stands for the digest of a provider configuration that has only secret or sensitive values.
+pub const HIDDEN_CONFIG: &str = "hidden";
+
+/// Returns [`HIDDEN_CONFIG`] if a configuration without a digest sets anything.
+pub fn hidden_config(config: &Data) -> Option<String> {
+    fn is_set(data: &Data) -> bool {
+        match data {
+            Data::Null => false,
+            Data::List(items) => items.iter().any(is_set),
+            Data::Map(entries) => entries.iter().any(|(_, value)| is_set(value)),
+            Data::Dynamic(_, inner) => is_set(inner),
+            _ => true,
+        }
+    }
+    is_set(config).then(|| HIDDEN_CONFIG.to_owned())
+}
+
 fn digest(value: Value) -> String {
     sha256_hex(json::compact(value).as_bytes())
 }

@@ -115,3 +115,29 @@ fn a_required_attribute_that_the_provider_does_not_return_is_named() {
             .contains("did not return it: name")
     );
 }
+
+#[test]
+fn an_object_is_imported_by_its_identity() {
+    let text =
+        |identity| format!("a: $test.#Resource.test_thing & {{name: \"x\", $import: {identity}}}");
+    for protocol in ["5", "6"] {
+        let estate = Estate::new(protocol, &text("{id: 41}"));
+        assert!(estate.plan().contains("imported as \"id=41\""));
+        assert_eq!(
+            estate.record("a").unwrap()["attributes"]["name"],
+            "identity 41"
+        );
+        assert!(estate.plan().contains("imported as \"id=41\""));
+    }
+    for (identity, told) in [
+        (
+            "{ide: 41}",
+            "ide is not known; the identity of a test_thing has id",
+        ),
+        ("{id: [41]}", "the identity"),
+    ] {
+        let estate = Estate::new("6", &text(identity));
+        crate::world::has(&estate.ends(1, "plan"), told);
+        assert!(estate.record("a").is_none());
+    }
+}

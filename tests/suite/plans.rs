@@ -2,6 +2,7 @@
 
 mod answers;
 mod drift;
+mod instances;
 mod jobs;
 mod large;
 mod order;

@@ -44,7 +44,7 @@ impl Run<'_> {
             typed: &node.typed,
             named,
         };
-        self.check_still_gone(&asked).await?;
+        self.check_still_gone(node, &asked).await?;
         let replaces = self.work.subject.is_replaced();
         if replaces && !self.work.subject.ends_first() {
             let prior = self.prior();
@@ -81,13 +81,22 @@ impl Run<'_> {
 
     /// Stops the apply of a saved plan if an object exists that the plan found gone. The plan may
     /// have been made with the credentials of another account.
-    async fn check_still_gone(&mut self, asked: &Asked<'_>) -> Result<(), Stopped> {
+    async fn check_still_gone(
+        &mut self,
+        node: &Declared,
+        asked: &Asked<'_>,
+    ) -> Result<(), Stopped> {
         let change = &self.work.subject.change;
         let is_due = self.work.is_saved && change.gone && change.refreshed;
         let Some(record) = self.recorded().filter(|_| is_due) else {
             return Ok(());
         };
-        let read = async { asked.refresh(&asked.stored(record).await?).await }.await;
+        let read = async {
+            asked
+                .refresh(&asked.stored_as(record, &node.decl).await?)
+                .await
+        }
+        .await;
         let (object, _) = read.map_err(|problem| self.problem(problem))?;
         if object.data.is_null() {
             return Ok(());

@@ -5,8 +5,9 @@ use crate::estate::Typed;
 use crate::evaluator::desk::ProviderNow;
 use crate::node::ask::{Asked, Object, kept_identity};
 use crate::node::record::Succession;
-use crate::planner::instance_of;
+use crate::planner::{instance_of, instance_of_deposed};
 use crate::plugin::Plugin;
+use crate::run::RunError;
 use crate::transaction::Write;
 use pravo_plan::decide::same;
 use pravo_plan::drift::{Found, ReadBack, read_back};
@@ -75,7 +76,8 @@ impl Run<'_> {
     /// Destroys one of them. Leaves one that turns out to be the present object.
     async fn destroy_deposed(&mut self, present: &Record, old: &Deposed) -> Result<Fate, Stopped> {
         let record = present.of_deposed(old);
-        let within = self.reach(&record).await?;
+        let instance = instance_of_deposed(self.world, present, old).await;
+        let within = self.reach(&record, instance).await?;
         let asked = within.asked(&record);
         let stored = asked.stored(&record).await;
         let stored = stored.map_err(|problem| self.problem(problem))?;
@@ -111,16 +113,22 @@ impl Run<'_> {
     }
 
     /// Finds the provider of a recorded object.
-    async fn reach(&mut self, record: &Record) -> Result<Within, Stopped> {
+    async fn reach(
+        &mut self,
+        record: &Record,
+        instance: Result<ProviderNow, Option<RunError>>,
+    ) -> Result<Within, Stopped> {
         let Some(typed) = self.world.estate.type_of(record).cloned() else {
             return Err(self.fail(format!("its provider has no {}", record.origin.kind)));
         };
-        let provider = match instance_of(self.world, record).await {
+        let provider = match instance {
             Ok(provider) if provider.is_known() => provider,
             Err(Some(error)) => return Err(Stopped::Failed(error)),
             Ok(_) | Err(None) => {
                 let key = &record.origin.provider_key;
-                return Err(self.fail(format!("its provider {key} can't be used")));
+                return Err(self.fail(format!(
+                    "its provider {key} can't be used; declare ${key} as it was"
+                )));
             }
         };
         Ok(Within {
@@ -156,7 +164,9 @@ impl Run<'_> {
         };
         self.permit = None;
         self.permit = self.world.permits.acquire().await.ok();
-        let within = self.reach(&kept).await?;
+        let within = self
+            .reach(&kept, instance_of(self.world, &kept).await)
+            .await?;
         let asked = within.asked(&kept);
         let stored = asked.stored(&kept).await;
         let stored = stored.map_err(|problem| self.problem(problem))?;

@@ -11,6 +11,7 @@ use crate::secrets::Secrets;
 use crate::transaction::Adopt;
 use crate::world::World;
 use pravo_plan::{Reason, Triggers};
+use pravo_provider::ImportKey;
 use pravo_state::{Operation, Record, Severity};
 use pravo_store::{Kept, Version};
 use std::sync::Arc;
@@ -26,9 +27,10 @@ pub(super) async fn adopt(
     let (Aim::Declared(task), Some(place)) = (&work.aim, work.place) else {
         return Ok(());
     };
-    let Some(id) = task.import.clone() else {
+    let Some(key) = task.import.clone() else {
         return Ok(());
     };
+    let id = key.to_string();
     let named = world.estate.named(&work.source);
     let asked = Asked {
         plugin,
@@ -43,7 +45,7 @@ pub(super) async fn adopt(
             work.address, task.provider.key
         )));
     }
-    let found = find(world, work, &asked, &id).await;
+    let found = find(world, work, &asked, &key).await;
     let object = found.map_err(|problem| told(world, work, problem))?;
     let writer = Writer {
         estate: &world.estate,
@@ -108,12 +110,12 @@ async fn find(
     world: &World,
     work: &PlanWork,
     asked: &Asked<'_>,
-    id: &str,
+    key: &ImportKey,
 ) -> Result<Object, Problem> {
     let about = (&work.address, Operation::Import);
-    let imported = world.observed(about, None, asked.import(id), |_| None);
+    let imported = world.observed(about, None, asked.import(key), |_| None);
     let imported = imported.await;
-    let id = &world.discreet(id).await;
+    let id = &world.discreet(&key.to_string()).await;
     let (object, warnings) = imported.map_err(|problem| in_context(problem, id))?;
     tell_warnings(world, &work.address, warnings);
     if object.data.is_null() {

@@ -1,15 +1,16 @@
 //! A data source in the plan wave: it is asked, and its answer compared with its record.
 
-use super::{Entry, PlanWork, Planned, Refreshed, refuse_other_kind, shown_id, tell_warnings};
+use super::{Entry, PlanWork, Planned, Refreshed, shown_id, tell_warnings};
 use crate::evaluator::desk::Task;
 use crate::node::ask::Asked;
+use crate::node::convert::refusal;
 use crate::plugin::Problem;
 use crate::transaction::ClearLock;
 use crate::world::World;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, Frozen, ReadKind, Reason};
-use pravo_state::{Action as Done, Data, Diagnostic, Operation, Rare};
+use pravo_state::{Action as Done, Data, Diagnostic, Mode, Operation, Rare};
 use std::sync::Arc;
 
 pub(super) async fn look_up(
@@ -19,7 +20,15 @@ pub(super) async fn look_up(
     asked: &Asked<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
-    refuse_other_kind(work)?;
+    let foreign = work.foreign_record(world);
+    if let Some((record, decl)) = foreign.filter(|(record, _)| record.mode == Mode::Managed) {
+        let error = refusal(
+            record,
+            decl,
+            "a data source would take the place of its object",
+        );
+        return Err(Problem::Refused(vec![error]));
+    }
     let about = (&work.address, Operation::Read);
     let id_of = |(answer, _): &(Data, Vec<Diagnostic>)| shown_id(&work.typed, answer);
     let (answer, warnings) = world
@@ -32,7 +41,7 @@ pub(super) async fn look_up(
             return Err(Problem::refused("the transaction ended"));
         }
     }
-    let recorded = match &work.record {
+    let recorded = match work.record.as_ref().filter(|_| foreign.is_none()) {
         Some(record) => Some(
             work.typed
                 .object(record)
@@ -44,17 +53,7 @@ pub(super) async fn look_up(
     refreshed.found = Some(if same { Found::Same } else { Found::Differs });
     let mut reasons = task.causes.clone();
     if same && task.causes.is_empty() {
-        if let Some(kept) = &work.record
-            && (matches!(*work.age, Age::Every(..))
-                || kept.extras.provider_config != task.provider.digest)
-        {
-            let mut next = kept.value.clone();
-            next.extras.provider_config = task.provider.digest.clone();
-            next.refreshed_at = Some(work.now);
-            next.updated_at = Some(work.now);
-            next.txn = Some(work.txn.clone());
-            refreshed.update_record(kept, next, Done::Refresh);
-        }
+        note_read(work, task, refreshed);
         let read = match &task.read {
             Some(ReadCause::Forced(reason)) => reason.clone(),
             _ => Reason::Refreshed(false),
@@ -84,6 +83,21 @@ pub(super) async fn look_up(
         reasons,
         read,
     ))))
+}
+
+/// Updates the record of an unchanged data source, if its age counts or its provider has changed.
+fn note_read(work: &PlanWork, task: &Task, refreshed: &mut Refreshed) {
+    if let Some(kept) = &work.record
+        && (matches!(*work.age, Age::Every(..))
+            || kept.extras.provider_config != task.provider.digest)
+    {
+        let mut next = kept.value.clone();
+        next.extras.provider_config = task.provider.digest.clone();
+        next.refreshed_at = Some(work.now);
+        next.updated_at = Some(work.now);
+        next.txn = Some(work.txn.clone());
+        refreshed.update_record(kept, next, Done::Refresh);
+    }
 }
 
 fn answered(

@@ -34,7 +34,10 @@ impl Prior {
         let Some(kept) = &work.record else {
             return Ok(Self::default());
         };
-        let stored = asked.stored(kept).await?;
+        let stored = match work.foreign_record(world) {
+            Some((record, decl)) => asked.stored_as(record, decl).await?,
+            None => asked.stored(kept).await?,
+        };
         if work.aim.read_cause().is_some() {
             return Box::pin(Self::read(world, work, asked, kept, stored)).await;
         }
@@ -101,6 +104,17 @@ impl Prior {
             return Ok(());
         };
         let (object, mut found) = (&self.object, *found);
+        if work.foreign_record(world).is_some() {
+            // The record keeps its type until an apply. A read often adds to a converted object,
+            // which is no drift.
+            refreshed.found = Some(if object.data.is_null() {
+                found
+            } else {
+                Found::Same
+            });
+            refreshed.warnings.extend(self.warning(work));
+            return Ok(());
+        }
         let mut provider_config = work.aim.provider().digest.as_deref();
         if work.has_other_provider_config() {
             let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);

@@ -10,6 +10,7 @@ use actix::Addr;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::{ReadCause, has_other_provider_config};
 use pravo_plan::{Action, Age, ChangeExtras, Frozen, ReadKind, Reason};
+use pravo_spec::NodeDecl;
 use pravo_state::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
 use pravo_store::Kept;
 use std::rc::Rc;
@@ -42,6 +43,22 @@ impl PlanWork {
         let differs =
             |record: &Record| has_other_provider_config(record, provider.digest.as_deref());
         provider.is_known() && self.record.as_ref().is_some_and(|kept| differs(kept))
+    }
+
+    /// Returns the record and the declared node, if the record has to be converted for this work.
+    pub(super) fn foreign_record<'a>(
+        &'a self,
+        world: &'a World,
+    ) -> Option<(&'a Record, &'a NodeDecl)> {
+        let (record, decl) = (
+            &self.record.as_ref()?.value,
+            &world.estate.nodes[self.place?].decl,
+        );
+        // A destroy and a drift check take the record as it is.
+        let origin = &record.origin;
+        let is_own =
+            (self.mode, &self.kind, &self.source) == (record.mode, &origin.kind, &origin.provider);
+        (!is_own).then_some((record, decl))
     }
 
     /// Returns what this plan's read of the object found: the one just now, else an earlier one.

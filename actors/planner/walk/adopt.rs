@@ -11,6 +11,7 @@ use crate::session::{Adopted, Options};
 use crate::transaction::Close;
 use crate::world::World;
 use pravo_plan::Reason;
+use pravo_provider::ImportKey;
 use pravo_state::{Address, Data, Diagnostic, Event, Mode, Status, TransactionKind};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -105,7 +106,7 @@ impl Walk<'_> {
             hash: None,
             causes: vec![Reason::New],
             read: None,
-            import: Some(asked.id.clone()),
+            import: Some(ImportKey::Id(asked.id.clone())),
             write: asked.write,
             provider: self.world.evaluate(Configure(key.to_string())).await??,
         };

@@ -5,13 +5,15 @@
 
 use super::Walk;
 use crate::known::Known;
+use crate::node::convert::{convert, is_foreign};
+use crate::plugin::Problem;
 use crate::run::RunError;
 use crate::transaction;
 use pravo_plan::Reason;
 use pravo_plan::decide::same::is_copy;
 use pravo_spec::{NodeDecl, SpecErrors};
 use pravo_state::record::Moves;
-use pravo_state::{Address, Mode, Record};
+use pravo_state::{Address, Diagnostic, Mode, Record};
 use pravo_store::Kept;
 use std::collections::{HashMap, HashSet};
 
@@ -60,12 +62,38 @@ impl Walk<'_> {
 
     /// Moves the records that `$from` names.
     pub(super) async fn move_records(&mut self, moves: Vec<Move>) -> Result<(), RunError> {
+        self.check_conversions(&moves).await?;
         // The record of a resource says itself where it comes from.
         for (from, to) in moves.iter().filter(|(from, _)| from.mode == Mode::Data) {
             let causes = self.requests.entry(to.clone()).or_default();
             causes.push(Reason::Moved(from.addr.clone()));
         }
         self.relocate(moves).await
+    }
+
+    /// Refuses the moves to another type or provider that can't take the object over.
+    async fn check_conversions(&self, moves: &[Move]) -> Result<(), SpecErrors> {
+        let (estate, mut errors) = (&self.world.estate, SpecErrors::default());
+        for (record, to) in moves {
+            let decl = estate.place(to).map(|place| &estate.nodes[place].decl);
+            let Some(decl) = decl.filter(|decl| is_foreign(record, decl)) else {
+                continue;
+            };
+            // A plugin that breaks down has not refused. The plan of the node reports it.
+            let Ok(plugin) = self.world.plugins.any(&decl.offered.source).await else {
+                continue;
+            };
+            if let Err(Problem::Refused(all)) = convert(plugin.as_ref(), record, decl).await {
+                for Diagnostic {
+                    summary, detail, ..
+                } in all
+                {
+                    let text = format!("{summary}\n{detail}").replace('\n', "\n  ");
+                    errors.append(wrong(decl, &self.world.discreet(&text).await));
+                }
+            }
+        }
+        errors.into_result()
     }
 
     async fn relocate(&mut self, moves: Vec<Move>) -> Result<(), RunError> {
@@ -169,8 +197,11 @@ fn wrong(decl: &NodeDecl, problem: &str) -> SpecErrors {
     SpecErrors::at(text, decl.position.as_ref())
 }
 
-/// Why a record can't become that of a declared node.
+/// Why a record can't become that of a declared node. Between resources, the provider decides.
 fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
+    if (record.mode, decl.mode) == (Mode::Managed, Mode::Managed) {
+        return None;
+    }
     let (was, is) = if record.origin.kind != decl.offered.kind {
         (
             format!("a {}", record.origin.kind),

@@ -5,7 +5,7 @@ use super::crew::{Crew, Role};
 use super::{LAST, Walk};
 use crate::evaluator::Load;
 use crate::node::plan::{Aim, PlanWork};
-use crate::planner::{FindDrift, Inbox, gather, instance_of, removed};
+use crate::planner::{FindDrift, Inbox, gather, instance, instance_of, removed};
 use crate::run::{Drift, RunError};
 use crate::world::World;
 use pravo_plan::drift::{Drifted, Report};
@@ -122,7 +122,8 @@ impl Walk<'_> {
     async fn read_of(&self, kept: &Kept<Record>) -> Result<PlanWork, RunError> {
         let (estate, address) = (&self.world.estate, &kept.addr);
         let missing = || {
-            removed::missing(
+            instance::missing(
+                estate,
                 &kept.origin.provider_key,
                 &kept.origin.provider,
                 std::slice::from_ref(address),

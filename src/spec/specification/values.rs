@@ -146,11 +146,11 @@ impl Specification {
         errors.into_result().map(|()| values)
     }
 
-    /// The identifier of the existing object that a node says it is (`$import`), unknown where it
-    /// reads what is not known yet.
+    /// The ID or the identity of the existing object that a node says it is (`$import`), unknown
+    /// where it reads what is not known yet.
     ///
     /// # Errors
-    /// What is no text, or not concrete for another reason.
+    /// What is neither a string nor a struct, or not concrete for another reason.
     pub fn import(&mut self, address: &Address) -> Result<Data, SpecErrors> {
         let number = self.number(address)?;
         let mut path = self.links[number].path.clone();
@@ -169,7 +169,8 @@ impl Specification {
             Data::String(id) if !id.trim().is_empty() => return Ok(Data::String(id)),
             Data::String(_) => "the ID of the object is empty",
             Data::Null => "the ID of the object is not concrete",
-            _ => "want the ID of the object as a text; this version knows no other way to name it",
+            Data::Map(identity) if !identity.is_empty() => return Ok(Data::Map(identity)),
+            _ => "want the ID of the object as a string, or the attributes of its identity",
         };
         Err(SpecErrors::at(format!("{at}: {what}"), place.as_ref()))
     }

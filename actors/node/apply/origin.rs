@@ -1,0 +1,103 @@
+//! Brings the type, provider and instance of a record up to date before the step of its node.
+//!
+//! That happens in memory. The state gets it with the first write of the step.
+
+use super::{Part, Run, Stopped};
+use crate::estate::Declared;
+use crate::node::ask::{Asked, kept_identity};
+use crate::node::convert::is_foreign;
+use crate::planner::{instance_of, instance_of_replaced};
+use pravo_state::{Attributes, Mode, Name, Opaque};
+
+impl Run<'_> {
+    pub(super) async fn update_origin(&mut self, node: &Declared) -> Result<(), Stopped> {
+        let (subject, offered) = (&self.work.subject, &node.decl.offered);
+        let Some(kept) = subject.record.as_ref().filter(|_| !subject.change.removed) else {
+            return Ok(());
+        };
+        // Rare work is boxed, as every step carries the room for the largest.
+        if is_foreign(kept, &node.decl) {
+            return Box::pin(self.convert_record(node)).await;
+        }
+        if kept.origin.provider_key != offered.provider_key {
+            Box::pin(self.follow_instance()).await;
+        }
+        Ok(())
+    }
+
+    /// Gives the objects that are to be destroyed the present key of their instance. If there is
+    /// none, the call that needs it says so.
+    async fn follow_instance(&mut self) {
+        let is_replaced = self.work.subject.is_replaced();
+        let Some(kept) = &mut self.work.subject.record else {
+            return;
+        };
+        let instance = if is_replaced {
+            instance_of_replaced(self.world, kept).await
+        } else if kept.extras.deposed.is_empty() {
+            return;
+        } else {
+            instance_of(self.world, kept).await
+        };
+        let Ok(key) = instance.map(|instance| Name::from(instance.key)) else {
+            return;
+        };
+        let old = std::mem::replace(&mut kept.value.origin_mut().provider_key, key.clone());
+        for deposed in &mut kept.value.extras.deposed {
+            if deposed.provider_key == old {
+                deposed.provider_key = key.clone();
+            }
+        }
+    }
+
+    /// Replaces a foreign record with one that holds the object which the plan started from.
+    async fn convert_record(&mut self, node: &Declared) -> Result<(), Stopped> {
+        let subject = &self.work.subject;
+        let is_destroyed = subject.ends_first() && self.work.part == Part::Make;
+        let has_object = !subject.frozen.prior.is_null() && !is_destroyed;
+        let foreign = subject
+            .record
+            .as_ref()
+            .filter(|kept| has_object && kept.mode == Mode::Managed);
+        let (Some(mut kept), frozen) = (foreign.cloned(), subject.frozen.clone()) else {
+            return Ok(());
+        };
+        let offered = &node.decl.offered;
+        let provider = self.instance(&offered.provider_key).await?;
+        let plugin = self.plugin(&provider, &offered.source).await?;
+        let asked = Asked {
+            plugin: plugin.as_ref(),
+            kind: &offered.kind,
+            typed: &node.typed,
+            named: self.world.estate.named(&offered.source),
+        };
+        // A plan holds no identities, and some providers give one only when they read.
+        let read = async {
+            asked
+                .refresh(&asked.stored_as(&kept, &node.decl).await?)
+                .await
+        };
+        let (object, _) = read.await.map_err(|problem| self.problem(problem))?;
+        let attributes = Attributes::from_data(&frozen.prior, &node.typed.kind);
+        let record = &mut kept.value;
+        record.attributes = attributes.map_err(|error| self.unkept(&error))?;
+        record.schema_version = node.typed.schema.version;
+        record.config_hash.clear();
+        record.extras.private = Opaque::new(frozen.private.to_vec());
+        record.extras.provider_config = provider.digest.clone();
+        record.extras.configured = None;
+        (
+            record.extras.identity,
+            record.extras.identity_schema_version,
+        ) = kept_identity(object.identity.as_ref()).unzip();
+        let origin = record.origin_mut();
+        origin.kind = offered.kind.clone();
+        origin.provider = offered.source.clone();
+        origin.provider_key = offered.provider_key.clone();
+        origin.provider_version = self.world.estate.version(&offered.source).into();
+        self.work.subject.record = Some(kept);
+        // The step takes its own.
+        self.applying = None;
+        Ok(())
+    }
+}

@@ -1,0 +1,117 @@
+//! Turns the record of another type or provider into an object of the declared type.
+//!
+//! A plan only computes the converted object. The record keeps its type until an apply writes it,
+//! so a checkout that still has the old type can go on using it.
+
+use super::ask::{Asked, Object, identity_of};
+use crate::plugin::{Plugin, Problem};
+use pravo_plan::normal::canonical;
+use pravo_provider::MoveRequest;
+use pravo_spec::NodeDecl;
+use pravo_state::diagnostic::shell_word;
+use pravo_state::{Diagnostic, Mode, Record, Severity};
+
+/// Returns true if a record is of another type or provider than the node at its address.
+pub(crate) fn is_foreign(record: &Record, decl: &NodeDecl) -> bool {
+    record.mode != decl.mode
+        || record.origin.kind != decl.offered.kind
+        || record.origin.provider != decl.offered.source
+}
+
+impl Asked<'_> {
+    /// Returns the object of the record at the address of a node, converted if it is foreign.
+    pub(crate) async fn stored_as(
+        &self,
+        record: &Record,
+        decl: &NodeDecl,
+    ) -> Result<Object, Problem> {
+        if !is_foreign(record, decl) {
+            return self.stored(record).await;
+        }
+        let mut object = Box::pin(convert(self.plugin, record, decl)).await?;
+        object.data = canonical(&self.typed.schema.block, object.data);
+        Ok(object)
+    }
+}
+
+/// Asks the provider of a node to take over the object of a foreign record.
+///
+/// # Errors
+/// One error that says why that is not possible, and how to keep the object.
+pub(crate) async fn convert(
+    plugin: &dyn Plugin,
+    record: &Record,
+    decl: &NodeDecl,
+) -> Result<Object, Problem> {
+    let refused = |why: &str| Problem::Refused(vec![refusal(record, decl, why)]);
+    if record.mode == Mode::Data || decl.mode == Mode::Data {
+        return Err(refused("only resources are converted"));
+    }
+    if !record.extras.deposed.is_empty() {
+        return Err(refused(
+            "it has a deposed object, which an apply has to destroy first",
+        ));
+    }
+    let private = record.extras.private.as_ref();
+    let request = MoveRequest {
+        kind: decl.offered.kind.to_string(),
+        from_provider: record.origin.provider.to_string(),
+        from_kind: record.origin.kind.to_string(),
+        schema_version: record.schema_version,
+        attributes: record.attributes.value(),
+        private: private.map(|p| p.bytes().to_vec()).unwrap_or_default(),
+        identity: identity_of(record),
+    };
+    match plugin.move_state(&request).await.map_err(Problem::from) {
+        Ok(moved) => Ok(Object {
+            data: moved.state,
+            private: moved.private,
+            identity: moved.identity,
+        }),
+        Err(Problem::Refused(all)) => {
+            let errors = all.iter().filter(|one| one.severity == Severity::Error);
+            let lines = errors.flat_map(|one| one.summary.lines().chain(one.detail.lines()));
+            let lines: Vec<&str> = lines.filter(|line| !line.trim().is_empty()).collect();
+            Err(refused(&lines.join("\n")))
+        }
+        Err(lost) => Err(lost),
+    }
+}
+
+/// The error about a record that does not fit. None of its advice destroys the object.
+pub(crate) fn refusal(record: &Record, decl: &NodeDecl, why: &str) -> Diagnostic {
+    let (old, new) = (&record.origin, &decl.offered);
+    let (from, to) = (
+        shell_word(record.addr.as_str()),
+        shell_word(decl.address.as_str()),
+    );
+    let forget = format!("run \"pravo state rm {from}\"");
+    let (was, is, advice) = if record.mode != decl.mode {
+        let word = |mode| match mode {
+            Mode::Managed => "a resource",
+            Mode::Data => "a data source",
+        };
+        let advice = format!("{forget}, which forgets the record and destroys nothing");
+        (
+            word(record.mode).to_owned(),
+            word(decl.mode).to_owned(),
+            advice,
+        )
+    } else if old.kind == new.kind {
+        let advice = format!(
+            "if the provider only has a new name, run \"pravo state replace-provider {} {}\"",
+            old.provider, new.source
+        );
+        (
+            format!("of {}", old.provider),
+            format!("of {}", new.source),
+            advice,
+        )
+    } else {
+        let advice = format!("to keep the object, {forget}, then \"pravo import {to} ID\"");
+        (format!("a {}", old.kind), format!("a {}", new.kind), advice)
+    };
+    let mut error = Diagnostic::error(format!("the record of {} is {was}, not {is}", record.addr));
+    error.detail = format!("{why}\n{advice}");
+    error
+}

@@ -1,0 +1,129 @@
+//! Chooses the provider instance that reads or destroys a recorded object.
+//!
+//! The wrong one looks in another region or account: it forgets the object, or destroys another one
+//! of the same name. Instances can be renamed, so the recorded key alone does not decide.
+
+use crate::estate::Estate;
+use crate::evaluator::ConfigureForRecorded;
+use crate::evaluator::desk::ProviderNow;
+use crate::run::{Class, RunError};
+use crate::world::World;
+use pravo_plan::propose::empty_value;
+use pravo_plan::reach::has_other_provider_config;
+use pravo_state::{Address, Deposed, Diagnostic, Record};
+use std::sync::Arc;
+
+/// An instance, or `Err(None)` if there is none, or what is wrong with its configuration.
+type Chosen = Result<ProviderNow, Option<RunError>>;
+
+/// Returns the instance for the object of a record.
+pub(crate) async fn instance_of(world: &World, record: &Record) -> Chosen {
+    match declared_for(world, record).await? {
+        Some(instance) => Ok(instance),
+        None => unconfigured(&world.estate, record).ok_or(None),
+    }
+}
+
+/// Returns the instance for an object that is replaced. The plan has found it through the instance
+/// of its resource, so that one serves if the recorded one is gone.
+pub(crate) async fn instance_of_replaced(world: &World, record: &Record) -> Chosen {
+    match declared_for(world, record).await? {
+        Some(instance) => Ok(instance),
+        None => of_resource(world, record).await?.ok_or(None),
+    }
+}
+
+/// Returns the instance for a deposed object. Of another instance than that of the record, only the
+/// key is known.
+pub(crate) async fn instance_of_deposed(world: &World, record: &Record, old: &Deposed) -> Chosen {
+    if old.provider_key.is_empty() || old.provider_key == record.origin.provider_key {
+        return instance_of(world, record).await;
+    }
+    if let Some(instance) = declared(world, record, &old.provider_key).await? {
+        return Ok(instance);
+    }
+    let plain = unconfigured(&world.estate, &record.of_deposed(old));
+    plain
+        .filter(|_| !is_configurable(&world.estate, record))
+        .ok_or(None)
+}
+
+/// Returns the recorded instance. The one that the resource names now is taken instead if only that
+/// one has the recorded configuration: it was renamed.
+async fn declared_for(world: &World, record: &Record) -> Result<Option<ProviderNow>, RunError> {
+    let is_as_recorded = |instance: &ProviderNow| {
+        instance.is_known() && !has_other_provider_config(record, instance.digest.as_deref())
+    };
+    let recorded = declared(world, record, &record.origin.provider_key).await?;
+    if recorded.as_ref().is_some_and(is_as_recorded) {
+        return Ok(recorded);
+    }
+    let renamed = of_resource(world, record).await?;
+    Ok(renamed.filter(is_as_recorded).or(recorded))
+}
+
+/// Returns the instance of the resource that is declared at the address of a record.
+async fn of_resource(world: &World, record: &Record) -> Result<Option<ProviderNow>, RunError> {
+    let Some(place) = world.estate.place(&record.addr) else {
+        return Ok(None);
+    };
+    let key = &world.estate.nodes[place].decl.offered.provider_key;
+    declared(world, record, key).await
+}
+
+/// Configures the instance with this key, if there is one of the record's provider.
+async fn declared(
+    world: &World,
+    record: &Record,
+    key: &str,
+) -> Result<Option<ProviderNow>, RunError> {
+    let instance = world.estate.instances.get(key);
+    if instance.is_none_or(|instance| instance.decl.source != record.origin.provider) {
+        return Ok(None);
+    }
+    world.run_errands_for_delete(key).await?;
+    let configured = world.evaluate(ConfigureForRecorded(key.to_owned())).await?;
+    Ok(Some(configured?))
+}
+
+/// Makes up an instance that is no longer declared, if it is known to have had no configuration.
+fn unconfigured(estate: &Estate, record: &Record) -> Option<ProviderNow> {
+    let key = record.origin.provider_key.as_str();
+    let plugin = estate.installed.get(record.origin.provider.as_str())?;
+    let block = &plugin.schema.provider.block;
+    let needs_some =
+        block.attributes.iter().any(|a| a.required) || block.blocks.iter().any(|b| b.min_items > 0);
+    // A state file does not say how its providers were configured.
+    let may_have_had_some = record.extras.provider_config.is_some()
+        || record.is_from_tfstate() && is_configurable(estate, record);
+    let is_usable = !needs_some && !may_have_had_some && !estate.instances.contains_key(key);
+    is_usable.then(|| ProviderNow {
+        key: key.to_owned(),
+        config: Arc::new(empty_value(block)),
+        digest: None,
+        asleep: false,
+    })
+}
+
+fn is_configurable(estate: &Estate, record: &Record) -> bool {
+    let plugin = estate.installed.get(record.origin.provider.as_str());
+    let block = plugin.map(|plugin| &plugin.schema.provider.block);
+    block.is_none_or(|block| !block.attributes.is_empty() || !block.blocks.is_empty())
+}
+
+/// The error about records whose instance is gone.
+pub(super) fn missing(estate: &Estate, key: &str, source: &str, addresses: &[Address]) -> RunError {
+    let names: Vec<&str> = addresses.iter().map(Address::as_str).collect();
+    let mut diagnostic = Diagnostic::error(format!(
+        "the provider instance {key} ({source}) is not declared, but records need it: {}",
+        names.join(", ")
+    ));
+    diagnostic.detail = match estate.instances.get(key).map(|other| &other.decl.source) {
+        Some(other) if other != source => format!(
+            "  ${key} is {other} now; if the provider only has a new name, run \"pravo state \
+             replace-provider {source} {other}\""
+        ),
+        _ => format!("  put ${key} back for one apply"),
+    };
+    RunError::of(Class::Failed, diagnostic)
+}
