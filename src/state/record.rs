@@ -11,6 +11,7 @@ pub use moves::Moves;
 pub use packed::Packed;
 pub use rare::{Rare, Usual};
 
+use crate::hash::HIDDEN_CONFIG;
 use crate::json::{Fields, Writer};
 use crate::{Address, Name, Time, TransactionId};
 use serde::{Deserialize, Serialize};
@@ -202,7 +203,7 @@ pub struct Origin {
 pub struct RecordExtras {
     /// The provider's private data for the object.
     pub private: Option<Opaque>,
-    /// The digest of where the provider instance points.
+    /// The digest of where the provider instance points, or [`HIDDEN_CONFIG`].
     pub provider_config: Option<String>,
     /// Since when reads find it different from its record.
     pub drifted_at: Option<Time>,
@@ -390,7 +391,8 @@ impl Record {
             .put_some("private", self.extras.private.as_ref())
             .put("dependencies", dependency_texts(&self.dependencies))
             .put("config_hash", self.config_hash.as_str())
-            .put_some("provider_config", self.extras.provider_config.as_ref())
+            .put_some("provider_config", self.extras.provider_digest())
+            .put_if("provider_config_hidden", self.extras.has_hidden_config())
             .put_some("drifted_at", self.extras.drifted_at.as_ref())
             .put_if("gone", self.gone)
             .put("revision", self.revision)
@@ -505,6 +507,16 @@ impl Record {
 }
 
 impl RecordExtras {
+    fn has_hidden_config(&self) -> bool {
+        self.provider_config.as_deref() == Some(HIDDEN_CONFIG)
+    }
+
+    fn provider_digest(&self) -> Option<&String> {
+        self.provider_config
+            .as_ref()
+            .filter(|_| !self.has_hidden_config())
+    }
+
     /// Reads the fields that are left of a record.
     fn parse(mut fields: Fields<'_>) -> Result<Self, String> {
         let drifted_at: Option<Time> = fields.optional("drifted_at")?;
@@ -515,9 +527,12 @@ impl RecordExtras {
             .into_iter()
             .flatten()
             .map(|raw| Deposed::parse(raw.get()));
+        let is_hidden = fields.optional("provider_config_hidden")? == Some(true);
         Ok(Self {
             private: fields.optional("private")?,
-            provider_config: fields.optional("provider_config")?,
+            provider_config: fields
+                .optional("provider_config")?
+                .or(is_hidden.then(|| HIDDEN_CONFIG.to_owned())),
             drifted_at,
             drifted_in: drifted_in.unwrap_or_default(),
             deposed: deposed.collect::<Result<_, _>>()?,

@@ -107,6 +107,8 @@ pub enum Action {
     Unlock,
     /// Copied a record from a directory.
     Push,
+    /// The record was given another provider source.
+    ReplaceProvider,
     /// Put back a record that a failing state had not taken.
     Recover,
     /// Wrote a policy; its versions stand for revisions.
@@ -116,7 +118,7 @@ pub enum Action {
 }
 
 /// The actions and their words.
-const ACTIONS: [(Action, &str); 18] = [
+const ACTIONS: [(Action, &str); 19] = [
     (Action::Create, "create"),
     (Action::Update, "update"),
     (Action::Replace, "replace"),
@@ -133,6 +135,7 @@ const ACTIONS: [(Action, &str); 18] = [
     (Action::Remove, "rm"),
     (Action::Unlock, "unlock"),
     (Action::Push, "push"),
+    (Action::ReplaceProvider, "replace-provider"),
     (Action::Recover, "recover"),
     (Action::Policy, "policy"),
 ];

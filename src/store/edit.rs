@@ -1,6 +1,8 @@
 //! Changes of a state by hand: records that are imported, removed, moved or put back, under the
 //! locks of their nodes, and recorded in the log.
 
+mod provider;
+
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, Kept, Locker, Marks, OpenTransaction, Purpose, Refusal};
 use pravo_state::record::Moves;

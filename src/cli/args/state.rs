@@ -70,6 +70,19 @@ pub(crate) enum State {
         /// The address or path that takes its place
         to: String,
     },
+    /// Give records the new source of a provider that changed its namespace or registry
+    #[command(
+        after_help = "Example:\n  pravo state replace-provider mrparkers/keycloak keycloak/keycloak"
+    )]
+    ReplaceProvider {
+        /// The source in the records
+        from: String,
+        /// The source that takes its place
+        to: String,
+        /// Accepted as in OpenTofu; nothing is asked
+        #[arg(long, hide = true)]
+        auto_approve: bool,
+    },
     /// Put back what a failing state did not take, from the file that an apply left
     #[command(after_help = "Example:\n  pravo state recover pravo.recovery-ID.json")]
     Recover {

@@ -8,6 +8,7 @@ mod list;
 mod lock;
 mod log;
 pub(super) mod policies;
+mod provider;
 mod query;
 mod show;
 mod tfstate;
@@ -38,6 +39,7 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
             auto_approve,
         } => edit::remove(context, &addresses, auto_approve),
         State::Mv { from, to } => edit::relocate(context, &from, &to),
+        State::ReplaceProvider { from, to, .. } => provider::replace(context, &from, &to),
         State::Recover { file } => edit::recover(context, &file),
         State::ImportTfstate { file, map, dry_run } => {
             tfstate::run(context, &file, map.as_deref(), dry_run)
@@ -60,6 +62,7 @@ fn unjudged_edit(command: &State) -> Option<&'static str> {
     match command {
         State::Rm { .. } => Some("state rm"),
         State::Mv { .. } => Some("state mv"),
+        State::ReplaceProvider { .. } => Some("state replace-provider"),
         State::ImportTfstate { dry_run: false, .. } => Some("state import-tfstate"),
         _ => None,
     }

@@ -93,6 +93,7 @@ fn a_removed_instance_is_made_up_only_if_it_had_no_configuration() {
         let estate = standing(&format!(
             "{secret} $one: test.#Provider & {{{config}}}; {thing}"
         ));
+        assert!(estate.record("a").unwrap().get("provider_config").is_none());
         edit(&estate, "");
         let told = estate.ends(code, "apply -auto-approve");
         assert_eq!(told.contains("put $one back"), code == 1, "{told}");

@@ -1,0 +1,45 @@
+//! Gives records another provider source, for a provider that has a new name.
+
+use super::Edit;
+use crate::{Error, Kept, Locker, Refusal};
+use pravo_state::{Action, Record, TransactionKind};
+
+impl Locker {
+    /// Changes the provider of records as they were read. Nothing else of them changes.
+    ///
+    /// # Errors
+    /// Fails if a node is locked, if a record was written meanwhile, or if the state can't be
+    /// written.
+    pub async fn replace_provider(
+        &self,
+        records: &[Kept<Record>],
+        source: &str,
+    ) -> Result<(), Refusal> {
+        let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
+        let done = edit.replace_provider(records, source).await;
+        edit.end(open, done, &format!("given to {source}")).await
+    }
+}
+
+impl Edit {
+    async fn replace_provider(
+        &mut self,
+        records: &[Kept<Record>],
+        source: &str,
+    ) -> Result<usize, Error> {
+        for kept in records {
+            let mut next = self.next(kept);
+            next.origin_mut().provider = source.into();
+            let state = self.locker.state();
+            state.put_record(&next, Some(&kept.version)).await?;
+            self.note(
+                &kept.addr,
+                Action::ReplaceProvider,
+                kept.revision,
+                next.revision,
+            );
+        }
+        Ok(records.len())
+    }
+}
