@@ -39,7 +39,7 @@ pub use plugin::{Processes, schema_of};
 pub use run::{Applied, Class, Drift, RunError};
 pub use secrets::log::mask_log;
 pub use secrets::{Secrets, marked_paths};
-pub use session::{Adopted, Job, Loaded, Options, Session, Terms};
+pub use session::{Adopted, Job, Loaded, LocksAndOutputs, Options, Session, Terms};
 pub use specified::Specified;
 pub use world::writes::Writes;
 

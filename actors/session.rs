@@ -22,15 +22,15 @@ use pravo_state::policy::{Approval, Rule, Rules};
 
 use pravo_plan::saved::Selection;
 use pravo_plan::{Change, DecidingValue, Plan, Refresh};
-use pravo_state::{Address, Block, Data, Event, Outside, TransactionId};
-use pravo_store::{Locker, Records};
+use pravo_state::{Address, Block, Data, Event, Lock, Outputs, Outside, TransactionId};
+use pravo_store::{Error, Kept, Locker, Records, State};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 
 /// Everything a session works on.
@@ -56,13 +56,51 @@ pub struct Job {
     pub options: Options,
 }
 
-/// The records of a state, read just now.
+/// The contents of a state, read just now.
 #[derive(Debug)]
 pub struct Loaded {
-    /// All of them.
+    /// All records.
     pub records: Records,
+    /// The locks and outputs, if they were read together with the records.
+    pub rest: Option<LocksAndOutputs>,
     /// How long that took.
     pub took: Duration,
+}
+
+/// The parts of a state that a plan needs beside the records.
+#[derive(Debug)]
+pub struct LocksAndOutputs {
+    pub(crate) locks: Vec<Kept<Lock>>,
+    pub(crate) outputs: Option<Outputs>,
+}
+
+impl LocksAndOutputs {
+    pub(crate) async fn read(state: &State) -> Result<Self, Error> {
+        let (locks, outputs) = tokio::try_join!(state.locks(), state.outputs())?;
+        Ok(Self { locks, outputs })
+    }
+}
+
+impl Loaded {
+    /// Reads the records. For a command that plans, it reads locks and outputs at the same time.
+    ///
+    /// # Errors
+    /// Fails if one of them can't be read.
+    pub async fn read(state: &State, will_plan: bool) -> Result<Self, Error> {
+        let started = Instant::now();
+        let (records, rest) = if will_plan {
+            let (records, rest) = tokio::join!(state.records(), LocksAndOutputs::read(state));
+            (records?, Some(rest?))
+        } else {
+            (state.records().await?, None)
+        };
+        let took = started.elapsed();
+        Ok(Self {
+            records,
+            rest,
+            took,
+        })
+    }
 }
 
 /// How a session works.

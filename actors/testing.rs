@@ -131,8 +131,7 @@ impl World {
         let life = Arc::new(Life::new(dies_at));
         let locker = self.locker(&life)?;
         let outside: Arc<dyn Outside> = Arc::clone(&self.clock) as Arc<dyn Outside>;
-        let records = block_on(locker.state().records()).unwrap()?;
-        let took = std::time::Duration::ZERO;
+        let loaded = block_on(Loaded::read(locker.state(), false)).unwrap()?;
         let (events, heard) = unbounded();
         let plugins: Arc<dyn Plugins> = Arc::new(CloudPlugins::new(
             Arc::clone(&self.cloud),
@@ -147,7 +146,7 @@ impl World {
         let session = Session::start(Job {
             specification: Box::new(sketch.clone()),
             locker,
-            loaded: Loaded { records, took },
+            loaded,
             plugins,
             installed: BTreeMap::from([(SOURCE.to_owned(), installed)]),
             outside,

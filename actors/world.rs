@@ -56,12 +56,7 @@ impl World {
         if let Some(loaded) = loaded {
             return Ok(loaded);
         }
-        let started = std::time::Instant::now();
-        let records = self.state.records().await?;
-        Ok(Loaded {
-            records,
-            took: started.elapsed(),
-        })
+        Loaded::read(&self.state, false).await
     }
 
     /// Asks the evaluator.

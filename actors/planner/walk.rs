@@ -24,7 +24,7 @@ use crate::node::plan::{Planned, Ticket, not_ready};
 use crate::node::turn::Finding;
 use crate::provider::Ready;
 use crate::run::{Class, RunError};
-use crate::session::{Loaded, Options};
+use crate::session::{Loaded, LocksAndOutputs, Options};
 use crate::supervision::Who;
 use crate::transaction::{Close, Transaction};
 use crate::world::World;
@@ -83,8 +83,15 @@ impl<'a> Walk<'a> {
         kind: TransactionKind,
         options: Options,
     ) -> Result<Self, RunError> {
-        let Loaded { records, took } = world.records().await?;
-        let (locks, outputs) = tokio::try_join!(world.state.locks(), world.state.outputs())?;
+        let Loaded {
+            records,
+            rest,
+            took,
+        } = world.records().await?;
+        let LocksAndOutputs { locks, outputs } = match rest {
+            Some(rest) => rest,
+            None => LocksAndOutputs::read(&world.state).await?,
+        };
         world.tell(Event::PhaseCompleted {
             name: "state",
             took,

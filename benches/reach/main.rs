@@ -99,6 +99,7 @@ fn plan(estate: &Estate, reach: usize) -> (Duration, u64) {
         locker: locker(),
         loaded: Loaded {
             records: estate.records(),
+            rest: None,
             took: Duration::ZERO,
         },
         plugins: Arc::new(provider::Instant),

@@ -85,13 +85,9 @@ impl Run {
         footing: Footing<'_>,
     ) -> Result<Self, Failure> {
         let outside = context.outside();
-        let started = std::time::Instant::now();
         let (found, seal) = context.open_with_seal(&specification.settings().state)?;
-        let records = context.wait(found.records())?;
-        let loaded = Loaded {
-            took: started.elapsed(),
-            records,
-        };
+        let will_plan = !matches!(footing, Footing::Saved(_));
+        let loaded = context.wait(Loaded::read(&found, will_plan))?;
         if loaded.records.is_empty() {
             context.warn_of_state_left_behind(&specification.settings().state);
         }
