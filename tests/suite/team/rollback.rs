@@ -255,10 +255,10 @@ fn ordinary_work_of_several_machines_raises_no_alarm() {
 #[test]
 fn a_move_that_no_transaction_tells_is_no_removal() {
     let estate = seal(standing("a: T"));
-    shell(&estate, "cp -r pravo.state/txn log");
+    shell(&estate, "cp -r pravo.state/txn older");
     edit(&estate, "m: T & {name: \"a\", $from: \"a\"}");
     estate.plan();
-    shell(&estate, "rm -r pravo.state/txn; mv log pravo.state/txn");
+    shell(&estate, "rm -r pravo.state/txn; mv older pravo.state/txn");
     assert_eq!(estate.ends(0, "state list"), "m\n");
     assert_eq!(problems(on_a_fresh_machine(&estate)), [""; 0]);
 }
