@@ -156,7 +156,7 @@ impl Gate {
         let mut diagnostic = Diagnostic::error(match objection {
             // It is the same for all records, and so is shown once.
             Objection::UnreadProtection(place) => format!(
-                "nothing is destroyed, because pravo cannot tell what the $lifecycle at {place} \
+                "nothing is destroyed, because it is not known what the $lifecycle at {place} \
                  protects"
             ),
             _ => format!("{address}: would be destroyed, but {objection}"),
