@@ -13,10 +13,16 @@ use crate::view::View;
 use crate::{LoadOptions, SpecErrors};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::error::ErrId;
+use pravo_cue::eval::limit::Limits;
 use pravo_load::{Disk, Generated, heads};
 use pravo_state::Address;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// The most steps of one evaluation, about a fifth of a second. Resources that refer to each other
+/// pass their errors on, which can cost far more than a specification without errors.
+const MAX_STEPS: u64 = 2_000_000;
 
 /// What a specification asks of the versions of its providers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -33,10 +39,13 @@ pub struct Versions {
 /// Fails if the files ask for a version and the instances can't be read.
 pub fn provider_versions(options: &LoadOptions) -> Result<Versions, SpecErrors> {
     let generated = placeholders(options);
-    let read = evaluate(&Disk::default(), options, &generated).or_else(|_| {
-        let (disk, options) = Part::Providers.cut_out(options)?;
-        evaluate(&disk, &options, &generated)
-    });
+    if let Ok(Some(versions)) = evaluate(&Disk::default(), options, &generated) {
+        return Ok(versions);
+    }
+    let part = Part::Providers.cut_out(options);
+    let read = part.and_then(|(disk, options)| evaluate(&disk, &options, &generated));
+    // If even that is too much work, the load with the real packages checks the versions.
+    let read = read.map(Option::unwrap_or_default);
     read.or_else(|errors| {
         let files = heads(&Disk::default(), &options.root);
         let mut texts = files
@@ -67,12 +76,17 @@ fn placeholders(options: &LoadOptions) -> Generated {
     }
 }
 
+/// Returns `None` if the evaluation takes more than [`MAX_STEPS`].
 fn evaluate(
     disk: &Disk,
     options: &LoadOptions,
     generated: &Generated,
-) -> Result<Versions, SpecErrors> {
+) -> Result<Option<Versions>, SpecErrors> {
     let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+    ev.set_limits(Limits {
+        steps: MAX_STEPS,
+        ..Limits::default()
+    });
     let (package, _) = package_with(&mut ev, disk, options, generated)?;
     let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
     view.expect_answers();
@@ -80,6 +94,9 @@ fn evaluate(
     // Errors are reported by the load that has the real packages.
     let found = loop {
         let _ = view.evaluate();
+        if view.ev.over_limit() != ErrId::default() {
+            return Ok(None);
+        }
         let found = discover_despite_errors(&mut view).0.found;
         let mut is_filled = false;
         for variable in found.chunks(1) {
@@ -94,7 +111,7 @@ fn evaluate(
     for instance in found.iter().filter(|found| found.kind == Kind::Provider) {
         versions.add(&mut view, instance);
     }
-    Ok(versions)
+    Ok(Some(versions))
 }
 
 impl Versions {
@@ -112,5 +129,31 @@ impl Versions {
         }
         asked.push_str(&version);
         Some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::provider_versions;
+    use crate::LoadOptions;
+
+    #[test]
+    fn a_long_chain_of_resources_does_not_hide_a_version() {
+        let text = r#"package site
+import ("list", "pravo.dev/providers/hashicorp/random")
+$random: random.#Provider & {$version: "~> 3.0"}
+pets: k0: $random.#Resource.random_pet
+pets: {for i in list.Range(1, 400, 1) {
+    "k\(i)": $random.#Resource.random_pet & {$depends_on: [pets["k\(i-1)"]]}
+}}
+"#;
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join("main.cue"), text).unwrap();
+        let options = LoadOptions {
+            root: root.path().to_owned(),
+            ..LoadOptions::default()
+        };
+        let constraints = provider_versions(&options).unwrap().constraints;
+        assert_eq!(Vec::from_iter(constraints.values()), ["~> 3.0"]);
     }
 }
