@@ -162,14 +162,14 @@ impl fmt::Display for RunError {
 
 impl std::error::Error for RunError {}
 
-/// What a search for drift found.
+/// The result of checking the resources for drift.
 #[derive(Clone, Debug)]
 pub struct Drift {
     /// The resources that changed outside pravo.
     pub report: pravo_plan::drift::Report,
     /// Warnings, one line each.
     pub warnings: Vec<String>,
-    /// What kept it from looking at the others.
+    /// The error that prevented the remaining resources from being checked, if there was one.
     pub error: Option<RunError>,
 }
 

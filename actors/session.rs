@@ -130,7 +130,7 @@ pub struct Options {
     /// The same command is going to apply the plan. A read that finds nothing new is then recorded
     /// only if its time is of use to later plans.
     pub apply_follows: bool,
-    /// What a plan writes to the state.
+    /// Selects which changes a plan may write to the state.
     pub writes: Writes,
     /// For a session that makes no plan: the values that decide which nodes exist. The records
     /// stand in for all others, as they do in a destroy.
@@ -282,7 +282,8 @@ impl Session {
     /// only so many of those that are older than their refresh age, and plans nothing.
     ///
     /// # Errors
-    /// What went wrong, if no drift is known. Otherwise that is part of the answer.
+    /// Returns an error if the check fails before any drift is found. If it fails after that, the
+    /// error is returned in [`Drift::error`], together with the drift that was found.
     pub fn drift(&self, limit: Option<usize>) -> Result<Drift, RunError> {
         let options = Options {
             drift: true,

@@ -244,7 +244,11 @@ pub(crate) fn not_ready(key: &str, problem: Problem) -> RunError {
 
 /// Finds where the specification sets an attribute of a node. Says nothing when the evaluator has
 /// ended: the run fails then, and that is said elsewhere.
-async fn place_of(world: &World, address: &Address, path: AttributePath) -> Option<Position> {
+pub(crate) async fn place_of(
+    world: &World,
+    address: &Address,
+    path: AttributePath,
+) -> Option<Position> {
     let asked = world.evaluator.send(PlaceOf(address.clone(), path)).await;
     asked.ok().flatten()
 }

@@ -154,7 +154,7 @@ impl Gate {
     pub(super) fn refusal(&self, record: &Record, objection: &Objection) -> RunError {
         let address = &record.addr;
         let mut diagnostic = Diagnostic::error(match objection {
-            // It is the same for all records, and so is shown once.
+            // This message names no address, so it is the same for every record and is shown once.
             Objection::UnreadProtection(place) => format!(
                 "nothing is destroyed, because it is not known what the $lifecycle at {place} \
                  protects"

@@ -57,7 +57,6 @@ impl Pool {
         name: &str,
         arguments: &[Data],
     ) -> Result<Data, CallError> {
-        let started = self.of(source).await;
         let plugin = self.any(source).await?;
         let answer = plugin.call(name, arguments).await;
         if !answer.as_ref().is_err_and(CallError::is_outcome_unknown) {
@@ -65,6 +64,7 @@ impl Pool {
         }
         // An instance ends its process if the configuration is refused. Functions have no effects,
         // so the call can be repeated in another one.
+        let started = self.of(source).await;
         let own = self
             .unconfigured(source, &mut *started.lock().await)
             .await?;

@@ -20,12 +20,13 @@ use std::sync::Arc;
 const KEEP_DEPOSED: &str =
     "to forget the deposed object instead, apply once with $lifecycle: destroy: false";
 
-/// What became of a deposed object.
+/// The result of handling a deposed object: it was either kept or destroyed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fate {
     Left,
     Destroyed,
-    /// It had the `id` of the new object, so that one may have gone with it.
+    /// The deposed object had the same `id` as the new object, so destroying it may have
+    /// destroyed the new object too.
     DestroyedWithDoubt,
 }
 

@@ -1,6 +1,6 @@
 //! Brings the type, provider and instance of a record up to date before the step of its node.
 //!
-//! That happens in memory. The state gets it with the first write of the step.
+//! The record is updated in memory only. The first write of the step saves it to the state.
 
 use super::{Part, Run, Stopped};
 use crate::estate::Declared;

@@ -1,8 +1,7 @@
 //! Takes the replacements and deposed objects of a plan through the [`Gate`].
 
 use super::{LAST, Walk};
-use crate::evaluator::PlaceOf;
-use crate::node::plan::Entry;
+use crate::node::plan::{Entry, place_of};
 use crate::planner::findings::Spared;
 use crate::planner::gate::{Gate, advice};
 use crate::run::{Class, RunError};
@@ -133,8 +132,8 @@ impl Walk<'_> {
         ));
         let mut lines = Vec::new();
         for path in forcing {
-            let asked = self.world.evaluate(PlaceOf(address.clone(), path.clone()));
-            lines.extend(asked.await.ok().flatten().map(|at| format!("    {at}")));
+            let place = place_of(self.world, address, path.clone()).await;
+            lines.extend(place.map(|at| format!("    {at}")));
         }
         lines.dedup();
         lines.push(match why {
