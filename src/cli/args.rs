@@ -13,7 +13,7 @@ pub(crate) use keys::{Id, Protect};
 pub(crate) use plans::{Apply, Destroy, Drift, Plan, Policy, Show, Stored, Why};
 pub(crate) use refusal::Refusal;
 pub(crate) use spelling::asks_for_help;
-pub(crate) use state::State;
+pub(crate) use state::{GraphFormat, State};
 use std::path::PathBuf;
 
 /// Plans and applies infrastructure from a CUE specification, as a graph of resources.

@@ -24,10 +24,15 @@ pub(crate) enum State {
         /// The address of the record
         address: String,
     },
-    /// List the recorded edges
-    #[command(after_help = "Example:\n  pravo state graph -dot | dot -Tsvg -o graph.svg")]
+    /// List the recorded edges, or draw them
+    #[command(after_help = "Example:\n  pravo state graph -format svg web > web.svg")]
     Graph {
-        /// Print in the language of graphviz
+        /// Show only this resource or field, with its dependencies and dependents
+        address: Option<String>,
+        /// Draw the graph as dot, mermaid or svg
+        #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "dot")]
+        format: Option<GraphFormat>,
+        /// The same as -format dot
         #[arg(long)]
         dot: bool,
     },
@@ -141,4 +146,15 @@ pub(crate) enum State {
         #[arg(long)]
         force: bool,
     },
+}
+
+/// The formats in which the graph is drawn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum GraphFormat {
+    /// The language of Graphviz.
+    Dot,
+    /// A Mermaid flowchart.
+    Mermaid,
+    /// An image.
+    Svg,
 }

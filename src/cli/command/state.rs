@@ -13,7 +13,7 @@ mod show;
 mod tfstate;
 mod verify;
 
-use crate::args::State;
+use crate::args::{GraphFormat, State};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::state::copy::{pull, push};
@@ -27,7 +27,20 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
             list::run(context, &list::Filter { prefix, kind, mode })
         }
         State::Show { address } => show::run(context, &address),
-        State::Graph { dot } => graph::graph(context, dot),
+        State::Graph {
+            format: Some(_), ..
+        } if context.global.json => Err(Failure::new(
+            "-format and --json ask for different output; leave one out",
+        )),
+        State::Graph {
+            address,
+            format,
+            dot,
+        } => graph::graph(
+            context,
+            address.as_deref(),
+            format.or(dot.then_some(GraphFormat::Dot)),
+        ),
         State::Dependents { address } => graph::dependents(context, &address),
         State::Query { expression } => {
             let state = Reader::open(&context.project)?;
