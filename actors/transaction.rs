@@ -3,6 +3,10 @@
 //! Started by the planner, asked by nodes and the planner. It talks to the store only. Its end
 //! means that nothing more is applied; the next run reads what is uncertain.
 
+mod progress;
+
+pub(crate) use progress::Advance;
+
 use crate::run::{Class, RunError};
 use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
 use actix::{
@@ -16,12 +20,10 @@ use pravo_state::{
 };
 use pravo_store::recovery::{Recovery, Refused};
 use pravo_store::{Ending, Error, Kept, Locker, OpenTransaction, Purpose, Refusal, State, Version};
+use progress::Progress;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// How often a running transaction shows that it lives.
-const RENEW_EVERY: Duration = Duration::from_secs(120);
 
 /// Writes the record of a node that a plan read, under its lock for that instant, if it is still
 /// the one that was read.
@@ -121,6 +123,7 @@ pub(crate) struct Transaction {
     started: Time,
     open: Option<OpenTransaction>,
     touched: Vec<Touched>,
+    progress: Progress,
     refused: Vec<Refused>,
     plan: Option<String>,
     approvals: Vec<Approval>,
@@ -144,6 +147,7 @@ impl Transaction {
             kind,
             open: None,
             touched: Vec::new(),
+            progress: Progress::default(),
             refused: Vec::new(),
             plan: None,
             approvals: Vec::new(),
@@ -213,23 +217,7 @@ impl Actor for Transaction {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         ctx.set_mailbox_capacity(MAILBOX_CAPACITY);
-        ctx.run_interval(RENEW_EVERY, |transaction, ctx| {
-            let Some(mut open) = transaction.open.take() else {
-                return;
-            };
-            for touched in transaction.touched.drain(..) {
-                open.append(touched);
-            }
-            let now = transaction.outside.now();
-            let renew = async move {
-                if let Err(error) = open.renew(now).await {
-                    tracing::warn!(%error, "the transaction could not be renewed");
-                }
-                open
-            };
-            let done = renew.into_actor(transaction);
-            ctx.wait(done.map(|open, transaction, _| transaction.open = Some(open)));
-        });
+        ctx.run_interval(progress::TICK, Self::tick);
     }
 }
 
@@ -463,7 +451,8 @@ impl Handler<Close> for Transaction {
 
     fn handle(&mut self, close: Close, _: &mut Self::Context) -> Self::Result {
         let touched = std::mem::take(&mut self.touched);
-        let open = self.open.take();
+        let mut open = self.open.take();
+        open.iter_mut().for_each(|open| self.progress.copy_to(open));
         let (state, mut log, now) = (self.locker.state().clone(), self.log(), self.outside.now());
         let idle = touched.is_empty() && self.kind == TransactionKind::Plan;
         let locker = self.locker.clone();

@@ -19,7 +19,7 @@ use crate::options::ApplyOptions;
 use crate::planner::context::RunContext;
 use crate::run::{Applied, RunError};
 use crate::supervision::{Who, post};
-use crate::transaction::{Begin, Close, Note, Transaction};
+use crate::transaction::{Advance, Begin, Close, Note, Transaction};
 use actix::{Actor, Addr};
 use pravo_plan::order::{Fate, Order as Steps, Step, Task, apply_order};
 use pravo_plan::propagation::{Propagation, Visit};
@@ -357,6 +357,8 @@ impl ApplyRun<'_> {
                 match self.start(order.steps[step], blocked).await {
                     Some(at) => {
                         step_of_job.insert(at, step);
+                        let address = self.jobs[at].address.clone();
+                        post(&self.transaction, Advance::Started(address));
                     }
                     None if blocked => propagation.finish_failed(step),
                     None => propagation.finish_unchanged(step),
@@ -371,7 +373,13 @@ impl ApplyRun<'_> {
             let Some(step) = step_of_job.remove(&at) else {
                 continue;
             };
-            let report = report.unwrap_or_else(|| lost(&self.jobs[at].address));
+            let address = self.jobs[at].address.clone();
+            let report = report.unwrap_or_else(|| lost(&address));
+            let advance = match report.ended {
+                Was::Failed(_) => Advance::Failed(address),
+                _ => Advance::Ended(address),
+            };
+            post(&self.transaction, advance);
             if self.jobs[at].node.is_none() || report.settled || !report.is_done() {
                 self.finished += 1;
                 self.context.progress.emit(Event::Advanced {

@@ -10,7 +10,7 @@ mod state;
 
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use keys::{Id, Protect};
-pub(crate) use plans::{Apply, Destroy, Drift, Plan, Policy, Show, Stored, Why};
+pub(crate) use plans::{Apply, Destroy, Drift, Plan, Policy, Show, Stored, View, Why};
 pub(crate) use refusal::Refusal;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};
@@ -124,6 +124,9 @@ pub(crate) enum Command {
     /// Print a saved plan
     #[command(after_help = "Example:\n  pravo show next.plan")]
     Show(Show),
+    /// Show the resources, plans and log in the browser
+    #[command(after_help = "Example:\n  pravo view plan-3fa1c2")]
+    View(View),
     /// Make the infrastructure as the specification says
     #[command(after_help = "Example:\n  pravo apply -reason 'more room for logs'")]
     Apply(Apply),

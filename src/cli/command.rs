@@ -15,6 +15,7 @@ mod show;
 mod state;
 mod stored;
 mod validate;
+mod view;
 mod why;
 
 use crate::args::{Command, Plugin, Policy};
@@ -46,6 +47,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Protect(command) => keys::protect(context, &command),
         Command::Why(arguments) => why::run(context, &arguments),
         Command::Show(arguments) => show::run(context, &arguments),
+        Command::View(arguments) => view::run(context, &arguments),
         Command::Apply(arguments) => apply::run(context, &arguments),
         Command::Destroy(arguments) => apply::destroy(context, &arguments),
         Command::Drift(arguments) => drift::run(context, &arguments),

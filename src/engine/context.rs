@@ -180,9 +180,17 @@ impl Context {
     /// # Errors
     /// What is wrong with what `$settings` needs.
     pub(crate) fn settings(&self) -> Result<Settings, Error> {
+        Ok(self.settings_and_error()?.0)
+    }
+
+    /// Like [`Context::settings`], and also returns the error of the rest of the specification.
+    pub(crate) fn settings_and_error(&self) -> Result<(Settings, Option<Error>), Error> {
         match self.remembered() {
-            Ok(specification) => Ok(specification.settings().clone()),
-            Err(broken) => Ok(self.part(Part::Settings, broken)?.settings().clone()),
+            Ok(specification) => Ok((specification.settings().clone(), None)),
+            Err(broken) => {
+                let part = self.part(Part::Settings, broken.clone())?;
+                Ok((part.settings().clone(), Some(broken)))
+            }
         }
     }
 

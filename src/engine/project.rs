@@ -110,6 +110,14 @@ impl Project {
         })
     }
 
+    /// Returns the same project with other options. The environment can't be changed.
+    #[doc(hidden)]
+    pub fn with_options(&self, change: impl FnOnce(&mut ProjectOptions)) -> Self {
+        let mut project = self.clone();
+        change(Arc::make_mut(&mut project.options));
+        project
+    }
+
     /// Returns the absolute path of the root.
     pub fn root(&self) -> &Path {
         &self.root

@@ -8,18 +8,19 @@ pub mod lock;
 mod query;
 pub mod tfstate;
 
-pub use pravo_store::{Finding, Listing, Records, Verified};
+pub use pravo_store::{Finding, Kept, Listing, Records, Verified};
 
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
 use crate::schemas::Schemas;
+use crate::stored::StoredPlans;
 use attributes::{Public, plain_attributes};
 use pravo_seal::{Overview, Sealed};
 use pravo_state::policy::Policy;
 use pravo_state::transaction::Authorship;
 use pravo_state::{Address, Lock, Outputs, Record, Standing, Time, Transaction};
-use pravo_store::{Kept, Locker, State};
+use pravo_store::{Locker, State, Version};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -30,7 +31,16 @@ pub struct Reader {
     seal: Option<Arc<Sealed>>,
     locker: OnceLock<Locker>,
     schemas: Mutex<Schemas>,
-    context: ContextGuard,
+    specification_error: Option<Error>,
+    context: Arc<ContextGuard>,
+}
+
+/// A cheap summary of a state. It differs after any command has written to the state.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Stamp {
+    transactions: Vec<String>,
+    locks: Vec<String>,
+    plans: Vec<(String, Version)>,
 }
 
 impl Reader {
@@ -40,13 +50,44 @@ impl Reader {
     /// Fails if `$settings` is wrong or the state can't be opened.
     pub fn open(project: &Project) -> Result<Self, Error> {
         let context = Context::begin(project);
-        let (state, seal) = context.open_with_seal(&context.settings()?.state)?;
+        let (settings, specification_error) = context.settings_and_error()?;
+        let (state, seal) = context.open_with_seal(&settings.state)?;
         Ok(Self {
             state,
             seal,
             locker: OnceLock::new(),
             schemas: Mutex::new(Schemas::new(&context.root)),
-            context,
+            specification_error,
+            context: Arc::new(context),
+        })
+    }
+
+    /// Returns the error of the specification, if it has one outside of `$settings`.
+    pub fn specification_error(&self) -> Option<&Error> {
+        self.specification_error.as_ref()
+    }
+
+    /// Returns true if the state existed when it was opened.
+    pub fn exists(&self) -> bool {
+        self.state.meta().is_some()
+    }
+
+    /// Returns the stored plans of the same state.
+    pub fn stored_plans(&self) -> StoredPlans {
+        StoredPlans::new(&self.context, self.locker().clone(), self.seal.clone())
+    }
+
+    /// Reads the stamp of the state.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read.
+    pub fn stamp(&self) -> Result<Stamp, Error> {
+        self.context.wait(async {
+            Ok::<_, Error>(Stamp {
+                transactions: self.state.transaction_ids().await?,
+                locks: self.state.keys("locks/", ".lock").await?,
+                plans: self.state.plan_versions().await?,
+            })
         })
     }
 
@@ -78,6 +119,15 @@ impl Reader {
         self.context.wait(self.state.records())
     }
 
+    /// Reads the records that can be read, and returns the errors of the others.
+    ///
+    /// # Errors
+    /// Fails if the records can't be listed.
+    pub fn readable_records(&self) -> Result<(Records, Vec<Error>), Error> {
+        let (records, errors) = self.context.wait(self.state.readable_records())?;
+        Ok((records, errors.into_iter().map(Error::from).collect()))
+    }
+
     /// Reads one record.
     ///
     /// # Errors
@@ -97,6 +147,16 @@ impl Reader {
         let names = attributes.as_object().into_iter().flat_map(Map::keys);
         let hidden = names.filter(|name| !public.holds(name)).cloned().collect();
         (attributes, hidden)
+    }
+
+    /// Returns true if `pravo init` has saved the schema of a record's type. Without it, all of
+    /// the record's attributes count as sensitive.
+    pub fn has_schema(&self, record: &Record) -> bool {
+        let mut schemas = self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
+        let origin = &record.origin;
+        schemas
+            .of(&origin.provider, record.mode, &origin.kind)
+            .is_some()
     }
 
     /// Reads the outputs.
@@ -139,7 +199,26 @@ impl Reader {
     /// # Errors
     /// Fails if the state can't be read.
     pub fn transactions(&self, limit: usize) -> Result<Listing<Transaction>, Error> {
-        let mut log = self.context.wait(self.state.transactions(limit))?;
+        let mut ids = self.transaction_ids()?;
+        ids.truncate(limit);
+        self.some_transactions(&ids)
+    }
+
+    /// Returns the IDs of the transactions, newest first.
+    ///
+    /// # Errors
+    /// Fails if the log can't be listed.
+    pub fn transaction_ids(&self) -> Result<Vec<String>, Error> {
+        self.context.wait(self.state.transaction_ids())
+    }
+
+    /// Reads the transactions with these IDs.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read.
+    pub fn some_transactions(&self, ids: &[String]) -> Result<Listing<Transaction>, Error> {
+        let read = async { Ok::<_, Error>(self.state.some_transactions(ids).await) };
+        let mut log = self.context.wait(read)?;
         if !self.state.is_sealed() {
             // Anybody can write a name into a clear log.
             log.found.iter_mut().for_each(|txn| txn.signer = None);

@@ -13,17 +13,20 @@ use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
 use pravo_plan::Plan;
+use pravo_seal::Sealed;
 use pravo_state::diagnostic::shell_word;
 use pravo_state::policy::Role;
 use pravo_state::text::one_line;
 use pravo_state::{Address, Time};
+use pravo_store::Locker;
 use pravo_store::plans::{ClaimKind, Collection, Unclaimed};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// The stored plans of a project.
 pub struct StoredPlans {
     store: PlanStore,
-    context: ContextGuard,
+    context: Arc<ContextGuard>,
 }
 
 impl StoredPlans {
@@ -34,7 +37,20 @@ impl StoredPlans {
     pub fn open(project: &Project) -> Result<Self, Error> {
         let context = Context::begin(project);
         let store = PlanStore::open(&context)?;
+        let context = Arc::new(context);
         Ok(Self { store, context })
+    }
+
+    /// Returns the plans of a state that is already open.
+    pub(crate) fn new(
+        context: &Arc<ContextGuard>,
+        locker: Locker,
+        seal: Option<Arc<Sealed>>,
+    ) -> Self {
+        Self {
+            store: PlanStore { locker, seal },
+            context: Arc::clone(context),
+        }
     }
 
     /// Returns the time by the clock of the state.
@@ -51,7 +67,10 @@ impl StoredPlans {
     }
 
     /// Reads a plan, with the changes that were applied marked in it.
-    pub(crate) fn read(&self, summary: &Summary) -> Result<Plan, Error> {
+    ///
+    /// # Errors
+    /// Fails if the plan was removed or altered.
+    pub fn read(&self, summary: &Summary) -> Result<Plan, Error> {
         let (context, store) = (&self.context, &self.store);
         store.author(summary)?;
         let stored = context.wait(store.locker.judge_plan(summary))?;
@@ -168,7 +187,7 @@ impl StoredPlans {
 }
 
 /// Approvals are signatures, so they need a seal.
-fn seal_of(store: &PlanStore) -> Result<&pravo_seal::Sealed, pravo_store::Error> {
+fn seal_of(store: &PlanStore) -> Result<&Sealed, pravo_store::Error> {
     store.seal.as_deref().ok_or_else(|| {
         store.state().unfit(
             "is not sealed, so it has no keys that can approve; see \"pravo protect init --help\"",
@@ -229,7 +248,8 @@ pub(crate) fn refuse_other_tags(
     ))
 }
 
-fn command(summary: &Summary, verb: &str) -> String {
+/// Returns a command about a plan, such as `plan approve`, with the tags that it needs.
+pub fn command(summary: &Summary, verb: &str) -> String {
     let flags: String = tag_flags(&summary.tags.values, summary.tags.system)
         .into_iter()
         .map(|flag| flag + " ")

@@ -1,7 +1,9 @@
 //! Places the nodes in columns, with dependencies to the left of their dependents.
 //!
 //! This is the layered method of Sugiyama. An edge gets a slot of its own in each column that it
-//! passes, so it never crosses a box.
+//! passes, so it never crosses a box. Parts that are not connected are laid out one by one.
+
+mod pack;
 
 use crate::{Graph, Node};
 
@@ -14,10 +16,13 @@ pub const MAX_EDGES: usize = 2000;
 // These sizes are in pixels.
 const BOX_HEIGHT: f64 = 46.0;
 const CHARACTER_WIDTH: f64 = 7.9;
+const NARROWEST_TEXT: f64 = 80.0;
 pub(crate) const BOX_PADDING: f64 = 12.0;
-const ROW_GAP: f64 = 14.0;
-const COLUMN_GAP: f64 = 72.0;
-const MARGIN: f64 = 24.0;
+const ROW_GAP: f64 = 18.0;
+const COLUMN_GAP: f64 = 48.0;
+
+/// The size of a box's second line, relative to its first.
+const DETAIL_SCALE: f64 = 11.0 / 13.0;
 
 /// How often the columns are reordered, in both directions.
 const SWEEPS: usize = 4;
@@ -66,17 +71,24 @@ struct Slot {
 }
 
 impl Graph {
-    /// Computes the layout. The same graph always gets the same one.
+    /// Computes the layout, with `spare` pixels free on the right of each box. The same graph
+    /// always gets the same one.
     ///
     /// # Errors
     /// Fails if the graph is too large.
-    pub fn layout(&self) -> Result<Layout, TooLarge> {
+    pub fn layout(&self, spare: f64) -> Result<Layout, TooLarge> {
         if self.nodes.len() > MAX_NODES || self.edges.len() > MAX_EDGES {
             return Err(TooLarge);
         }
+        Ok(pack::pack(self, |part| part.layered(spare)))
+    }
+
+    /// Lays out a graph in one set of columns, without a margin.
+    fn layered(&self, spare: f64) -> Layout {
+        let padding = 2.0 * BOX_PADDING + spare;
         let slot = |(node, column): (&Node, usize)| Slot {
             column,
-            width: text_width(&node.label).max(text_width(&node.detail)) + 2.0 * BOX_PADDING,
+            width: node.text_width().max(NARROWEST_TEXT) + padding,
             height: BOX_HEIGHT,
             ..Slot::default()
         };
@@ -99,7 +111,7 @@ impl Graph {
         let (boxes, size) = boxes(&slots, &columns);
         let edges = routes.iter().map(|route| points(route, &boxes)).collect();
         let nodes = boxes[..self.nodes.len()].to_vec();
-        Ok(Layout { size, nodes, edges })
+        Layout { size, nodes, edges }
     }
 
     /// Returns the column of each node. Two nodes with an edge between them never share one.
@@ -107,7 +119,7 @@ impl Graph {
         let mut waiting_for = vec![0_usize; self.nodes.len()];
         let edges = || self.edges.iter().filter(|(from, to)| from != to);
         edges().for_each(|&(from, _)| waiting_for[from] += 1);
-        let mut columns = vec![0; self.nodes.len()];
+        let mut columns = vec![0_usize; self.nodes.len()];
         let mut open = Vec::from_iter(0..self.nodes.len());
         // In a cycle every node waits, and the one that waits least goes first.
         while let Some(next) = (0..open.len()).min_by_key(|at| waiting_for[open[*at]]) {
@@ -120,7 +132,19 @@ impl Graph {
                 }
             }
         }
+        // A node without dependencies moves up to its first dependent, which shortens its edges.
+        for node in (0..self.nodes.len()).filter(|node| edges().all(|(from, _)| from != node)) {
+            let dependents = edges().filter(|(_, to)| *to == node);
+            let first = dependents.map(|(from, _)| columns[*from]).min();
+            columns[node] = columns[node].max(first.unwrap_or(0).saturating_sub(1));
+        }
         columns
+    }
+}
+
+impl Node {
+    fn text_width(&self) -> f64 {
+        text_width(&self.label).max((text_width(&self.detail) * DETAIL_SCALE).ceil())
     }
 }
 
@@ -187,7 +211,7 @@ fn arrange(slots: &mut [Slot], column: &mut [usize], side: usize) {
 
 /// Returns the box of each slot, as wide as its column, and the size of the picture.
 fn boxes(slots: &[Slot], columns: &[Vec<usize>]) -> (Vec<Rect>, Point) {
-    let (mut spans, mut right) = (Vec::new(), MARGIN);
+    let (mut spans, mut right) = (Vec::new(), 0.0);
     for column in columns {
         let width = column
             .iter()
@@ -207,7 +231,7 @@ fn boxes(slots: &[Slot], columns: &[Vec<usize>]) -> (Vec<Rect>, Point) {
         let (x, width) = spans[slot.column];
         Rect {
             x,
-            y: top_of(slot) - top + MARGIN,
+            y: top_of(slot) - top,
             width,
             height: slot.height,
         }
@@ -215,8 +239,8 @@ fn boxes(slots: &[Slot], columns: &[Vec<usize>]) -> (Vec<Rect>, Point) {
     let bottom = boxes
         .iter()
         .map(|rect| rect.y + rect.height)
-        .fold(MARGIN, f64::max);
-    (boxes, (right + MARGIN, bottom + MARGIN))
+        .fold(0.0, f64::max);
+    (boxes, (right, bottom))
 }
 
 /// Returns the points where an edge leaves and enters each of its slots.

@@ -5,6 +5,7 @@ mod mermaid;
 mod svg;
 
 pub use layout::{Layout, MAX_EDGES, MAX_NODES, Point, Rect, TooLarge};
+pub use svg::path;
 
 /// A box in the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,10 +30,15 @@ impl Graph {
     pub fn around(&self, starts: &[usize]) -> Self {
         let dependencies = self.reachable(starts, self.edges.iter().copied());
         let dependents = self.reachable(starts, self.edges.iter().map(|&(from, to)| (to, from)));
+        self.only(|node| dependencies[node] || dependents[node])
+    }
+
+    /// Returns the part with the nodes that `is_kept` accepts, and the edges between them.
+    fn only(&self, is_kept: impl Fn(usize) -> bool) -> Self {
         let mut part = Self::default();
         let mut new_index = vec![None; self.nodes.len()];
         for (index, node) in self.nodes.iter().enumerate() {
-            if dependencies[index] || dependents[index] {
+            if is_kept(index) {
                 new_index[index] = Some(part.nodes.len());
                 part.nodes.push(node.clone());
             }

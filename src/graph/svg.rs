@@ -20,7 +20,7 @@ impl Graph {
     /// # Errors
     /// Fails if the graph is too large to lay out.
     pub fn to_svg(&self) -> Result<String, TooLarge> {
-        let layout = self.layout()?;
+        let layout = self.layout(0.0)?;
         let (width, height) = layout.size;
         let mut out = format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
@@ -55,8 +55,8 @@ impl Graph {
     }
 }
 
-/// Returns a curve that passes each point horizontally.
-fn path(points: &[Point]) -> String {
+/// Returns the SVG path of an edge: a curve that passes each point horizontally.
+pub fn path(points: &[Point]) -> String {
     let mut out = format!("M{} {}", points[0].0, points[0].1);
     for (&(x0, y0), &(x1, y1)) in points.iter().zip(&points[1..]) {
         let middle = (x0 + x1) / 2.0;

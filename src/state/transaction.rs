@@ -12,6 +12,7 @@ use serde::Deserialize;
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// What kind of command a transaction records.
@@ -209,6 +210,10 @@ pub struct Transaction {
     pub summary: String,
     /// The nodes it touched.
     pub changes: Vec<Touched>,
+    /// The nodes that it is working on; only while it runs.
+    pub running: BTreeSet<Address>,
+    /// The nodes whose changes failed.
+    pub failed: BTreeSet<Address>,
     /// When it last showed that it lives; only while it runs.
     pub renewed_at: Option<Time>,
     /// What went wrong, masked; may be several lines.
@@ -235,6 +240,8 @@ impl Transaction {
             status: Status::Running,
             summary: String::new(),
             changes: Vec::new(),
+            running: BTreeSet::new(),
+            failed: BTreeSet::new(),
             renewed_at: Some(now),
             error: None,
             plan: None,
@@ -250,6 +257,7 @@ impl Transaction {
         self.summary = summary.into();
         self.finished = Some(now);
         self.renewed_at = None;
+        self.running.clear();
         self.holder.host = Host::new(self.holder.host.name());
     }
 
@@ -288,6 +296,11 @@ impl Transaction {
         }
         out.put_some("error", self.error.as_ref())
             .put_some("plan", self.plan.as_ref());
+        for (name, addresses) in [("running", &self.running), ("failed", &self.failed)] {
+            if !addresses.is_empty() {
+                out.put(name, serde_json::json!(addresses));
+            }
+        }
         if !self.approvals.is_empty() {
             out.put("approvals", serde_json::json!(self.approvals));
         }
@@ -334,6 +347,8 @@ impl Transaction {
             status: fields.take("status")?,
             summary: fields.optional("summary")?.unwrap_or_default(),
             changes: changes?,
+            running: fields.optional("running")?.unwrap_or_default(),
+            failed: fields.optional("failed")?.unwrap_or_default(),
             renewed_at: fields.optional("renewed_at")?,
             error: fields.optional("error")?,
             plan: fields.optional("plan")?,

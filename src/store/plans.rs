@@ -15,7 +15,7 @@ pub use progress::{Claim, ClaimKind, Done, Progress};
 pub use status::{PlanStatus, Stored};
 pub use summary::{Counts, Entry, Summary, Tags};
 
-use crate::{Error, Kept, Listing, Object, State, Written};
+use crate::{Error, Kept, Listing, Object, State, Version, Written};
 use pravo_state::{hash, json};
 use std::collections::BTreeSet;
 
@@ -72,6 +72,16 @@ impl State {
     /// A place that can't be read.
     pub async fn plan_ids(&self) -> Result<BTreeSet<String>, Error> {
         self.ids_with(&[PLAN]).await
+    }
+
+    /// Returns the key and the version of each plan's progress. Every write to a plan changes it.
+    ///
+    /// # Errors
+    /// Fails if the plans can't be listed.
+    pub async fn plan_versions(&self) -> Result<Vec<(String, Version)>, Error> {
+        let keys = Vec::from_iter(self.plan_ids().await?.iter().map(|id| key(id, PROGRESS)));
+        let read = |key: &str, object: Object| Ok((key.to_owned(), object.version));
+        Ok(self.listing(&keys, read).await.found)
     }
 
     async fn ids_with(&self, parts: &[&str]) -> Result<BTreeSet<String>, Error> {

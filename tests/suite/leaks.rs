@@ -2,12 +2,14 @@
 //! read.
 
 use super::estate::Estate;
-use super::world::{PRAVO, World, text};
+use super::viewer::Viewer;
+use super::world::{PRAVO, World, has, text};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Passwords, and what people make of them: a file for each, an output, the trigger of another
 /// resource, a name that a provider repeats in its error.
@@ -207,4 +209,54 @@ fn an_answer_is_searched_only_for_the_secrets_of_its_resource_and_provider() {
     assert_eq!(marked("b"), json!(["mode", "token"]));
     assert_eq!(marked("c"), json!(["mode", "note"]));
     assert_eq!(marked("d"), json!(null));
+}
+
+/// Returns a root with 50 passwords, a failed apply in its log, a stored plan and a plan file `p`.
+fn with_plans(name: &str) -> (World, Vec<String>) {
+    let world = World::new(name);
+    world.write("estate.cue", ESTATE);
+    for (words, code) in [
+        ("init", 0),
+        ("apply -auto-approve -t break=yes", 1),
+        (
+            "plan -t rev=2 -replace svc.s1.passwords.p1 -store -out p",
+            0,
+        ),
+    ] {
+        let output = with_pass(&world, words).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{}", text(&output.stderr));
+    }
+    let mut secrets = passwords(&world);
+    assert_eq!(secrets.len(), 50);
+    secrets.extend([PASS, "PRIVATE KEY"].map(str::to_owned));
+    (world, secrets)
+}
+
+fn with_pass(world: &World, words: &str) -> Command {
+    let mut command = world.command(PRAVO);
+    command.args(words.split(' ')).env("PASS", PASS);
+    command
+}
+
+#[track_caller]
+fn assert_hidden(text: &str, secrets: &[String]) {
+    has(text, "sensitive");
+    let text = text.to_lowercase();
+    let shown = secrets.iter().find(|it| text.contains(&it.to_lowercase()));
+    assert_eq!(shown, None);
+}
+
+#[test]
+fn the_viewer_neither_shows_nor_finds_a_secret() {
+    let (world, secrets) = with_plans("viewer");
+    let viewer = Viewer::start(&mut with_pass(&world, "view p -t rev=2"));
+    let addresses = world.ok(&["state", "list"]);
+    assert_hidden(
+        &viewer.everything(&Vec::from_iter(addresses.lines())),
+        &secrets,
+    );
+    assert_eq!(viewer.ask("list?q=files/7")["matches"], 1);
+    for secret in &secrets[..50] {
+        assert_eq!(viewer.ask(&format!("list?q={secret}"))["matches"], 0);
+    }
 }

@@ -7,6 +7,7 @@
 #![allow(clippy::print_stdout, reason = "a test prints its figures")]
 
 mod bad_input;
+mod browser;
 mod crash;
 mod estate;
 mod imports;
@@ -25,4 +26,5 @@ mod tidy;
 mod transcript;
 mod transients;
 mod traps;
+mod viewer;
 mod world;

@@ -21,6 +21,7 @@ mod rollback;
 mod sealed;
 mod stored;
 mod text;
+mod viewer;
 
 use crate::estate::Estate;
 use crate::plans::fresh;

@@ -45,7 +45,7 @@ fn files(extension: &str) -> Vec<PathBuf> {
         for entry in entries {
             let path = entry.unwrap().path();
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
-            if path.is_dir() && name != "target" && name != "generated" {
+            if path.is_dir() && !["target", "generated", "node_modules"].contains(&&*name) {
                 folders.push(path);
             } else if path.extension().is_some_and(|e| e == extension) {
                 found.push(path);

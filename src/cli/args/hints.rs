@@ -112,7 +112,7 @@ const PEER_COMMANDS: [(&str, &str); 15] = [
 ];
 
 /// Commands that pravo has by name but that this version does not carry out.
-const ABSENT_COMMANDS: &[&str] = &["view", "mcp"];
+const ABSENT_COMMANDS: &[&str] = &["mcp"];
 
 /// Flags that pravo has by name but that this version does not carry out.
 const ABSENT_FLAGS: [&str; 2] = ["no-state", "concise"];

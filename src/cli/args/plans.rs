@@ -158,6 +158,20 @@ pub(crate) struct Show {
     pub(crate) redact: bool,
 }
 
+/// Arguments of `view`.
+#[derive(Debug, Args)]
+pub(crate) struct View {
+    /// Open on this plan file or stored plan
+    pub(crate) plan: Option<PathBuf>,
+    /// Listen on this HOST:PORT [default: a free port of 127.0.0.1]
+    #[arg(long, value_name = "ADDRESS")]
+    #[arg(default_value = "127.0.0.1:0", hide_default_value = true)]
+    pub(crate) listen: String,
+    /// Only print the address; start no browser
+    #[arg(long)]
+    pub(crate) no_open: bool,
+}
+
 /// Arguments of `drift`.
 #[derive(Debug, Args)]
 pub(crate) struct Drift {

@@ -74,7 +74,7 @@ fn global_flags_stand_before_or_after_the_command() {
 fn what_this_version_does_not_do_is_refused_by_name() {
     for (line, name) in [
         ("plan -concise", "-concise of \"pravo plan\""),
-        ("view", "\"pravo view\""),
+        ("mcp", "\"pravo mcp\""),
     ] {
         let text = take(line).unwrap_err();
         assert!(

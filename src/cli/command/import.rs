@@ -101,7 +101,7 @@ fn report(context: &Context, address: &Address, adopted: Adopted, note: Option<S
     match next {
         Some(change) => {
             text.push_str("\nThe next apply will do this:\n\n");
-            text.push_str(&plan::change(&change, context.screen.style()));
+            text.push_str(&plan::change(&change, false, context.screen.style()));
         }
         None if known => text.push_str("The next apply will leave it as it is.\n"),
         None => {}

@@ -21,7 +21,7 @@ proptest! {
 
     #[test]
     fn boxes_fit_the_picture_and_nothing_crosses_them(edges in vec((0..20_usize, 0..20_usize), 0..40)) {
-        let layout = graph(20, edges).layout().unwrap();
+        let layout = graph(20, edges).layout(0.0).unwrap();
         for (index, a) in layout.nodes.iter().enumerate() {
             prop_assert!(a.x > 0.0 && a.x + a.width < layout.size.0);
             prop_assert!(a.y > 0.0 && a.y + a.height < layout.size.1);
@@ -39,7 +39,7 @@ proptest! {
     fn dependencies_are_left_of_their_dependents(pairs in vec((0..20_usize, 0..20_usize), 0..40)) {
         let pairs = pairs.into_iter().filter(|(a, b)| a != b);
         let graph = graph(20, pairs.map(|(a, b)| (a.min(b), a.max(b))).collect());
-        let layout = graph.layout().unwrap();
+        let layout = graph.layout(0.0).unwrap();
         for (dependent, dependency) in graph.edges {
             prop_assert!(layout.nodes[dependency].x < layout.nodes[dependent].x);
         }
@@ -48,12 +48,12 @@ proptest! {
 
 #[test]
 fn separate_chains_are_straight() {
-    let layout = graph(4, vec![(2, 1), (3, 0)]).layout().unwrap();
+    let layout = graph(4, vec![(2, 1), (3, 0)]).layout(0.0).unwrap();
     assert!(layout.edges.iter().all(|points| points[0].1 == points[1].1));
 }
 
 #[test]
 fn a_graph_past_the_limit_is_refused() {
-    assert!(graph(MAX_NODES, Vec::new()).layout().is_ok());
-    assert_eq!(graph(MAX_NODES + 1, Vec::new()).layout(), Err(TooLarge));
+    assert!(graph(MAX_NODES, Vec::new()).layout(0.0).is_ok());
+    assert_eq!(graph(MAX_NODES + 1, Vec::new()).layout(0.0), Err(TooLarge));
 }

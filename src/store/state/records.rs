@@ -62,6 +62,22 @@ impl State {
         self.records_of(&keys).await
     }
 
+    /// Reads all records that can be read, and returns the errors of the others. This is for
+    /// showing a state; a plan must not go on without a record.
+    ///
+    /// # Errors
+    /// Fails if the records can't be listed.
+    pub async fn readable_records(&self) -> Result<(Records, Vec<Error>), Error> {
+        if let Ok(records) = self.records().await {
+            return Ok((records, Vec::new()));
+        }
+        let keys = self.keys(RECORDS, ".json").await?;
+        let read = |key: &str, object| self.parse_listed(key, &object);
+        let listing = self.listing(&keys, read).await;
+        let errors = listing.unreadable.into_iter().map(|(_, error)| error);
+        Ok((listing.found.into_iter().collect(), errors.collect()))
+    }
+
     /// The records of some nodes, read in parallel. A node without one is not in the answer.
     ///
     /// # Errors

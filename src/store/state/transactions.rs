@@ -3,7 +3,7 @@
 use super::{Kept, Listing, State};
 use crate::{Error, Lasting, Object, Seal, Version, Written};
 use pravo_state::transaction::{Authorship, Status, Touched, Transaction};
-use pravo_state::{Time, TransactionId};
+use pravo_state::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl State {
@@ -28,13 +28,28 @@ impl State {
     /// # Errors
     /// A place that can't be read.
     pub async fn transactions(&self, limit: usize) -> Result<Listing<Transaction>, Error> {
-        let mut keys = self.keys("txn/", ".json").await?;
-        keys.reverse();
-        keys.truncate(limit);
+        let mut ids = self.transaction_ids().await?;
+        ids.truncate(limit);
+        Ok(self.some_transactions(&ids).await)
+    }
+
+    /// Returns the IDs of the transactions, newest first, as the names of their objects give them.
+    ///
+    /// # Errors
+    /// Fails if the log can't be listed.
+    pub async fn transaction_ids(&self) -> Result<Vec<String>, Error> {
+        let keys = self.keys("txn/", ".json").await?;
+        let id = |key: &String| Some(key.strip_prefix("txn/")?.strip_suffix(".json")?.to_owned());
+        Ok(keys.iter().rev().filter_map(id).collect())
+    }
+
+    /// Reads the transactions with these IDs, in that order.
+    pub async fn some_transactions(&self, ids: &[String]) -> Listing<Transaction> {
+        let keys = Vec::from_iter(ids.iter().map(transaction_key));
         let read = |key: &str, object: Object| {
             Transaction::parse(&object.bytes).map_err(|problem| self.broken(key, problem))
         };
-        Ok(self.listing(&keys, read).await)
+        self.listing(&keys, read).await
     }
 
     /// Returns who ran each of these transactions, as far as the log can be read.
@@ -102,6 +117,12 @@ impl OpenTransaction {
         self.kept.value.changes.push(touched);
     }
 
+    /// Notes the nodes that are being worked on and those that failed, for the next write.
+    pub fn set_progress(&mut self, running: &BTreeSet<Address>, failed: &BTreeSet<Address>) {
+        self.kept.value.running.clone_from(running);
+        self.kept.value.failed.clone_from(failed);
+    }
+
     /// Names the plan that is applied: id or digest.
     pub fn set_plan(&mut self, plan: impl Into<String>) {
         self.kept.value.plan = Some(plan.into());
@@ -158,6 +179,6 @@ impl OpenTransaction {
     }
 }
 
-fn transaction_key(id: &TransactionId) -> String {
+fn transaction_key(id: &impl std::fmt::Display) -> String {
     format!("txn/{id}.json")
 }

@@ -10,12 +10,12 @@ use pravo_state::{Address, Data, Step};
 use std::collections::BTreeSet;
 
 /// How a plan is rendered.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Style {
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Style {
     /// The colours.
-    pub(crate) paint: Paint,
+    pub paint: Paint,
     /// If true, no unchanged value is left out or counted.
-    pub(crate) verbose: bool,
+    pub verbose: bool,
 }
 
 impl Style {
@@ -28,20 +28,14 @@ impl Style {
 }
 
 /// The text of a plan.
-pub(crate) fn plan(plan: &Plan, style: Style) -> String {
+pub fn plan(plan: &Plan, style: Style) -> String {
     let mut out = String::new();
     if plan.shows_anything() {
         out.push_str("pravo will perform the following actions:\n\n");
         for change in &plan.changes {
             push_change(&mut out, change, plan.is_destroy(), style);
         }
-        for waiting in plan.transients.iter().filter(|used| used.deferred) {
-            push_deferred(&mut out, waiting, style.paint);
-        }
-        for change in &plan.policies {
-            push_policy(&mut out, change, style);
-        }
-        push_outputs(&mut out, plan, style);
+        out.push_str(&other_changes(plan, style));
         out.push_str(&plan.summary.plan_line());
     } else if plan.is_destroy() && plan.summary.left_out == 0 {
         out.push_str("No changes. The state holds nothing that could be destroyed.");
@@ -56,8 +50,21 @@ pub(crate) fn plan(plan: &Plan, style: Style) -> String {
     out
 }
 
+/// Renders the changes that are not those of a resource: policies, outputs and the like.
+pub fn other_changes(plan: &Plan, style: Style) -> String {
+    let mut out = String::new();
+    for waiting in plan.transients.iter().filter(|used| used.deferred) {
+        push_deferred(&mut out, waiting, style.paint);
+    }
+    for change in &plan.policies {
+        push_policy(&mut out, change, style);
+    }
+    push_outputs(&mut out, plan, style);
+    out
+}
+
 /// Counts the policies that a plan changes; empty if there are none.
-pub(crate) fn policies_line(plan: &Plan) -> String {
+pub fn policies_line(plan: &Plan) -> String {
     match ["added", "changed", "removed"].map(|action| plan.policies_with(action).len()) {
         [0, 0, 0] => String::new(),
         [new, changed, removed] => {
@@ -118,10 +125,10 @@ fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
     out.push('\n');
 }
 
-/// The text of one change.
-pub(crate) fn change(change: &Change, style: Style) -> String {
+/// Renders one change. `destroy` is true if its plan destroys everything.
+pub fn change(change: &Change, destroy: bool, style: Style) -> String {
     let mut out = String::new();
-    push_change(&mut out, change, false, style);
+    push_change(&mut out, change, destroy, style);
     out.truncate(out.trim_end().len());
     out.push('\n');
     out
@@ -237,7 +244,7 @@ fn glyph(change: &Change) -> &'static str {
 }
 
 /// An address as nested labels: `ports: a:`, `servers[0]:`.
-pub(crate) fn labels(address: &Address) -> String {
+pub fn labels(address: &Address) -> String {
     let mut out = String::new();
     for step in address.steps() {
         match step {

@@ -1,8 +1,8 @@
 //! Renders strings that have structure: JSON as the value it encodes, and multi-line strings.
 
 use super::{hidden, whole};
-use crate::render::diff::{Differ, Glyph, Pair, Place, Shape};
-use crate::render::text;
+use crate::diff::{Differ, Glyph, Pair, Place, Shape};
+use crate::text;
 use pravo_state::{Data, json};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 

@@ -9,14 +9,14 @@ const STYLES: [&str; 8] = [
 
 /// Puts colours around text, or not.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Paint {
+pub struct Paint {
     /// Whether colours are printed.
-    pub(crate) on: bool,
+    pub on: bool,
 }
 
 impl Paint {
     /// A glyph in the colour of what it stands for.
-    pub(crate) fn glyph(self, columns: &str) -> String {
+    pub fn glyph(self, columns: &str) -> String {
         let colour = match columns.trim() {
             "+" => "32",
             "-" => "31",
@@ -28,22 +28,22 @@ impl Paint {
     }
 
     /// A heading.
-    pub(crate) fn bold(self, text: &str) -> String {
+    pub fn bold(self, text: &str) -> String {
         self.wrap("1", text)
     }
 
     /// The first word of an error.
-    pub(crate) fn red(self, text: &str) -> String {
+    pub fn red(self, text: &str) -> String {
         self.wrap("1;31", text)
     }
 
     /// The first word of a warning.
-    pub(crate) fn yellow(self, text: &str) -> String {
+    pub fn yellow(self, text: &str) -> String {
         self.wrap("1;33", text)
     }
 
     /// Escapes the control characters of finished output, except for its colours.
-    pub(crate) fn printable(self, text: &str) -> String {
+    pub fn printable(self, text: &str) -> String {
         let mut parts = text.split('\u{1b}');
         let mut out = printable(parts.next().unwrap_or_default()).into_owned();
         for part in parts {

@@ -1,7 +1,7 @@
 //! Matches the elements of a changed list or set, so that an edited element shows as one change.
 
 use super::strings::{is_long, json_value};
-use crate::render::diff::{Pair, plain};
+use crate::diff::{Pair, plain};
 use pravo_state::Data;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 use std::collections::HashSet;

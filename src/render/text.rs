@@ -4,7 +4,7 @@ use pravo_state::Data;
 use pravo_state::address::push_label;
 
 /// A string as a CUE literal in double quotes, on one line.
-pub(crate) fn quote(text: &str) -> String {
+pub fn quote(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     out.push('"');
     push_escaped(&mut out, text, true);
@@ -13,7 +13,7 @@ pub(crate) fn quote(text: &str) -> String {
 }
 
 /// One line of a `"""` block: escaped, with quotes left as they are.
-pub(crate) fn block_line(text: &str) -> String {
+pub fn block_line(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     push_escaped(&mut out, text, false);
     out.replace("\"\"\"", "\\\"\"\"")
@@ -40,14 +40,14 @@ fn push_escaped(out: &mut String, text: &str, quotes: bool) {
 }
 
 /// A label as CUE writes it: bare where it is an identifier, quoted where not.
-pub(crate) fn label(name: &str) -> String {
+pub fn label(name: &str) -> String {
     let mut out = String::new();
     push_label(&mut out, name);
     out
 }
 
 /// A value without structure on one line; nothing for a list or map with content.
-pub(crate) fn scalar(value: &Data) -> Option<String> {
+pub fn scalar(value: &Data) -> Option<String> {
     Some(match value {
         Data::Null => "null".to_owned(),
         Data::Bool(value) => value.to_string(),
@@ -62,7 +62,7 @@ pub(crate) fn scalar(value: &Data) -> Option<String> {
 }
 
 /// A value as CUE text over as many lines as it needs, indented by tabs below its first line.
-pub(crate) fn value(data: &Data) -> String {
+pub fn value(data: &Data) -> String {
     let mut out = String::new();
     push_value(&mut out, data, 0);
     out
@@ -79,7 +79,7 @@ fn push_value(out: &mut String, data: &Data, depth: usize) {
 }
 
 /// Whether a string is written as a `"""` block: two lines or more.
-pub(crate) fn is_block(text: &str) -> bool {
+pub fn is_block(text: &str) -> bool {
     text.trim_end_matches('\n').contains('\n')
 }
 
@@ -143,7 +143,7 @@ fn push_list(out: &mut String, items: &[Data], depth: usize) {
 }
 
 /// A number and a noun whose plural ends in `s`.
-pub(crate) fn counted(count: usize, noun: &str) -> String {
+pub fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 

@@ -1,0 +1,72 @@
+//! The list of resources: the results of a search, or one level of the tree of addresses.
+
+use super::fold::{by_next_step, last_step};
+use super::page;
+use super::scope::Scope;
+use crate::snapshot::public_values;
+use pravo_state::Address;
+use serde_json::{Value, json};
+
+/// The most characters of a matching value that a row shows.
+const EXCERPT: usize = 80;
+
+pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
+    let (mut matches, words) = (scope.matches(), scope.words());
+    let (count, under, limit) = (matches.len(), &scope.question.under, scope.question.limit());
+    let mut answer = if words.is_empty() {
+        page(
+            by_next_step(&matches, under.len()),
+            limit,
+            |(path, members)| {
+                let mut row = match members[..] {
+                    [only] => scope.row(only),
+                    _ => json!({"under": path, "marks": scope.marks(members.iter().copied())}),
+                };
+                let whole = if let [only] = members[..] {
+                    only.as_str()
+                } else {
+                    path
+                };
+                row["label"] = last_step(whole, under).into();
+                row
+            },
+        )
+    } else {
+        // Matches in the address come first.
+        matches.sort_by_cached_key(|address| missing_word(address, &words).is_some());
+        page(matches, limit, |address| {
+            let mut row = scope.row(address);
+            row["match"] = excerpt(scope, address, &words).into();
+            row
+        })
+    };
+    answer["matches"] = count.into();
+    if count == 0 {
+        answer["empty"] = scope.why_no_match().into();
+    }
+    Ok(answer)
+}
+
+/// Returns the first word that is not in an address.
+fn missing_word<'a>(address: &Address, words: &'a [String]) -> Option<&'a str> {
+    let address = address.as_str().to_lowercase();
+    words
+        .iter()
+        .map(String::as_str)
+        .find(|word| !address.contains(word))
+}
+
+/// Returns the attribute by which a resource was found, if it was not found by its address.
+fn excerpt(scope: &Scope<'_>, address: &Address, words: &[String]) -> Option<String> {
+    let word = missing_word(address, words)?;
+    let values = public_values(scope.reader()?, scope.record(address)?);
+    values.iter().find_map(|(name, value)| {
+        let line = value
+            .lines()
+            .find(|line| line.to_lowercase().contains(word))?;
+        Some(format!(
+            "{name}: {}",
+            String::from_iter(line.trim().chars().take(EXCERPT))
+        ))
+    })
+}

@@ -1,0 +1,214 @@
+//! The picture: which resources a question is about, folded into boxes and laid out.
+
+use super::fold::{Part, fold, has_type};
+use super::scope::{ALL_PLANS, Scope};
+use crate::snapshot::natural_order;
+use pravo_graph::{Graph, Node};
+use pravo_render::text::counted;
+use pravo_state::Address;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+/// The most boxes in a picture. With an edge between all of them it can still be laid out.
+const MOST_BOXES: usize = 40;
+
+/// The most characters in a line of a box.
+const LONGEST_LABEL: usize = 36;
+
+/// The room on the right of a box for its marks, in pixels.
+const MARKS_WIDTH: f64 = 26.0;
+
+pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
+    let selected = scope.selected()?;
+    let (mut members, why_empty) = members(scope, selected.as_ref());
+    let count = members.len();
+    // The selected resource always has a box of its own.
+    let pinned = members
+        .iter()
+        .position(|address| Some(*address) == selected.as_ref());
+    let pinned = pinned
+        .filter(|_| count > MOST_BOXES)
+        .map(|at| members.remove(at));
+    let mut parts = fold(members, MOST_BOXES, &|address| scope.kind(address));
+    parts.extend(pinned.map(|address| Part::new(vec![address], "")));
+
+    let mut edges = edges(scope, &parts);
+    if parts.len() < count {
+        drop_shortcuts(&mut edges);
+    }
+    let graph = Graph {
+        nodes: parts.iter().map(|part| node(scope, part)).collect(),
+        edges: edges.keys().copied().collect(),
+    };
+    let layout = graph
+        .layout(MARKS_WIDTH)
+        .map_err(|_| "The picture is too large.")?;
+    let boxes = parts
+        .iter()
+        .zip(&graph.nodes)
+        .zip(&layout.nodes)
+        .map(|((part, node), rect)| {
+            let mut fields = json!({
+                "x": rect.x, "y": rect.y, "width": rect.width, "height": rect.height,
+                "label": node.label, "detail": node.detail,
+                "marks": scope.marks(part.members.iter().copied()),
+            });
+            match part.members[..] {
+                [only] => fields["address"] = only.as_str().into(),
+                _ if part.is_rest => {}
+                _ => {
+                    fields["group"] = json!({"under": part.under, "type": type_filter(scope, part)})
+                }
+            }
+            fields
+        });
+    let edges = edges.iter().zip(&layout.edges).map(|(((from, to), count), points)| {
+        json!({"from": from, "to": to, "count": count, "path": pravo_graph::path(points)})
+    });
+    Ok(json!({
+        "width": layout.size.0,
+        "height": layout.size.1,
+        "boxes": Vec::from_iter(boxes),
+        "edges": Vec::from_iter(edges),
+        "count": count,
+        "empty": (count == 0).then_some(why_empty),
+    }))
+}
+
+/// Returns the resources of a picture, and the sentence that is shown if there are none.
+fn members<'a>(scope: &Scope<'a>, selected: Option<&'a Address>) -> (Vec<&'a Address>, String) {
+    let question = scope.question;
+    let (found, why_empty): (HashSet<&Address>, _) = if let Some((_, changes)) = scope.plan {
+        let changed = changes.shown().map(|change| &change.address).collect();
+        let reached = reach(changed, usize::MAX, |address| scope.dependents(address));
+        (reached, "This plan changes no resource.")
+    } else if question.plan == ALL_PLANS {
+        let planned = scope.snapshot.plans.by_address.keys().collect();
+        (planned, "No stored plan has a change left to apply.")
+    } else if !question.txn.is_empty() {
+        (
+            scope.steps.keys().copied().collect(),
+            "This transaction changed no resource.",
+        )
+    } else if let Some(address) = selected {
+        let (up, down) = (question.up.unwrap_or(1), question.down.unwrap_or(1));
+        let mut around = reach(vec![address], up, |address| scope.dependencies(address));
+        around.extend(reach(vec![address], down, |address| {
+            scope.dependents(address)
+        }));
+        around.retain(|other| *other != address || scope.record(address).is_some());
+        (around, "The state has no record of this resource.")
+    } else {
+        return (scope.matches(), scope.why_no_match());
+    };
+    let why_empty = if found.is_empty() {
+        why_empty
+    } else {
+        "No resource is in this group."
+    };
+    let mut members = Vec::from_iter(found.into_iter().filter(|address| {
+        (question.under.is_empty() || address.is_in(&question.under))
+            && has_type(scope.kind(address), &question.kind)
+    }));
+    members.sort_by(|a, b| natural_order(a, b));
+    (members, why_empty.to_owned())
+}
+
+/// Returns the starts, and all addresses that are at most `depth` edges away from one.
+pub(super) fn reach<'a, I: IntoIterator<Item = &'a Address>>(
+    mut starts: Vec<&'a Address>,
+    depth: usize,
+    next: impl Fn(&Address) -> I,
+) -> HashSet<&'a Address> {
+    let mut found = HashSet::from_iter(starts.iter().copied());
+    for _ in 0..depth {
+        let all = starts.into_iter().flat_map(&next);
+        starts = all.filter(|address| found.insert(*address)).collect();
+        if starts.is_empty() {
+            break;
+        }
+    }
+    found
+}
+
+/// Returns the edges between boxes, each with the number of dependencies that it stands for.
+fn edges(scope: &Scope<'_>, parts: &[Part<'_>]) -> BTreeMap<(usize, usize), usize> {
+    // The rest has nothing in common, so its edges would say nothing.
+    let members = parts.iter().enumerate().filter(|(_, part)| !part.is_rest);
+    let members = members.flat_map(|(at, part)| part.members.iter().map(move |it| (*it, at)));
+    let boxes: HashMap<&Address, usize> = members.clone().collect();
+    let mut edges = BTreeMap::new();
+    for (address, from) in members {
+        let targets = scope
+            .dependencies(address)
+            .iter()
+            .filter_map(|it| boxes.get(it));
+        for to in targets.filter(|to| **to != from) {
+            *edges.entry((from, *to)).or_default() += 1;
+        }
+    }
+    edges
+}
+
+/// Removes each edge whose ends are also joined by a longer path. Between groups there are so many
+/// edges that they would hide the shape of the graph.
+fn drop_shortcuts(edges: &mut BTreeMap<(usize, usize), usize>) {
+    let mut weakest_first = Vec::from_iter(edges.clone());
+    weakest_first.sort_by_key(|(_, count)| *count);
+    for ((from, to), count) in weakest_first {
+        edges.remove(&(from, to));
+        let (mut found, mut open) = (HashSet::new(), vec![from]);
+        while let Some(next) = open.pop() {
+            let targets = edges
+                .range((next, 0)..(next + 1, 0))
+                .map(|(edge, _)| edge.1);
+            open.extend(targets.filter(|target| found.insert(*target)));
+        }
+        if !found.contains(&to) {
+            edges.insert((from, to), count);
+        }
+    }
+}
+
+/// Returns the type that a group was made by, with a `*` if that is a family.
+fn type_filter(scope: &Scope<'_>, part: &Part<'_>) -> Option<String> {
+    let (kind, first) = (part.kind?, scope.kind(part.members.first()?));
+    let is_one_type = part
+        .members
+        .iter()
+        .all(|address| scope.kind(address) == first);
+    Some(if is_one_type {
+        first.to_owned()
+    } else {
+        format!("{kind}*")
+    })
+}
+
+fn node(scope: &Scope<'_>, part: &Part<'_>) -> Node {
+    let count = counted(part.members.len(), "resource");
+    let (label, detail) = match (&part.members[..], type_filter(scope, part)) {
+        ([only], _) if scope.is_data_source(only) => {
+            (only.to_string(), format!("data {}", scope.kind(only)))
+        }
+        ([only], _) => (only.to_string(), scope.kind(only).to_owned()),
+        (all, _) if part.is_rest => (format!("{} more", all.len()), "see the list".to_owned()),
+        (_, Some(kind)) if part.under.is_empty() => (kind, count),
+        (all, Some(kind)) => (part.under.to_owned(), format!("{} × {kind}", all.len())),
+        (_, None) => (part.under.to_owned(), count),
+    };
+    Node {
+        label: shorten(&label),
+        detail: shorten(&detail),
+    }
+}
+
+/// Cuts the middle out of a long text. Both ends of an address tell it from others.
+fn shorten(text: &str) -> String {
+    let characters = Vec::from_iter(text.chars());
+    if characters.len() <= LONGEST_LABEL {
+        return text.to_owned();
+    }
+    let (head, tail) = (LONGEST_LABEL / 3, LONGEST_LABEL - LONGEST_LABEL / 3 - 1);
+    let (head, tail) = (&characters[..head], &characters[characters.len() - tail..]);
+    head.iter().chain(&['…']).chain(tail).collect()
+}

@@ -1,0 +1,176 @@
+//! The plan and the transaction that a question is about, and the marks that resources get by them.
+
+use super::Question;
+use crate::snapshot::{Changes, ShownPlan, Snapshot, Step};
+use pravo_engine::state::Reader;
+use pravo_plan::Change;
+use pravo_state::{Address, LockKind, Mode, Record};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+/// The value of `plan` that stands for every open stored plan.
+pub(super) const ALL_PLANS: &str = "all";
+
+pub(super) struct Scope<'a> {
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) question: &'a Question,
+    pub(super) plan: Option<(&'a ShownPlan, &'a Changes)>,
+    /// The changes of that plan that can no longer be applied.
+    conflicts: HashSet<&'a Address>,
+    /// The progress of the transaction that was asked for, or else of all running ones.
+    pub(super) steps: HashMap<&'a Address, Step>,
+}
+
+/// The signs on a resource, or on a group of resources.
+#[derive(Default, Serialize)]
+pub(super) struct Marks<'a> {
+    count: usize,
+    /// The number of changes with each action.
+    actions: BTreeMap<&'a str, usize>,
+    /// The number of resources at each step of a transaction.
+    steps: BTreeMap<Step, usize>,
+    flags: BTreeSet<&'static str>,
+    /// The stored plans that still have a change here.
+    plans: BTreeSet<&'a str>,
+    /// True if two of them change the same resource.
+    overlap: bool,
+}
+
+impl<'a> Scope<'a> {
+    pub(super) fn new(snapshot: &'a Snapshot, question: &'a Question) -> Result<Self, String> {
+        let plan = match question.plan.as_str() {
+            "" | ALL_PLANS => None,
+            id => {
+                let plan = snapshot.plans.get(id).ok_or_else(|| {
+                    format!("There is no plan {id} in this state. It may have been removed.")
+                })?;
+                Some((&**plan, plan.changes(snapshot.reader.as_deref())?))
+            }
+        };
+        let activity = &snapshot.activity;
+        let transactions = match question.txn.as_str() {
+            "" => activity
+                .log
+                .iter()
+                .map(|it| &**it)
+                .filter(|it| it.is_running())
+                .collect(),
+            id => vec![
+                activity
+                    .get(id)
+                    .ok_or(format!("The log has no transaction {id}."))?,
+            ],
+        };
+        let steps = transactions
+            .into_iter()
+            .flat_map(|it| activity.steps(it, &snapshot.resources));
+        let reviews = plan.iter().flat_map(|(plan, _)| &plan.review);
+        Ok(Self {
+            conflicts: reviews
+                .flat_map(|review| &review.stored.conflicts)
+                .collect(),
+            steps: steps.collect(),
+            snapshot,
+            question,
+            plan,
+        })
+    }
+
+    pub(super) fn reader(&self) -> Option<&'a Reader> {
+        self.snapshot.reader.as_deref()
+    }
+
+    pub(super) fn record(&self, address: &Address) -> Option<&'a Record> {
+        self.snapshot.resources.record(address)
+    }
+
+    pub(super) fn change(&self, address: &Address) -> Option<&'a Change> {
+        self.plan?.1.get(address)
+    }
+
+    /// Returns the selected resource, if there is one.
+    pub(super) fn selected(&self) -> Result<Option<Address>, String> {
+        let text = Some(&self.question.resource).filter(|text| !text.is_empty());
+        text.map(|text| Address::parse(text)).transpose()
+    }
+
+    /// Returns the type of a resource, as planned or else as recorded.
+    pub(super) fn kind(&self, address: &Address) -> &'a str {
+        let planned = self.change(address).map(|change| &*change.type_name);
+        let recorded = || Some(&*self.record(address)?.origin.kind);
+        planned.or_else(recorded).unwrap_or("not recorded")
+    }
+
+    /// Returns the direct dependencies of a resource, as planned or else as recorded.
+    pub(super) fn dependencies(&self, address: &Address) -> &'a [Address] {
+        match self.change(address).filter(|change| !change.removed) {
+            Some(change) => &change.dependencies,
+            None => self.record(address).map_or(&[], |it| &it.dependencies),
+        }
+    }
+
+    /// Returns the direct dependents of a resource, planned and recorded. Some may come twice.
+    pub(super) fn dependents(
+        &self,
+        address: &Address,
+    ) -> impl Iterator<Item = &'a Address> + use<'a> {
+        let planned = self.change(address).map_or(&[][..], |it| &it.dependents);
+        planned
+            .iter()
+            .chain(self.snapshot.resources.dependents(address))
+    }
+
+    /// Returns the flags of one resource, such as `drifted` or `locked`.
+    pub(super) fn flags(&self, address: &Address) -> impl Iterator<Item = &'static str> + use<> {
+        let (record, change) = (self.record(address), self.change(address));
+        let held = self.snapshot.activity.locks.get(address);
+        let lock = held.map(|held| (held.lock.kind, held.is_stale));
+        let flags = [
+            (
+                "drifted",
+                record.is_some_and(|it| it.extras.drifted_at.is_some()),
+            ),
+            ("gone", record.is_some_and(|it| it.gone)),
+            ("tainted", record.is_some_and(|it| it.tainted)),
+            ("locked", matches!(lock, Some((LockKind::Lock, _)))),
+            ("reserved", lock == Some((LockKind::Reservation, false))),
+            ("conflict", self.conflicts.contains(address)),
+            (
+                "applied",
+                change.is_some_and(|it| it.extras.applied.is_some()),
+            ),
+        ];
+        flags.into_iter().filter(|it| it.1).map(|it| it.0)
+    }
+
+    pub(super) fn is_data_source(&self, address: &Address) -> bool {
+        let planned = self.change(address).map(|change| change.mode);
+        planned.or(self.record(address).map(|it| it.mode)) == Some(Mode::Data)
+    }
+
+    pub(super) fn marks<'b>(&self, members: impl IntoIterator<Item = &'b Address>) -> Marks<'a> {
+        let mut marks = Marks::default();
+        for address in members {
+            marks.count += 1;
+            if let Some(change) = self.change(address) {
+                *marks.actions.entry(change.action.as_str()).or_default() += 1;
+            }
+            if let Some(step) = self.steps.get(address) {
+                *marks.steps.entry(*step).or_default() += 1;
+            }
+            marks.flags.extend(self.flags(address));
+            let plans = self.snapshot.plans.on(address);
+            marks
+                .plans
+                .extend(plans.iter().map(|plan| plan.id.as_str()));
+            marks.overlap |= plans.len() > 1;
+        }
+        marks
+    }
+
+    /// Returns one resource as a row of a list.
+    pub(super) fn row(&self, address: &Address) -> serde_json::Value {
+        let (kind, marks) = (self.kind(address), self.marks([address]));
+        serde_json::json!({"address": address, "type": kind, "marks": marks})
+    }
+}

@@ -1,0 +1,42 @@
+// The route: everything that a link restores. It is kept in the fragment of the address.
+
+const NAMES = /** @type {const} */ ([
+  "tab", "plan", "txn", "resource", "pane", "up", "down",
+  "q", "under", "type", "provider", "flag", "age",
+]);
+
+/** @typedef {Partial<Record<(typeof NAMES)[number], string>>} Route */
+
+/** @returns {Route} */
+export function currentRoute() {
+  const given = new URLSearchParams(location.hash.slice(1));
+  const known = NAMES.filter((name) => given.get(name));
+  return Object.fromEntries(known.map((name) => [name, given.get(name)]));
+}
+
+/**
+ * Returns the query string of the parameters that are set.
+ * @param {Record<string, string | number | undefined>} parameters
+ */
+export function query(parameters) {
+  const set = Object.entries(parameters).filter(([, value]) => value);
+  return new URLSearchParams(set.map(([name, value]) => [name, String(value)])).toString();
+}
+
+/**
+ * Returns the link to a route.
+ * @param {Route} route
+ */
+export function href(route) {
+  return `#${query(Object.fromEntries(NAMES.map((name) => [name, route[name]])))}`;
+}
+
+/**
+ * Goes to a route.
+ * @param {Route} route
+ * @param {boolean} [replace] If true, the back button skips the current route.
+ */
+export function go(route, replace = false) {
+  if (replace) location.replace(href(route));
+  else location.assign(href(route));
+}

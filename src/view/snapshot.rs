@@ -1,0 +1,48 @@
+//! Everything that the viewer knows about a state at one moment.
+
+mod activity;
+mod loader;
+mod plans;
+mod resources;
+
+pub(crate) use activity::{Activity, Logged, Step};
+pub(crate) use loader::Loader;
+pub(crate) use plans::{Changes, Plans, ShownPlan};
+pub(crate) use resources::{Resource, Resources, natural_order, public_values};
+
+use pravo_engine::state::Reader;
+use pravo_state::{Diagnostic, Time};
+use std::sync::Arc;
+
+/// A state as it was read. A part that could not be read is that of the snapshot before.
+#[derive(Clone, Default)]
+pub(crate) struct Snapshot {
+    /// Counts the snapshots. It is 0 until the state was first read.
+    pub(crate) version: u64,
+    /// The name of the root, for the heading.
+    pub(crate) title: String,
+    /// `None` if the state has never been opened.
+    pub(crate) reader: Option<Arc<Reader>>,
+    /// `None` if the records have never been read.
+    pub(crate) read_at: Option<Time>,
+    pub(crate) resources: Arc<Resources>,
+    pub(crate) plans: Arc<Plans>,
+    pub(crate) activity: Arc<Activity>,
+    pub(crate) problems: Vec<Diagnostic>,
+}
+
+impl Snapshot {
+    /// Returns the time by the clock of the state, if that is open.
+    pub(crate) fn now(&self) -> Option<Time> {
+        self.reader.as_deref().map(Reader::now)
+    }
+
+    /// Computes the search text of each resource, so that the first search does not wait for it.
+    pub(crate) fn prepare_search(&self) {
+        if let Some(reader) = &self.reader {
+            for resource in self.resources.all() {
+                resource.search_text(reader);
+            }
+        }
+    }
+}

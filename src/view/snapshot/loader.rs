@@ -1,0 +1,160 @@
+//! Decides when the state has to be read again, and reads it.
+
+use super::{Activity, Plans, Resources, ShownPlan, Snapshot};
+use pravo_engine::state::{Reader, Stamp};
+use pravo_engine::{Error, Event, Project, saved};
+use pravo_state::{Diagnostic, Severity};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, channel};
+use std::time::{Duration, Instant};
+
+/// How often everything is read again. The stamp does not show edits by hand, or expiry.
+const REOPEN_AFTER: Duration = Duration::from_secs(60);
+
+/// The same while the state is missing or a part of it can't be read.
+const RETRY_AFTER: Duration = Duration::from_secs(3);
+
+/// Makes the snapshots of one project.
+pub(crate) struct Loader {
+    project: Project,
+    plan_file: Option<PathBuf>,
+    warnings: Receiver<Diagnostic>,
+    /// When the state is opened again.
+    reopen_at: Instant,
+    /// The problems that were found when it was opened.
+    opening_problems: Vec<Diagnostic>,
+    /// The stamp from just before the last read; `None` if the state can't be opened.
+    stamp: Option<Stamp>,
+}
+
+impl Loader {
+    pub(crate) fn new(project: &Project, plan_file: Option<PathBuf>) -> Self {
+        let (sender, warnings) = channel();
+        let listener = move |event: &Event| {
+            if let Event::Diagnosed { diagnostic, .. } = event {
+                sender.send(diagnostic.clone()).ok();
+            }
+        };
+        let project = project.with_options(|options| {
+            options.listener = Some(Arc::new(listener));
+            options.busy_interval = None;
+        });
+        Self {
+            project,
+            plan_file,
+            warnings,
+            reopen_at: Instant::now(),
+            opening_problems: Vec::new(),
+            stamp: None,
+        }
+    }
+
+    /// Returns the snapshot that stands in until the state is read.
+    pub(crate) fn empty(&self) -> Snapshot {
+        let names = self.project.root().iter().rev().take(1);
+        let title = names.map(|name| name.to_string_lossy()).collect();
+        Snapshot {
+            title,
+            ..Snapshot::default()
+        }
+    }
+
+    /// Returns a new snapshot, or `None` if the last one is still current.
+    pub(crate) fn next(&mut self, last: &Snapshot, everything: bool) -> Option<Snapshot> {
+        let mut next = Snapshot {
+            version: last.version + 1,
+            problems: Vec::new(),
+            ..last.clone()
+        };
+        let reopens = everything || Instant::now() >= self.reopen_at;
+        let reader = if reopens {
+            self.open()
+        } else {
+            Some(self.stamp.as_ref().and(last.reader.clone())?)
+        };
+        let mut errors = Vec::new();
+        match reader.map(|reader| reader.stamp().map(|stamp| (reader, stamp))) {
+            Some(Ok((reader, stamp))) => {
+                let is_same = self.stamp.as_ref() == Some(&stamp);
+                if is_same && !reopens && !last.activity.is_busy() {
+                    return None;
+                }
+                self.stamp = Some(stamp);
+                read(&mut next, &reader, &mut errors);
+            }
+            failed => {
+                self.stamp = None;
+                errors.extend(failed.and_then(Result::err));
+            }
+        }
+        if reopens && let Some(path) = &self.plan_file {
+            match saved::read_file(&self.project, path) {
+                Ok(plan) => next.plans = next.plans.with_file(ShownPlan::of_file(path, plan)),
+                Err(error) => errors.push(error),
+            }
+        }
+        if self.stamp.is_none() || !errors.is_empty() {
+            self.reopen_at = self.reopen_at.min(Instant::now() + RETRY_AFTER);
+        }
+        next.problems = self.problems(&next, &errors);
+        Some(next)
+    }
+
+    fn open(&mut self) -> Option<Arc<Reader>> {
+        let opened = Reader::open(&self.project);
+        let error = match &opened {
+            Ok(reader) => reader
+                .specification_error()
+                .map(|error| problem("The specification has errors.", error)),
+            Err(error) => Some(problem("The state cannot be opened.", error)),
+        };
+        self.opening_problems = error.into_iter().chain(self.warnings.try_iter()).collect();
+        let exists = opened.as_ref().is_ok_and(Reader::exists);
+        self.reopen_at = Instant::now() + if exists { REOPEN_AFTER } else { RETRY_AFTER };
+        opened.ok().map(Arc::new)
+    }
+
+    /// Returns the problems of a snapshot, errors first and each once.
+    fn problems(&self, snapshot: &Snapshot, errors: &[Error]) -> Vec<Diagnostic> {
+        let mut problems = self.opening_problems.clone();
+        if let Some(at) = snapshot.read_at.filter(|_| self.stamp.is_none()) {
+            let text = format!("This page shows the state as it was at {at}.");
+            problems.push(Diagnostic::warning(text));
+        }
+        problems.extend(errors.iter().flat_map(Error::diagnostics).cloned());
+        problems.extend(snapshot.resources.warning());
+        problems.extend(self.warnings.try_iter());
+        let mut seen = std::collections::HashSet::new();
+        problems.retain(|problem| seen.insert(problem.summary.clone()));
+        problems.sort_by_key(|problem| problem.severity != Severity::Error);
+        problems
+    }
+}
+
+fn problem(summary: &str, error: &Error) -> Diagnostic {
+    let mut problem = Diagnostic::error(summary);
+    problem.detail = error.to_string();
+    problem
+}
+
+/// Replaces the parts of a snapshot that can be read, and adds the errors of the rest.
+fn read(snapshot: &mut Snapshot, reader: &Arc<Reader>, errors: &mut Vec<Error>) {
+    snapshot.reader = Some(Arc::clone(reader));
+    // The log comes before the records, so a change that is shown as done has its record.
+    match Activity::read(reader, &snapshot.activity, errors) {
+        Ok(activity) => snapshot.activity = Arc::new(activity),
+        Err(error) => errors.push(error),
+    }
+    match Resources::read(reader, &snapshot.resources, errors) {
+        Ok(resources) => {
+            snapshot.resources = Arc::new(resources);
+            snapshot.read_at = Some(reader.now());
+        }
+        Err(error) => errors.push(error),
+    }
+    match Plans::read(reader, &snapshot.plans, errors) {
+        Ok(plans) => snapshot.plans = Arc::new(plans),
+        Err(error) => errors.push(error),
+    }
+}
