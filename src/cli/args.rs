@@ -10,7 +10,10 @@ mod state;
 
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use keys::{Id, Protect};
-pub(crate) use plans::{Apply, Destroy, Drift, Plan, Policy, Show, Stored, View, Why};
+pub(crate) use plans::{
+    Apply, Destroy, Drift, Format, Formatting, Plan, Policy, Show, Stored, View, Why,
+};
+use pravo_engine::catalog::Category;
 pub(crate) use refusal::Refusal;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};
@@ -91,6 +94,33 @@ pub(crate) struct Import {
     pub(crate) generate: Option<PathBuf>,
 }
 
+/// Arguments of `schema`.
+#[derive(Debug, Args)]
+pub(crate) struct Schema {
+    /// A type, a block of it, or a part of a name; without it, the providers are listed
+    #[arg(value_name = "TYPE[.BLOCK]")]
+    pub(crate) name: Option<String>,
+    /// Only this kind: resource, data, ephemeral, function or provider
+    #[arg(long, value_name = "KIND", value_parser = category)]
+    pub(crate) kind: Option<Category>,
+}
+
+fn category(word: &str) -> Result<Category, &'static str> {
+    serde_json::from_value(word.into())
+        .map_err(|_| "want resource, data, ephemeral, function or provider")
+}
+
+/// Arguments of `mcp`.
+#[derive(Debug, Args)]
+pub(crate) struct Mcp {
+    /// Let the agent make plans and store them in the state
+    #[arg(long)]
+    pub(crate) allow_plan: bool,
+    /// Let the agent make plans, and apply stored plans
+    #[arg(long)]
+    pub(crate) allow_apply: bool,
+}
+
 /// When to print colours.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum When {
@@ -103,6 +133,22 @@ pub(crate) enum When {
     Never,
 }
 
+impl Command {
+    /// Returns true if standard output must hold nothing but a document or a protocol.
+    pub(crate) fn reserves_output(&self) -> bool {
+        let formatting = match self {
+            Self::Plan(Plan {
+                stored: Some(Stored::Show { formatting, .. }),
+                ..
+            })
+            | Self::Plan(Plan { formatting, .. })
+            | Self::Show(Show { formatting, .. }) => formatting,
+            other => return matches!(other, Self::Mcp(_)),
+        };
+        formatting.format.is_some()
+    }
+}
+
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -112,6 +158,9 @@ pub(crate) enum Command {
     /// Evaluate the specification and find its resources, without the state
     #[command(after_help = "Example:\n  pravo validate -t env=prod")]
     Validate(Validate),
+    /// Search the providers' types, or print one with its attributes and a skeleton
+    #[command(after_help = "Example:\n  pravo schema aws_s3_bucket.lifecycle_rule")]
+    Schema(Schema),
     /// Print the value of the specification, or of expressions in it
     #[command(after_help = "Example:\n  pravo eval -e web.name -e 'len(servers)'")]
     Eval(Eval),
@@ -154,6 +203,9 @@ pub(crate) enum Command {
     /// Encrypt and sign the state, change its readers, or undo that
     #[command(subcommand)]
     Protect(Protect),
+    /// Serve the Model Context Protocol to an agent, on standard input and output
+    #[command(after_help = "Example:\n  pravo -C infra mcp -allow-plan -actor assistant")]
+    Mcp(Mcp),
     /// Print a script that completes commands and flags in a shell
     #[command(
         after_help = "Example:\n  pravo completions fish > ~/.config/fish/completions/pravo.fish"

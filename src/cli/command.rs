@@ -4,12 +4,15 @@ mod apply;
 pub(crate) mod cue;
 mod drift;
 mod eval;
+mod export;
 mod import;
 mod init;
 mod keys;
+mod mcp;
 mod output;
 mod plan;
 pub(crate) mod plugin;
+mod schema;
 pub(crate) mod shell;
 mod show;
 mod state;
@@ -37,6 +40,8 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
     match command {
         Command::Init(arguments) => init::run(context, &arguments),
         Command::Validate(arguments) => validate::run(context, &arguments),
+        Command::Schema(arguments) => schema::run(context, &arguments),
+        Command::Mcp(arguments) => mcp::run(context, &arguments),
         Command::Eval(arguments) => eval::run(context, &arguments),
         Command::Plan(arguments) => match arguments.stored {
             Some(command) => stored::run(context, command),

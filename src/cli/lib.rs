@@ -171,6 +171,7 @@ fn in_root(
     let screen = Screen {
         json,
         events,
+        is_reserved: command.reserves_output(),
         quiet: matches!(command, Command::Why(_)),
         ..screen
     };

@@ -43,7 +43,9 @@ impl Printer {
         let mut terminal = self.terminal();
         let screen = terminal.screen;
         match event {
-            Event::RunStarted if !screen.quiet && !screen.json && outside::window().is_some() => {
+            Event::RunStarted
+                if !screen.quiet && screen.is_for_people() && outside::window().is_some() =>
+            {
                 terminal.live = Some(Live::default());
                 let printer = self.clone();
                 std::thread::spawn(move || printer.draw_frames());

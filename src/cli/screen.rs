@@ -25,8 +25,10 @@ pub(crate) struct Screen {
     pub(crate) paint: Paint,
     /// Colours of warnings and errors.
     pub(crate) error_paint: Paint,
-    /// Whether standard output is kept for a document.
+    /// If true, standard output is kept for a JSON document.
     pub(crate) json: bool,
+    /// If true, standard output is kept for another document, or for a protocol.
+    pub(crate) is_reserved: bool,
     /// Whether that document is a stream of events.
     pub(crate) events: bool,
     /// Whether progress is left out.
@@ -44,6 +46,11 @@ impl Screen {
         }
     }
 
+    /// Returns true unless standard output is kept for a document.
+    pub(crate) fn is_for_people(self) -> bool {
+        !self.json && !self.is_reserved
+    }
+
     /// Prints a result. A write that fails ends nothing here; [`Screen::end`] tells it.
     pub(crate) fn result(self, text: &str) {
         self.raw(&self.paint.printable(text));
@@ -57,7 +64,7 @@ impl Screen {
 
     /// Prints text for people: on standard error where standard output is kept for a document.
     pub(crate) fn say(self, text: &str) {
-        if !self.json {
+        if self.is_for_people() {
             self.result(text);
         } else if !text.trim().is_empty() {
             self.note(text.trim_matches('\n'));
@@ -93,10 +100,10 @@ impl Screen {
         if self.quiet {
             return;
         }
-        if self.json {
-            self.note(line);
-        } else {
+        if self.is_for_people() {
             self.result(&format!("{line}\n"));
+        } else {
+            self.note(line);
         }
     }
 

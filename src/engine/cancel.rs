@@ -28,6 +28,11 @@ impl CancelToken {
         }
     }
 
+    /// Returns true if the token has been cancelled.
+    pub fn is_cancelled(&self) -> bool {
+        self.shared().is_cancelled
+    }
+
     /// Lets the token cancel a session. Returns false if it is cancelled already.
     pub(crate) fn attach(&self, session: &Arc<Session>) -> bool {
         let mut shared = self.shared();

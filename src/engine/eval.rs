@@ -41,7 +41,7 @@ pub fn eval(
 /// Puts what is recorded at the addresses of the nodes, and tells what their schemas keep secret.
 /// Returns the recorded secrets too, which no error may quote, and adds the parts that records mark
 /// as sensitive to `marks`.
-fn fill(
+pub(crate) fn fill(
     context: &Context,
     specification: Specification,
     state: &State,

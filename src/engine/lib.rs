@@ -6,6 +6,7 @@
 
 mod api;
 mod cancel;
+pub mod catalog;
 mod context;
 pub mod drift;
 mod error;
@@ -23,6 +24,7 @@ pub mod saved;
 mod schemas;
 pub mod state;
 pub mod stored;
+pub mod surroundings;
 pub mod validate;
 
 pub use api::{Applied, Planned, Resource, SavedPlan, State, serve_bundled_provider};

@@ -25,6 +25,9 @@ use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+/// The placeholder for a sensitive value.
+const REDACTED: &str = "(sensitive)";
+
 /// The state of a project, opened for reading. Its records hold sensitive values.
 pub struct Reader {
     state: State,
@@ -147,6 +150,35 @@ impl Reader {
         let names = attributes.as_object().into_iter().flat_map(Map::keys);
         let hidden = names.filter(|name| !public.holds(name)).cloned().collect();
         (attributes, hidden)
+    }
+
+    /// Returns the attributes of a record, with a placeholder for each that may be sensitive.
+    pub fn redacted_attributes(&self, record: &Record) -> Map<String, Value> {
+        let (Value::Object(mut attributes), hidden) = self.attributes(record) else {
+            return Map::new();
+        };
+        for (name, value) in &mut attributes {
+            if hidden.contains(name) && !value.is_null() {
+                *value = REDACTED.into();
+            }
+        }
+        attributes
+    }
+
+    /// Reads the outputs, with a placeholder for each sensitive one.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read.
+    pub fn redacted_outputs(&self) -> Result<Map<String, Value>, Error> {
+        let outputs = self.outputs()?.0.into_iter().map(|(name, output)| {
+            let value = if output.sensitive {
+                REDACTED.into()
+            } else {
+                output.value
+            };
+            (name, value)
+        });
+        Ok(outputs.collect())
     }
 
     /// Returns true if `pravo init` has saved the schema of a record's type. Without it, all of

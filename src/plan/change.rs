@@ -176,6 +176,18 @@ impl Change {
         self.read == Some(ReadKind::Deferred)
     }
 
+    /// Returns true if the text of a plan shows this change.
+    pub fn is_shown(&self) -> bool {
+        self.heading(false).is_some() || !self.extras.deposed.is_empty()
+    }
+
+    /// Returns true if it destroys an object: its own, or a deposed one.
+    pub fn destroys(&self) -> bool {
+        self.action == Action::Delete
+            || self.action == Action::Replace && self.order != Order::LeaveOld
+            || !self.extras.deposed.is_empty()
+    }
+
     /// The heading after `# ADDR (TYPE) `; nothing for an entry that is not shown.
     /// `destroy` is whether the whole plan is one of a destroy.
     pub fn heading(&self, destroy: bool) -> Option<String> {

@@ -1,9 +1,13 @@
-//! Renders plans and values as text, for every front end. Sensitive values are never in it, and
-//! colour is never needed to read it. Start with [`plan::plan`].
+//! Renders plans, values and schemas for every front end. Start with [`plan::plan`].
+//!
+//! Only [`terraform`] puts sensitive values into its output.
 
 mod diff;
 mod lines;
+pub mod markdown;
 pub mod paint;
 pub mod plan;
+pub mod schema;
+pub mod terraform;
 pub mod text;
 mod written;

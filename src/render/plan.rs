@@ -36,18 +36,25 @@ pub fn plan(plan: &Plan, style: Style) -> String {
             push_change(&mut out, change, plan.is_destroy(), style);
         }
         out.push_str(&other_changes(plan, style));
-        out.push_str(&plan.summary.plan_line());
-    } else if plan.is_destroy() && plan.summary.left_out == 0 {
-        out.push_str("No changes. The state holds nothing that could be destroyed.");
-    } else {
-        out.push_str(&plan.summary.no_changes_sentence());
     }
+    out.push_str(&conclusion(plan));
     out.push('\n');
     out.push_str(&plan.summary.graph_line());
     out.push('\n');
     out.push_str(&policies_line(plan));
     out.extend(plan.summary.left_line().map(|line| line + "\n"));
     out
+}
+
+/// Returns the counts of a plan, or the sentence that it has no changes.
+pub fn conclusion(plan: &Plan) -> String {
+    if plan.shows_anything() {
+        plan.summary.plan_line()
+    } else if plan.is_destroy() && plan.summary.left_out == 0 {
+        "No changes. The state holds nothing that could be destroyed.".to_owned()
+    } else {
+        plan.summary.no_changes_sentence()
+    }
 }
 
 /// Renders the changes that are not those of a resource: policies, outputs and the like.

@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::HashMap;
+use std::path::Path;
 
 pub use names::{import_path, package_name, source_of_import};
 pub(crate) use package::member_of;
@@ -112,6 +113,22 @@ pub fn schema_path(source: &str) -> Result<String, String> {
     Ok(format!("{}/{SCHEMA_FILE}", folder(source)?))
 }
 
+/// Returns the source addresses of the providers whose schemas are in a module's folder, sorted.
+pub fn generated_sources(module: &Path) -> Vec<String> {
+    let (mut sources, mut open) = (Vec::new(), vec![names::PREFIX.to_owned()]);
+    while let Some(path) = open.pop() {
+        let folder = module.join(FOLDER).join(&path);
+        if folder.join(SCHEMA_FILE).is_file() {
+            sources.extend(source_of_import(path.trim_end_matches('/')));
+        } else if path.matches('/').count() < 5 {
+            let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+            open.extend(entries.map(|entry| format!("{path}{}/", entry.file_name().display())));
+        }
+    }
+    sources.sort();
+    sources
+}
+
 /// Reads a schema as [`generate`] wrote it.
 ///
 /// # Errors
@@ -120,15 +137,35 @@ pub fn read_schema(bytes: &[u8]) -> Result<StoredSchema, String> {
     read(bytes)
 }
 
+/// The categories of things that a provider has schemas for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Category {
+    /// The provider's own configuration.
+    Provider,
+    /// Managed resources.
+    Resource,
+    /// Data sources.
+    Data,
+    /// Ephemeral resources.
+    Ephemeral,
+    /// Functions.
+    Function,
+}
+
 /// The schemas of a provider's types, as [`generate`] wrote them: each is looked at only when it is
 /// asked for.
 #[derive(Debug, Deserialize)]
 pub struct StoredTypes {
+    /// The version of the plugin that gave the schema, if it is known.
+    #[serde(default)]
+    pub version: Option<String>,
     schema: RawTypes,
 }
 
 #[derive(Debug, Deserialize)]
 struct RawTypes {
+    provider: Box<RawValue>,
     resources: HashMap<String, Box<RawValue>>,
     data_sources: HashMap<String, Box<RawValue>>,
     #[serde(default)]
@@ -151,12 +188,44 @@ impl StoredTypes {
     /// # Errors
     /// As for [`read_schema`].
     pub fn get(&self, mode: Mode, kind: &str) -> Result<Option<Schema>, String> {
-        let types = match mode {
-            Mode::Managed => &self.schema.resources,
-            Mode::Data => &self.schema.data_sources,
+        match mode {
+            Mode::Managed => self.find(Category::Resource, kind),
+            Mode::Data => self.find(Category::Data, kind),
+        }
+    }
+
+    /// Returns the names of the types in a category.
+    pub fn names(&self, category: Category) -> impl Iterator<Item = &str> {
+        let types = self.types(category).into_iter();
+        types.flat_map(HashMap::keys).map(String::as_str)
+    }
+
+    /// Returns the schema of a type. For [`Category::Provider`] the name does not matter.
+    ///
+    /// # Errors
+    /// As for [`read_schema`].
+    pub fn find(&self, category: Category, name: &str) -> Result<Option<Schema>, String> {
+        let text = match self.types(category) {
+            Some(types) => types.get(name),
+            None => Some(&self.schema.provider),
         };
-        let schema = types.get(kind).map(|text| serde_json::from_str(text.get()));
+        let schema = text.map(|text| match category {
+            Category::Function => {
+                serde_json::from_str::<Function>(text.get()).map(|it| function_schema(&it))
+            }
+            _ => serde_json::from_str(text.get()),
+        });
         schema.transpose().map_err(broken)
+    }
+
+    fn types(&self, category: Category) -> Option<&HashMap<String, Box<RawValue>>> {
+        match category {
+            Category::Resource => Some(&self.schema.resources),
+            Category::Data => Some(&self.schema.data_sources),
+            Category::Ephemeral => Some(&self.schema.ephemerals),
+            Category::Function => Some(&self.schema.functions),
+            Category::Provider => None,
+        }
     }
 
     /// The schema of an ephemeral resource or of the calls of a function; nothing where the
@@ -165,21 +234,11 @@ impl StoredTypes {
     /// # Errors
     /// As for [`read_schema`].
     pub fn transient(&self, what: &Transient) -> Result<Option<Schema>, String> {
-        let found = match what {
-            Transient::Variable(_) | Transient::Sensitive(_) | Transient::Unread => {
-                return Ok(None);
-            }
-            Transient::Ephemeral(offered) => {
-                let text = self.schema.ephemerals.get(&*offered.kind);
-                text.map(|text| serde_json::from_str(text.get()))
-            }
-            Transient::Call(offered) => {
-                let text = self.schema.functions.get(&*offered.kind);
-                let function = text.map(|text| serde_json::from_str::<Function>(text.get()));
-                function.map(|function| Ok(function_schema(&function?)))
-            }
-        };
-        found.transpose().map_err(broken)
+        match what {
+            Transient::Variable(_) | Transient::Sensitive(_) | Transient::Unread => Ok(None),
+            Transient::Ephemeral(offered) => self.find(Category::Ephemeral, &offered.kind),
+            Transient::Call(offered) => self.find(Category::Function, &offered.kind),
+        }
     }
 }
 

@@ -47,6 +47,6 @@ pub use saved::{Cache, Remembered};
 pub use settings::{Age, Settings, StateLocation};
 pub use specification::{
     Environment, ExternalValues, FormerName, Given, Judgement, LoadOptions, Marked, Marks,
-    NARROW_ROUNDS, Recorded, SensitiveInputs, Showing, Specification, arguments, export,
+    NARROW_ROUNDS, Recorded, Reference, SensitiveInputs, Showing, Specification, arguments, export,
     foreign_references, function_schema, judge, load_rules, rule_mistakes,
 };

@@ -28,7 +28,7 @@ pub use foreign::foreign_references;
 pub use former::FormerName;
 pub use policy::{Judgement, judge, load_rules, rule_mistakes};
 pub use query::{Given, export};
-pub use secrets::{Marked, Marks, SensitiveInputs};
+pub use secrets::{Marked, Marks, Reference, SensitiveInputs};
 pub(crate) use settings::state::read as state_location;
 pub use settle::NARROW_ROUNDS;
 pub use show::Showing;

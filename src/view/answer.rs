@@ -35,9 +35,9 @@ pub(crate) struct Question {
     /// Words that the address, the type or a value must contain.
     q: String,
     /// The path that addresses must begin with.
-    under: String,
+    pub(crate) under: String,
     #[serde(rename = "type")]
-    kind: String,
+    pub(crate) kind: String,
     provider: String,
     /// A flag that resources must have, such as `drifted`.
     flag: String,

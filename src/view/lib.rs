@@ -4,9 +4,11 @@
 //! latest snapshot, as JSON without sensitive values, and the scripts in `page` display it.
 
 mod answer;
+mod export;
 mod page;
 mod server;
 mod snapshot;
 mod watcher;
 
+pub use export::export;
 pub use server::Viewer;

@@ -28,13 +28,11 @@ pub(crate) const FILES: &[(&str, &str)] = files![
     "viewport.js",
 ];
 
-/// Returns the media type and the text of a file.
-pub(crate) fn file(name: &str) -> Option<(&'static str, &'static str)> {
-    let (_, text) = FILES.iter().find(|(known, _)| *known == name)?;
-    let media_type = match name.rsplit_once('.')?.1 {
-        "css" => "text/css; charset=utf-8",
-        "svg" => "image/svg+xml",
+/// Returns the media type of a file.
+pub(crate) fn media_type(name: &str) -> &'static str {
+    match name.rsplit('.').next() {
+        Some("css") => "text/css; charset=utf-8",
+        Some("svg") => "image/svg+xml",
         _ => "text/javascript; charset=utf-8",
-    };
-    Some((media_type, text))
+    }
 }

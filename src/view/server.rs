@@ -142,8 +142,8 @@ async fn index(State(shared): State<Arc<Shared>>) -> Response {
 }
 
 async fn file(Path((_, name)): Path<(String, String)>) -> Response {
-    match page::file(&name) {
-        Some((media_type, text)) => respond(media_type, text),
+    match page::FILES.iter().find(|(known, _)| *known == name) {
+        Some((name, text)) => respond(page::media_type(name), *text),
         None => StatusCode::NOT_FOUND.into_response(),
     }
 }

@@ -7,9 +7,10 @@ mod resources;
 
 pub(crate) use activity::{Activity, Logged, Step};
 pub(crate) use loader::Loader;
-pub(crate) use plans::{Changes, Plans, ShownPlan};
+pub(crate) use plans::{Changes, FILE, Plans, ShownPlan};
 pub(crate) use resources::{Resource, Resources, natural_order, public_values};
 
+use pravo_engine::Project;
 use pravo_engine::state::Reader;
 use pravo_state::{Diagnostic, Time};
 use std::sync::Arc;
@@ -32,6 +33,15 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
+    /// Returns a snapshot that has only the title of a project.
+    pub(crate) fn empty(project: &Project) -> Self {
+        let name = project.root().file_name().unwrap_or_default();
+        Self {
+            title: name.display().to_string(),
+            ..Self::default()
+        }
+    }
+
     /// Returns the time by the clock of the state, if that is open.
     pub(crate) fn now(&self) -> Option<Time> {
         self.reader.as_deref().map(Reader::now)

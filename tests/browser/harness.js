@@ -105,7 +105,7 @@ export class Root {
       if (new URL(request.url()).host !== new URL(url).host) this.errors.push(`asked for ${request.url()}`);
     });
     await page.goto(url);
-    await page.locator("#tabs a").first().waitFor();
+    await page.locator("#title a").waitFor();
     return page;
   }
 

@@ -229,6 +229,23 @@ export async function markup_stays_text(root) {
 }
 
 /** @param {Root} root */
+export async function an_exported_plan_needs_no_server(root) {
+  const evil = "</script><img src=x onerror=alert(1)><!--<title>";
+  apply(root, `${SHOP}\nnodes: [for n in [${[...Array(45).keys()]}] {D & {input: [n, db.id]}}]`);
+  root.write("plan.html", root.run("dan", "plan", "-replace", "db", "-reason", evil, "-format", "html"));
+  const page = await root.open(`file://${root.dir}/plan.html`);
+  await shows(page, "#list .facts", evil);
+  await shows(page, "#list", "47 changes");
+  await page.click(box("db"));
+  await shows(page, "#inspector .diff", "will be replaced, as requested");
+  await isAccessible(page);
+  await page.click(".box.folded");
+  await page.click(box("nodes[3]"));
+  await shows(page, "#inspector .diff", "(known after apply)");
+  assert.equal(await page.locator("img").count(), 0);
+}
+
+/** @param {Root} root */
 export async function problems_are_named_and_the_rest_still_shows(root) {
   apply(root, SHOP);
   root.write("pravo.state/resources/dns.json", "{");

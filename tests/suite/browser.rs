@@ -31,5 +31,6 @@ scenarios![
     a_link_opens_anew_and_the_back_button_works,
     the_keyboard_is_enough,
     markup_stays_text,
+    an_exported_plan_needs_no_server,
     problems_are_named_and_the_rest_still_shows,
 ];

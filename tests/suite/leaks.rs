@@ -1,6 +1,7 @@
 //! Secrets of a whole life of a root: they stand in no text, no log and no file that others can
 //! read.
 
+use super::agent::Agent;
 use super::estate::Estate;
 use super::viewer::Viewer;
 use super::world::{PRAVO, World, has, text};
@@ -259,4 +260,74 @@ fn the_viewer_neither_shows_nor_finds_a_secret() {
     for secret in &secrets[..50] {
         assert_eq!(viewer.ask(&format!("list?q={secret}"))["matches"], 0);
     }
+}
+
+#[test]
+fn no_export_and_no_answer_to_an_agent_has_a_secret() {
+    let (world, secrets) = with_plans("exports");
+    let printed = |words: &str| text(&with_pass(&world, words).output().unwrap().stdout);
+    let id = printed("plan list").split(' ').next().unwrap().to_owned();
+    for format in ["markdown", "html", "terraform-json -redact"] {
+        for command in [
+            "plan -destroy",
+            "show p",
+            &format!("plan show {id} -t rev=2"),
+        ] {
+            assert_hidden(&printed(&format!("{command} -format {format}")), &secrets);
+        }
+    }
+
+    // Terraform's JSON has them, each where its marks say so.
+    let document = printed("show p -format terraform-json");
+    assert!(secrets[..50].iter().all(|secret| document.contains(secret)));
+    let document: serde_json::Value = serde_json::from_str(&document).unwrap();
+    let mut changes = document["resource_changes"].as_array().unwrap().iter();
+    let used = changes
+        .find(|it| it["pravo_address"] == "svc.s0.used")
+        .unwrap();
+    assert_eq!(
+        used["change"]["after_sensitive"],
+        json!({"triggers": {"by": true}})
+    );
+
+    let mut agent = Agent::start(&mut with_pass(
+        &world,
+        "mcp -allow-apply -t rev=2 -t break=yes",
+    ));
+    let mut call = |tool: &str, mut arguments: serde_json::Value| {
+        arguments["max_bytes"] = json!(10_000_000);
+        agent.call(tool, arguments)
+    };
+    let mut said = call("plan", json!({"reason": "r"}));
+    let id = serde_json::from_str::<serde_json::Value>(&said).unwrap()["id"].clone();
+    for address in world.ok(&["state", "list"]).lines() {
+        said += &call("get_record", json!({ "address": address }));
+        said += &call("get_plan", json!({"id": id, "address": address}));
+    }
+    let password = r#"resources["svc.s0.passwords.p0"].attributes.result"#;
+    for expression in [
+        "resources",
+        "outputs",
+        "outputs.one",
+        password,
+        &format!("{password} & 1"),
+    ] {
+        said += &call("query", json!({ "expression": expression }));
+    }
+    said += &call("apply", json!({"id": id, "reason": "r"}));
+    for tool in [
+        "estate_summary",
+        "list_records",
+        "log",
+        "validate",
+        "list_plans",
+    ] {
+        said += &call(tool, json!({}));
+    }
+    has(&said, r#""exit_code":1"#);
+    assert_hidden(&said, &secrets);
+    has(
+        &call("list_records", json!({"contains": secrets[0]})),
+        r#""total":0"#,
+    );
 }

@@ -6,6 +6,7 @@
 )]
 #![allow(clippy::print_stdout, reason = "a test prints its figures")]
 
+mod agent;
 mod bad_input;
 mod browser;
 mod crash;

@@ -3,6 +3,7 @@
 //! Tests with `any_store` in their name use the server at `PRAVO_TEST_S3` where that is set, as
 //! `.ci/stores` does. `PRAVO_TEST_TIMES` multiplies the rounds of races and faults.
 
+mod agent;
 mod approvals;
 mod bucket;
 mod copies;

@@ -111,9 +111,6 @@ const PEER_COMMANDS: [(&str, &str); 15] = [
     ),
 ];
 
-/// Commands that pravo has by name but that this version does not carry out.
-const ABSENT_COMMANDS: &[&str] = &["mcp"];
-
 /// Flags that pravo has by name but that this version does not carry out.
 const ABSENT_FLAGS: [&str; 2] = ["no-state", "concise"];
 
@@ -139,9 +136,4 @@ pub(super) fn peer_command(name: &str) -> Option<&'static str> {
 /// Whether this version does not carry out a flag that pravo has by name.
 pub(super) fn is_absent_flag(name: &str) -> bool {
     ABSENT_FLAGS.contains(&name)
-}
-
-/// Whether this version does not carry out a command that pravo has by name.
-pub(super) fn is_absent_command(name: &str) -> bool {
-    ABSENT_COMMANDS.contains(&name)
 }

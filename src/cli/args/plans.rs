@@ -4,6 +4,7 @@ use clap::{Args, Subcommand};
 use pravo_engine::PlanOptions;
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
+use pravo_render::markdown::MIN_BYTES;
 use pravo_state::Address;
 use pravo_state::time::parse_span;
 use std::path::PathBuf;
@@ -42,6 +43,29 @@ pub(crate) struct Scope {
     except: Vec<Addresses>,
 }
 
+/// How a plan is printed.
+#[derive(Debug, Args)]
+pub(crate) struct Formatting {
+    /// Print the plan as markdown, html or terraform-json, and all else on standard error
+    #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "json")]
+    pub(crate) format: Option<Format>,
+    /// With --format markdown: leave out details to stay below this size [default: 65000]
+    #[arg(long, value_name = "N", requires = "format")]
+    #[arg(value_parser = clap::value_parser!(u32).range(MIN_BYTES as i64..))]
+    pub(crate) max_bytes: Option<u32>,
+    /// With --json or --format terraform-json: hide sensitive values
+    #[arg(long)]
+    pub(crate) redact: bool,
+}
+
+/// The documents that a plan can be printed as.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Format {
+    Markdown,
+    Html,
+    TerraformJson,
+}
+
 /// Arguments of `plan`.
 #[derive(Debug, Args)]
 pub(crate) struct Plan {
@@ -78,9 +102,9 @@ pub(crate) struct Plan {
     /// With --json: list the resources that the plan left alone too
     #[arg(long)]
     pub(crate) include_skipped: bool,
-    /// With --json: hide sensitive values
-    #[arg(long)]
-    pub(crate) redact: bool,
+    /// How it is printed.
+    #[command(flatten)]
+    pub(crate) formatting: Formatting,
 }
 
 /// Commands below `plan`.
@@ -98,9 +122,9 @@ pub(crate) enum Stored {
     Show {
         /// The id, or at least its first six digits
         id: String,
-        /// With --json: hide sensitive values
-        #[arg(long)]
-        redact: bool,
+        /// How it is printed.
+        #[command(flatten)]
+        formatting: Formatting,
     },
     /// Sign a stored plan of a sealed state as approved
     #[command(after_help = "Example:\n  pravo plan approve plan-3fa9c1d2")]
@@ -153,9 +177,9 @@ pub(crate) struct Why {
 pub(crate) struct Show {
     /// What "pravo plan -out FILE" wrote
     pub(crate) file: PathBuf,
-    /// With --json: hide sensitive values
-    #[arg(long)]
-    pub(crate) redact: bool,
+    /// How it is printed.
+    #[command(flatten)]
+    pub(crate) formatting: Formatting,
 }
 
 /// Arguments of `view`.

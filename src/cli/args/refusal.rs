@@ -176,9 +176,6 @@ fn absent(what: &str) -> String {
 fn unknown_command(error: &Error, line: &Line) -> String {
     let name = text(error, ContextKind::InvalidSubcommand).unwrap_or_default();
     let full = format!("{} {name}", line.command).trim_start().to_owned();
-    if hints::is_absent_command(&full) {
-        return absent(&format!("the command \"pravo {full}\""));
-    }
     let above = called(line);
     let hint = hints::peer_command(&full).map(str::to_owned);
     let near = text(error, ContextKind::SuggestedSubcommand)
@@ -212,11 +209,6 @@ fn unknown_flag(error: &Error, flag: &str, line: &Line, arguments: &[String]) ->
 }
 
 fn unknown_word(word: &str, line: &Line) -> String {
-    let full = format!("{} {word}", line.command);
-    if hints::is_absent_command(&full) {
-        return absent(&format!("the command \"pravo {full}\""));
-    }
-
     format!(
         "\"{}\" takes no argument \"{word}\"; run \"{0} --help\" to see what it takes",
         called(line)

@@ -72,16 +72,9 @@ fn global_flags_stand_before_or_after_the_command() {
 
 #[test]
 fn what_this_version_does_not_do_is_refused_by_name() {
-    for (line, name) in [
-        ("plan -concise", "-concise of \"pravo plan\""),
-        ("mcp", "\"pravo mcp\""),
-    ] {
-        let text = take(line).unwrap_err();
-        assert!(
-            text.contains(name) && text.contains("not part of this version"),
-            "{line}: {text}"
-        );
-    }
+    let text = take("plan -concise").unwrap_err();
+    assert!(text.contains("-concise of \"pravo plan\""), "{text}");
+    assert!(text.contains("not part of this version"), "{text}");
 }
 
 #[test]

@@ -1,15 +1,18 @@
 //! `pravo plan`: shows what an apply would do.
 
 use super::apply::warn;
+use super::export::{self, Subject};
 use super::stored::list::in_words;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::named::runnable;
 use crate::render::plan;
+use pravo_engine::Error;
 use pravo_engine::plan::{Keep, Kept, Pending, Purpose, Reservation, check_file};
 use pravo_engine::stored::apply_command;
 use pravo_plan::{Plan, Shown, document};
+use pravo_render::markdown::Report;
 use serde_json::Value;
 
 /// Runs the command.
@@ -38,22 +41,57 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
         *warning = runnable(warning);
     }
     warn(context, pending.plan());
-    if !context.global.json {
+    if context.screen.is_for_people() {
         context
             .screen
             .result(&plan::plan(pending.plan(), context.screen.style()));
     }
     pending.warn_of_overlaps();
-    if let Some(demand) = pending.check()? {
+    let formatting = &arguments.formatting;
+    let verdict = pending.check();
+    // A reviewer wants to see a refused plan too.
+    if let (Err(error @ Error::Refused(_)), Some(format)) = (&verdict, formatting.format) {
+        let refusals = error
+            .diagnostics()
+            .iter()
+            .map(|it| format!("{}\n{}", it.summary, it.detail));
+        let report = Report {
+            refusals: refusals.collect(),
+            ..Report::default()
+        };
+        let subject = Subject {
+            plan: pending.into_plan(),
+            name: None,
+            report,
+            review: None,
+        };
+        export::print(context, format, formatting, subject);
+        return Err(error.clone().into());
+    }
+    let mut report = Report::default();
+    if let Some(demand) = verdict? {
         context.screen.say(&format!(
             "Unless an admin applies it, the plan needs {demand}.\n"
         ));
+        report.facts.push(("Needs", demand.to_string()));
     }
-    let id = keep(context, &mut pending, arguments)?;
+    let id = keep(context, &mut pending, arguments, &mut report)?;
     let plan = pending.into_plan();
     let changes = arguments.detailed_exitcode && plan.has_work();
     // The document comes last, as an error would be a second one.
-    if context.global.json {
+    if let Some(format) = formatting.format {
+        let name = id.or(arguments
+            .out
+            .as_ref()
+            .map(|file| file.display().to_string()));
+        let subject = Subject {
+            plan,
+            name,
+            report,
+            review: None,
+        };
+        export::print(context, format, formatting, subject);
+    } else if context.global.json {
         let shown = if arguments.include_skipped {
             Shown::WithSkipped
         } else {
@@ -61,7 +99,7 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
         };
         context
             .screen
-            .result(&as_json(plan, shown, arguments.redact, id.as_deref()));
+            .result(&as_json(plan, shown, formatting.redact, id.as_deref()));
     }
     Ok(if changes { Code::Changes } else { Code::Done })
 }
@@ -71,6 +109,7 @@ fn keep(
     context: &Context,
     pending: &mut Pending,
     arguments: &args::Plan,
+    report: &mut Report,
 ) -> Result<Option<String>, Failure> {
     const APPLY: &str = "To apply exactly these actions, run:";
     let keep = Keep {
@@ -80,6 +119,13 @@ fn keep(
         reserve: arguments.reserve,
     };
     let id = pending.keep(&keep, |step| {
+        if let Kept::Stored(summary, _) = step {
+            let facts = [
+                ("Stored as", summary.id.clone()),
+                ("Apply with", apply_command(summary)),
+            ];
+            report.facts.extend(facts);
+        }
         context.screen.say(&match step {
             Kept::Reserved(reservation) => reserved(reservation),
             Kept::Saved(file, command) => {

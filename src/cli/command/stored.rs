@@ -4,6 +4,7 @@ pub(super) mod list;
 mod review;
 
 use super::apply::warn;
+use super::export::{self, Subject};
 use super::plan::as_document;
 use crate::args;
 use crate::context::Context;
@@ -19,7 +20,9 @@ pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Fail
     let plans = &StoredPlans::open(&context.project)?;
     match command {
         args::Stored::List { all } => list::run(context, plans, all)?,
-        args::Stored::Show { id, redact } => show(context, plans, plans.find(&id)?, redact)?,
+        args::Stored::Show { id, formatting } => {
+            show(context, plans, plans.find(&id)?, &formatting)?
+        }
         args::Stored::Approve { id, withdraw } => {
             let summary = &plans.find(&id)?;
             let id = &summary.id;
@@ -52,9 +55,14 @@ fn show(
     context: &Context,
     plans: &StoredPlans,
     summary: Summary,
-    redact: bool,
+    formatting: &args::Formatting,
 ) -> Result<(), Failure> {
     let (review, plan) = plans.review(summary)?;
+    if let Some(format) = formatting.format {
+        warn(context, &plan);
+        export::print(context, format, formatting, Subject::stored(plan, review));
+        return Ok(());
+    }
     let id = &review.summary.id;
     let mut head = format!(
         "Stored plan {id} by {}, {} ({})\n",
@@ -72,7 +80,7 @@ fn show(
     context.screen.say(&(head + "\n"));
     quote_warnings(context, &plan);
     if context.global.json {
-        let mut whole = as_document(plan, Shown::Planned, redact, Some(id));
+        let mut whole = as_document(plan, Shown::Planned, formatting.redact, Some(id));
         whole["review"] = review::fields(&review);
         context.screen.result(&document::text(&whole));
     } else {

@@ -20,24 +20,17 @@ impl Reader {
         let outputs = context.wait(state.outputs())?.unwrap_or_default();
         let mut schemas = Schemas::new(&context.root);
         let mut resources = Map::new();
-        let mut edges = Vec::new();
         for kept in records.values() {
             let record = &kept.value;
             let mut value: Value = serde_json::from_str(&record.to_text())
                 .map_err(|error| format!("the record of {}: {error}", record.addr))?;
             value["attributes"] = plain_attributes(record, &mut schemas);
             resources.insert(record.addr.to_string(), value);
-            edges.extend(
-                record
-                    .dependencies
-                    .iter()
-                    .map(|to| json!({"from": record.addr.as_str(), "to": to.as_str()})),
-            );
         }
         let given = Given {
             fields: vec![
                 ("resources", Value::Object(resources)),
-                ("edges", Value::Array(edges)),
+                ("edges", edges(&records)),
                 ("outputs", outputs.bare()),
             ],
             sensitive: sensitive(&records, &outputs, &mut schemas),
@@ -45,6 +38,43 @@ impl Reader {
         let showing = Showing { all: true, json };
         Ok(given.query(expression, showing)?)
     }
+
+    /// Like [`Reader::query`], but the sensitive values are replaced before the expression is
+    /// evaluated, so that no expression can select or test them. The value is returned as CUE.
+    ///
+    /// # Errors
+    /// Fails if the expression is wrong or the state can't be read.
+    pub fn query_redacted(&self, expression: &str) -> Result<String, Error> {
+        let records = self.records()?;
+        let resources = records.values().map(|record| {
+            let fields = json!({
+                "addr": record.addr,
+                "mode": record.mode.as_str(),
+                "type": record.origin.kind,
+                "dependencies": record.dependencies,
+                "attributes": self.redacted_attributes(record),
+            });
+            (record.addr.as_str(), fields)
+        });
+        let given = Given {
+            fields: vec![
+                ("resources", resources.collect()),
+                ("edges", edges(&records)),
+                ("outputs", self.redacted_outputs()?.into()),
+            ],
+            sensitive: Vec::new(),
+        };
+        let (all, json) = (true, false);
+        Ok(given.query(expression, Showing { all, json })?)
+    }
+}
+
+fn edges(records: &Records) -> Value {
+    let edges = records.iter().flat_map(|(from, record)| {
+        let targets = record.dependencies.iter();
+        targets.map(move |to| json!({"from": from, "to": to}))
+    });
+    edges.collect()
 }
 
 /// The paths of what `state show` and `output` hide.

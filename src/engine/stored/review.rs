@@ -50,23 +50,32 @@ impl StoredPlans {
     /// # Errors
     /// Fails if the plans can't be listed.
     pub fn list(&self, all: bool) -> Result<(Vec<Review>, Vec<Error>), Error> {
+        let ((mut reviews, errors), mut reviewer) = (self.list_by_state(all)?, None);
+        for review in reviews.iter_mut().filter(|it| it.stored.status.is_open()) {
+            if let Err(error) = self.complete_listed(review, &mut reviewer) {
+                let text = format!("{} was not reviewed", review.summary.id);
+                self.context.warn_of_errors(&text, error.diagnostics());
+            }
+        }
+        Ok((reviews, errors))
+    }
+
+    /// Like [`StoredPlans::list`], but it judges the plans by the state alone. It asks no policy,
+    /// and does not compare the checkout.
+    ///
+    /// # Errors
+    /// Fails if the plans can't be listed.
+    pub fn list_by_state(&self, all: bool) -> Result<(Vec<Review>, Vec<Error>), Error> {
         let (context, store) = (&self.context, &self.store);
         let listing = context.wait(store.state().plan_summaries())?;
         let unreadable = listing.unreadable.into_iter();
         let mut errors = Vec::from_iter(unreadable.map(|(_, error)| Error::from(error)));
-        let (mut reviews, mut reviewer) = (Vec::new(), None);
+        let mut reviews = Vec::new();
         for summary in listing.found {
-            let mut review = match context.wait(store.locker.judge_plan(&summary)) {
+            let review = match context.wait(store.locker.judge_plan(&summary)) {
                 Ok(stored) if !all && matches!(stored.status, PlanStatus::Applied(_)) => continue,
                 stored => stored.and_then(|stored| self.begin_review(summary, stored)),
             };
-            if let Ok(review) = &mut review
-                && review.stored.status.is_open()
-                && let Err(error) = self.complete_listed(review, &mut reviewer)
-            {
-                let text = format!("{} was not reviewed", review.summary.id);
-                context.warn_of_errors(&text, error.diagnostics());
-            }
             match review {
                 Ok(review) => reviews.push(review),
                 Err(error) => errors.push(error),

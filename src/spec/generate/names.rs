@@ -6,7 +6,7 @@ use pravo_state::address::is_identifier;
 const DEFAULT_HOST: &str = "registry.opentofu.org";
 
 /// What import paths of providers begin with.
-const PREFIX: &str = "pravo.dev/providers/";
+pub(super) const PREFIX: &str = "pravo.dev/providers/";
 
 /// The import path of a provider's package, such as `pravo.dev/providers/hashicorp/random`, from
 /// its source address with host.

@@ -13,6 +13,17 @@ use pravo_cue::eval::label::{Label, LabelKind};
 use pravo_state::{Address, AttributePath, PathStep};
 use std::collections::HashSet;
 
+/// A place where one node's configuration reads another node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reference {
+    /// The part of the configuration that reads.
+    pub from: AttributePath,
+    /// The node that is read.
+    pub to: Address,
+    /// The attribute that is read, or `None` for the whole node.
+    pub attribute: Option<String>,
+}
+
 /// Returns true if a read is of the kind that a search looks for.
 pub(super) type Test<'a> = dyn Fn(&Specification, &Hit<Label>) -> bool + 'a;
 
@@ -46,6 +57,30 @@ impl Specification {
     /// assumed to have no sensitive attribute.
     pub fn secrets(&mut self, address: &Address) -> Vec<AttributePath> {
         self.sensitive_inputs(address, &|_| None).paths
+    }
+
+    /// Returns the references in a node's configuration to other resources and data sources.
+    pub fn references(&mut self, address: &Address) -> Vec<Reference> {
+        let Ok(number) = self.number(address) else {
+            return Vec::new();
+        };
+        let (top, mut found) = (self.links[number].path.clone(), Vec::new());
+        for (part, _) in self.parts_from(Some(number), &top, &|_, _| true) {
+            let from = self.attribute_path(&part[top.len()..]);
+            self.search_path(Some(number), &part, &mut |spec, hit| {
+                let Some(node) = spec.nodes.get(hit.node).filter(|_| hit.node != number) else {
+                    return Next::Follow;
+                };
+                let attribute = spec.view.attribute_of(hit).first();
+                found.extend((!hit.by_provider).then(|| Reference {
+                    from: from.clone(),
+                    to: node.address.clone(),
+                    attribute: attribute.map(|label| spec.view.label(*label).to_string()),
+                }));
+                Next::Skip
+            });
+        }
+        found
     }
 
     /// Paths below another, as paths of attributes.

@@ -45,7 +45,6 @@ impl<'a> Scope<'a> {
     /// Returns the sentence that explains an empty list of records.
     pub(super) fn why_no_match(&self) -> String {
         match self.snapshot.resources.all().len() {
-            _ if self.snapshot.version == 0 => "Reading the state…".to_owned(),
             _ if self.snapshot.read_at.is_none() => "The records could not be read.".to_owned(),
             0 => "The state has no resources yet. Run \"pravo apply\" to create them.".to_owned(),
             1 => "The only resource does not match.".to_owned(),

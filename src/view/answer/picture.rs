@@ -79,7 +79,12 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
 fn members<'a>(scope: &Scope<'a>, selected: Option<&'a Address>) -> (Vec<&'a Address>, String) {
     let question = scope.question;
     let (found, why_empty): (HashSet<&Address>, _) = if let Some((_, changes)) = scope.plan {
-        let changed = changes.shown().map(|change| &change.address).collect();
+        let changed = changes
+            .plan
+            .changes
+            .iter()
+            .map(|change| &change.address)
+            .collect();
         let reached = reach(changed, usize::MAX, |address| scope.dependents(address));
         (reached, "This plan changes no resource.")
     } else if question.plan == ALL_PLANS {

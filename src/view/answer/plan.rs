@@ -4,7 +4,6 @@ use super::page;
 use super::scope::Scope;
 use crate::snapshot::{ShownPlan, Snapshot};
 use pravo_engine::stored::{PlanStatus, Review, apply_command, command, only_command};
-use pravo_plan::{Action, Change};
 use pravo_render::plan::{Style, other_changes};
 use pravo_state::Address;
 use pravo_state::diagnostic::shell_word;
@@ -28,7 +27,7 @@ pub(super) fn row(snapshot: &Snapshot, plan: &ShownPlan) -> Value {
         }),
     };
     row["id"] = plan.id.as_str().into();
-    row["name"] = plan.name.as_str().into();
+    row["name"] = plan.name.as_deref().unwrap_or("Plan").into();
     row["overlaps"] = Vec::from_iter(overlaps(snapshot, plan).into_keys()).into();
     row
 }
@@ -83,8 +82,8 @@ fn overlaps<'a>(
 pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     let (shown, changes) = scope.plan.ok_or("No plan was named.")?;
     let plan = &changes.plan;
-    let mut listed = Vec::from_iter(changes.shown());
-    listed.sort_by_key(|change| !destroys(change));
+    let mut listed = Vec::from_iter(&plan.changes);
+    listed.sort_by_key(|change| !change.destroys());
     let overlaps = overlaps(scope.snapshot, shown).into_iter().map(|(id, addresses)| {
         json!({"id": id, "addresses": page(addresses, MOST_NAMED, |address| json!(address))})
     });
@@ -99,18 +98,12 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     }))
 }
 
-fn destroys(change: &Change) -> bool {
-    matches!(change.action, Action::Delete | Action::Replace) || !change.extras.deposed.is_empty()
-}
-
 /// Returns the commands that take a plan further, each with a label.
 fn commands(plan: &ShownPlan) -> Vec<Value> {
     let entry = |label: &str, text: String| json!({"label": label, "text": text});
     let Some(review) = &plan.review else {
-        return vec![entry(
-            "Apply",
-            format!("pravo apply {}", shell_word(&plan.name)),
-        )];
+        let apply = |name: &String| entry("Apply", format!("pravo apply {}", shell_word(name)));
+        return plan.name.iter().map(apply).collect();
     };
     let (summary, stored) = (&review.summary, &review.stored);
     let mut commands = Vec::new();

@@ -98,7 +98,13 @@ impl<'a> Scope<'a> {
     pub(super) fn kind(&self, address: &Address) -> &'a str {
         let planned = self.change(address).map(|change| &*change.type_name);
         let recorded = || Some(&*self.record(address)?.origin.kind);
-        planned.or_else(recorded).unwrap_or("not recorded")
+        // An exported plan comes without the state.
+        let unknown = if self.reader().is_some() {
+            "not recorded"
+        } else {
+            "unchanged"
+        };
+        planned.or_else(recorded).unwrap_or(unknown)
     }
 
     /// Returns the direct dependencies of a resource, as planned or else as recorded.

@@ -4,7 +4,7 @@
 
 import { button } from "./dom.js";
 import { number } from "./format.js";
-import { query } from "./route.js";
+import { isExport, query } from "./route.js";
 
 /** The number of rows that a list starts with, and grows by. */
 const PAGE = 200;
@@ -16,11 +16,27 @@ let version = -1;
 /** The number of rows of each list that the user has asked more of. */
 const limits = /** @type {Map<string, number>} */ (new Map());
 
+/** The answers that an exported file holds. @type {Record<string, unknown>} */
+const builtIn = JSON.parse(document.getElementById("answers")?.textContent ?? "{}");
+
+/**
+ * Looks up an answer in an exported file, by the key that `../export.rs` gave it.
+ * @param {string} path
+ */
+function lookUp(path) {
+  const [name, parameters] = path.split("?");
+  const { resource, type = "", under = "" } = Object.fromEntries(new URLSearchParams(parameters));
+  const key = { resource: `resource ${resource}`, picture: `picture ${type} ${under}` }[name] ?? name;
+  if (key in builtIn) return builtIn[key];
+  throw new Error("This file does not include that. “pravo view” shows everything.");
+}
+
 /**
  * @param {string} path
  * @returns {Promise<unknown>}
  */
 async function request(path) {
+  if (isExport) return lookUp(path);
   const response = await fetch(`api/${path}`).catch(() => {
     throw new Error("The viewer cannot be reached. Is “pravo view” still running?");
   });

@@ -9,7 +9,7 @@ import { counted, diff, when } from "./format.js";
 import { lockText, olderNote, transactionCard } from "./log.js";
 import { resourceList, rowMarks } from "./marks.js";
 import { planCard } from "./plans.js";
-import { href } from "./route.js";
+import { href, isExport } from "./route.js";
 
 /** @typedef {(view: View, resource: Resource) => Child[]} Pane */
 
@@ -51,7 +51,8 @@ function attributesPane({ overview }, { record }) {
 }
 
 /** @type {Pane} */
-function graphPane(view, { row, record, dependencies, dependents }) {
+function graphPane(view, { row, change, record, dependencies, dependents }) {
+  if (isExport && !change) return [note("This file has only the edges of changed resources.")];
   const reach = record?.reach ? `A change to it can reach ${counted(record.reach, "resource")}. ` : "";
   const isElsewhere = record && view.route.tab;
   return [
@@ -95,8 +96,10 @@ export async function resourceDetails(view, address) {
   const resource = await ask("resource", { resource: address, plan, txn, limit: limit(address) });
   const { row, record, lock } = resource;
   const usual = resource.change || route.tab === "plans" ? "change" : "attributes";
-  const pane = Object.keys(PANES).find((name) => name === route.pane) ?? usual;
-  const links = Object.entries(PANES).map(([name, [label]]) => {
+  const panes = isExport ? ["change", "graph"] : Object.keys(PANES);
+  const pane = panes.find((name) => name === route.pane) ?? usual;
+  const links = panes.map((name) => {
+    const [label] = PANES[name];
     const current = name === pane && "page";
     return h("a", { href: href({ ...route, pane: name }), "aria-current": current, "data-key": name }, label);
   });

@@ -11,7 +11,7 @@ import { logTab, transactionDetails } from "./log.js";
 import { pictureParts } from "./picture.js";
 import { planDetails, plansTab } from "./plans.js";
 import { filters, resourcesTab } from "./resources.js";
-import { currentRoute, go } from "./route.js";
+import { currentRoute, go, isExport } from "./route.js";
 import { place, startViewport } from "./viewport.js";
 
 /** The pause between two questions for the overview, in milliseconds. */
@@ -32,6 +32,7 @@ function message(error) {
 
 /** @param {View} view */
 async function list(view) {
+  if (isExport) return planDetails(view, "file");
   if (view.route.tab === "plans") return plansTab(view);
   return view.route.tab === "log" ? logTab(view) : resourcesTab(view);
 }
@@ -43,7 +44,7 @@ async function list(view) {
 async function details(view) {
   const { resource, plan, txn } = view.route;
   if (resource) return resourceDetails(view, resource);
-  if (plan) return planDetails(view, plan);
+  if (plan) return isExport ? [] : planDetails(view, plan);
   return txn ? transactionDetails(view, txn) : [];
 }
 
@@ -59,7 +60,7 @@ async function redraw() {
     pictureParts(view).catch((error) => ({ caption: [], canvas: failed(error), legend: [], key: "" })),
   ]);
   if (drawing !== drawings) return;
-  document.title = [view.route.resource ?? view.route.plan, overview.title, "pravo"].filter(Boolean).join(" · ");
+  document.title = [view.route.resource, overview.title, "pravo"].filter(Boolean).join(" · ");
   show(byId("title"), title(view.overview));
   show(byId("counts"), counts(view.overview));
   show(byId("notices"), notices(view.overview));
@@ -76,13 +77,15 @@ async function poll() {
   // A page that nobody sees causes no requests to the state.
   if (!document.hidden || !overview) {
     try {
-      overview = await askOverview();
+      const latest = await askOverview();
+      // Version 0 stands in while the server is still reading the state.
+      if (latest.version) overview = latest;
       await redraw();
     } catch (error) {
       show(byId("notices"), [problem({ summary: message(error), detail: "", isError: true })]);
     }
   }
-  setTimeout(poll, POLL);
+  if (!isExport) setTimeout(poll, POLL);
 }
 
 function onRoute() {
@@ -117,6 +120,7 @@ search.addEventListener("input", () => {
 });
 addEventListener("keydown", onKey);
 addEventListener("hashchange", onRoute);
+if (isExport) [document.body.className, byId("list").className] = ["export", "details"];
 startViewport();
 onRoute();
 poll();

@@ -131,8 +131,7 @@ function legend({ boxes, edges, count }) {
   return [
     ...Object.keys(SIGNS).filter((name) => used.has(name)).map((name) => h("li", {}, sign(name), SIGNS[name][1])),
     boxes.some((box) => box.marks.overlap) && h("li", {}, h("span", { class: "discs ringed" }), "in two or more plans"),
-    edges.length > 0 && h("li", {}, "→ is needed by"),
-    edges.length > 0 && boxes.length < count && h("li", {}, "Arrows that follow from others are left out"),
+    edges.length > 0 && h("li", {}, boxes.length < count ? "→ is needed by (shortcuts left out)" : "→ is needed by"),
   ];
 }
 

@@ -19,7 +19,7 @@ function tally({ add, change, destroy }) {
 
 /** @param {PlanRow} plan */
 function status({ stored }) {
-  return stored ? pill(stored.status.replace("-", " "), stored.status) : pill("plan file", "plain");
+  return stored && pill(stored.status.replace("-", " "), stored.status);
 }
 
 /**
@@ -116,7 +116,7 @@ export async function planDetails(view, id) {
       ["Made", when(overview, row.created)],
       ["Expires", stored?.isOpen && when(overview, stored.expires)],
       ["Commit", plan.commit && h("code", {}, plan.commit)],
-      ["Policies", stored?.isOpen && !stored.refusals.length && "None refuses it"],
+      ["Policies", stored?.isOpen && stored.differences && !stored.refusals.length && "None refuses it"],
     ]),
     ...(stored ? verdicts(stored) : []),
     ...plan.overlaps.map((other) => callout("overlap",

@@ -7,11 +7,15 @@ const NAMES = /** @type {const} */ ([
 
 /** @typedef {Partial<Record<(typeof NAMES)[number], string>>} Route */
 
+/** True in an exported file, which has one plan and no server. */
+export const isExport = Boolean(document.getElementById("answers"));
+
 /** @returns {Route} */
 export function currentRoute() {
   const given = new URLSearchParams(location.hash.slice(1));
   const known = NAMES.filter((name) => given.get(name));
-  return Object.fromEntries(known.map((name) => [name, given.get(name)]));
+  const route = Object.fromEntries(known.map((name) => [name, given.get(name)]));
+  return isExport ? { ...route, tab: "plans", plan: "file" } : route;
 }
 
 /**

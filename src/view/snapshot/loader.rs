@@ -52,12 +52,7 @@ impl Loader {
 
     /// Returns the snapshot that stands in until the state is read.
     pub(crate) fn empty(&self) -> Snapshot {
-        let names = self.project.root().iter().rev().take(1);
-        let title = names.map(|name| name.to_string_lossy()).collect();
-        Snapshot {
-            title,
-            ..Snapshot::default()
-        }
+        Snapshot::empty(&self.project)
     }
 
     /// Returns a new snapshot, or `None` if the last one is still current.
@@ -90,7 +85,10 @@ impl Loader {
         }
         if reopens && let Some(path) = &self.plan_file {
             match saved::read_file(&self.project, path) {
-                Ok(plan) => next.plans = next.plans.with_file(ShownPlan::of_file(path, plan)),
+                Ok(plan) => {
+                    let name = Some(path.display().to_string());
+                    next.plans = next.plans.with_file(ShownPlan::given(name, plan, None));
+                }
                 Err(error) => errors.push(error),
             }
         }

@@ -6,20 +6,20 @@ use pravo_engine::stored::Review;
 use pravo_plan::{Change, Plan};
 use pravo_state::Address;
 use std::collections::HashMap;
-use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-/// The ID by which the page knows a plan file.
-const FILE: &str = "file";
+/// The ID by which the page knows a plan that was given to the viewer.
+pub(crate) const FILE: &str = "file";
 
-/// A plan, with its changes by address.
+/// A plan, with its changes by address. Those that its text does not show are left out.
 pub(crate) struct Changes {
     pub(crate) plan: Plan,
     positions: HashMap<Address, usize>,
 }
 
 impl Changes {
-    fn new(plan: Plan) -> Arc<Self> {
+    fn new(mut plan: Plan) -> Arc<Self> {
+        plan.changes.retain(Change::is_shown);
         let addresses = plan.changes.iter().map(|change| change.address.clone());
         let positions = addresses.zip(0..).collect();
         Arc::new(Self { plan, positions })
@@ -30,19 +30,12 @@ impl Changes {
             .get(address)
             .map(|at| &self.plan.changes[*at])
     }
-
-    /// Returns the changes that the text of the plan shows.
-    pub(crate) fn shown(&self) -> impl Iterator<Item = &Change> {
-        self.plan.changes.iter().filter(|change| {
-            change.heading(self.plan.is_destroy()).is_some() || !change.extras.deposed.is_empty()
-        })
-    }
 }
 
 /// A stored plan, or one that was given to the viewer.
 pub(crate) struct ShownPlan {
     pub(crate) id: String,
-    pub(crate) name: String,
+    pub(crate) name: Option<String>,
     /// `None` unless it is stored.
     pub(crate) review: Option<Review>,
     /// A stored plan is read when a page first asks for it.
@@ -50,11 +43,12 @@ pub(crate) struct ShownPlan {
 }
 
 impl ShownPlan {
-    pub(crate) fn of_file(path: &Path, plan: Plan) -> Self {
+    /// Wraps a plan that has been read already. Its name is its file or its ID, if it has one.
+    pub(crate) fn given(name: Option<String>, plan: Plan, review: Option<Review>) -> Self {
         Self {
             id: FILE.to_owned(),
-            name: path.display().to_string(),
-            review: None,
+            name,
+            review,
             changes: Changes::new(plan).into(),
         }
     }
@@ -104,7 +98,7 @@ impl Plans {
                 .filter(|it| it.review.as_ref().is_some_and(is_same));
             let plan = Arc::new(ShownPlan {
                 id: summary.id.clone(),
-                name: summary.id.clone(),
+                name: Some(summary.id.clone()),
                 changes: known.map(|it| it.changes.clone()).unwrap_or_default(),
                 review: Some(review),
             });

@@ -23,8 +23,10 @@ two:     pravo.#Policy & {rule: approvals: min: 1}
 "#;
 
 /// Makes the repository, the keys and the sealed state. Bob works on the branches `a` and `b`.
+/// A stand-in for `curl` writes what it would post to a file.
 const SET_UP: &str = r#"
 git config --global user.name t; git config --global user.email t@example.com
+mkdir bin; printf '#!/bin/sh\ncat - comment.json > ../posted' > bin/curl; chmod +x bin/curl
 cd repo; git init -qb main; mkdir -p infra/.pravo/access
 for key in ann:admin bob:writer eve:writer ci:writer; do
   line=$(PRAVO_CONFIG_DIR=../${key%:*} pravo id new --name ${key%:*} | tail -n 1)
@@ -100,7 +102,7 @@ impl Project {
         let script = format!(
             "rm -rf job; git clone -q repo job; cd job; git checkout -q --detach origin/{branch}
              mkdir -p ../kept \"$(dirname {cache})\"; ln -s \"$HOME/kept\" {cache}
-             export HOME=$PWD/home\n{}",
+             export PATH=$HOME/bin:$PATH HOME=$PWD/home\n{}",
             job.commands.join("\n")
         );
         self.shell(code, &script, &job.variables)
@@ -113,11 +115,13 @@ impl Project {
             "${{ secrets.AWS_SECRET_ACCESS_KEY }}" => KEYS.1.to_owned(),
             "${{ github.actor }}" | "${{ github.event.pull_request.user.login }}" => "Bob".into(),
             "${{ github.event.pull_request.html_url }}" => "request 7".to_owned(),
+            "${{ github.token }}" => "token".to_owned(),
+            "${{ github.event.pull_request.comments_url }}" => "url".to_owned(),
             plain => plain.to_owned(),
         };
-        let variables = [&self.workflow["env"], &job["env"]].into_iter();
-        let variables = variables.filter_map(Value::as_object).flatten();
         let steps = job["steps"].as_array().unwrap();
+        let variables = [&self.workflow, job].into_iter().chain(steps);
+        let variables = variables.filter_map(|it| it["env"].as_object()).flatten();
         Job {
             variables: Vec::from_iter(variables.map(|(name, value)| (name.clone(), expand(value)))),
             commands: texts(steps.iter().map(|step| &step["run"])),
@@ -131,15 +135,21 @@ impl Project {
             ("PRAVO_IDENTITY", identity.to_str().unwrap()),
             ("GITLAB_USER_LOGIN", "Bob"),
             ("CI_MERGE_REQUEST_IID", "7"),
+            ("COMMENT_TOKEN", "token"),
         ];
         let declared = self.workflow["variables"].as_object().unwrap().iter();
         let declared = declared.map(|(name, value)| (name.as_str(), value.as_str().unwrap()));
         let variables = declared.chain(given);
         let default = &self.workflow["default"];
-        let scripts = [&default["before_script"], &job["script"]].into_iter();
+        let scripts = [
+            &default["before_script"],
+            &job["script"],
+            &job["after_script"],
+        ]
+        .into_iter();
         Job {
             variables: Vec::from_iter(variables.map(|(name, value)| (name.into(), value.into()))),
-            commands: texts(scripts.flat_map(|script| script.as_array().unwrap())),
+            commands: texts(scripts.filter_map(Value::as_array).flatten()),
             cache: default["cache"]["paths"][0].as_str().unwrap().to_owned(),
         }
     }
@@ -171,6 +181,14 @@ fn merge_two_branches(workflow: &str) {
     };
     let (first, second) = (project.job(0, "plan", "a"), project.job(0, "plan", "b"));
     let (first, second) = (stored_id(&first), stored_id(&second));
+    for wanted in [
+        "Bearer token",
+        "### Plan: 1 to add",
+        "Needs: `1 approval",
+        second,
+    ] {
+        has(&project.world.read("posted"), wanted);
+    }
     let shown = project.by("eve", &format!("plan show {first}"));
     for wanted in ["request 7\n", &hash("a"), "1 is missing", "stale here"] {
         has(&shown, wanted);

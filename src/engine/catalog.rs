@@ -1,0 +1,164 @@
+//! Looks up types in the schemas that `pravo init` has saved. No plugin is started.
+
+use crate::error::Error;
+use crate::project::Project;
+use pravo_spec::generate::{StoredTypes, generated_sources, schema_path};
+use pravo_spec::module_folder;
+use pravo_state::{Attribute, AttributeKind, Block, Type};
+use serde::Serialize;
+
+pub use pravo_spec::generate::{Category, package_name};
+
+const CATEGORIES: [Category; 5] = [
+    Category::Provider,
+    Category::Resource,
+    Category::Data,
+    Category::Ephemeral,
+    Category::Function,
+];
+
+/// A type of a provider, or the provider itself.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Entry {
+    /// Its name, such as `aws_s3_bucket`.
+    pub name: String,
+    /// Its category.
+    #[serde(rename = "kind")]
+    pub category: Category,
+    /// The source address of its provider.
+    pub provider: String,
+    /// The version of that provider, if it is known.
+    pub version: Option<String>,
+}
+
+/// The result of a lookup.
+#[derive(Debug)]
+pub enum Found {
+    /// The entries whose names contain the text, sorted.
+    Matches(Vec<Entry>),
+    /// The type of exactly that name, or a block of it.
+    Exact {
+        /// The type.
+        entry: Entry,
+        /// The other entries with the same name, such as a data source beside a resource.
+        namesakes: Vec<Entry>,
+        /// The names of the blocks that lead to `block`; empty for the type itself.
+        path: Vec<String>,
+        /// The schema.
+        block: Block,
+    },
+}
+
+/// Looks up `TYPE` or `TYPE.BLOCK…`. If no type has exactly that name, it searches the names. An
+/// empty text finds the providers, or everything in the given category.
+///
+/// # Errors
+/// Fails if nothing matches, or if the schemas are missing or damaged.
+pub fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<Found, Error> {
+    let providers = read_schemas(project)?;
+    let mut steps = text.split('.');
+    let (name, path) = (steps.next().unwrap_or_default(), steps.map(str::to_owned));
+    let category = category.or(text.is_empty().then_some(Category::Provider));
+    let words = Vec::from_iter(name.split_whitespace().map(str::to_lowercase));
+    let mut matches = Vec::new();
+    for (source, types) in &providers {
+        for of in CATEGORIES
+            .into_iter()
+            .filter(|of| category.is_none_or(|it| it == *of))
+        {
+            let own = source
+                .rsplit('/')
+                .take(usize::from(of == Category::Provider));
+            let names = types.names(of).chain(own);
+            let names = names.filter(|name| words.iter().all(|word| name.contains(word)));
+            matches.extend(names.map(|name| (entry(name, of, source, types), types)));
+        }
+    }
+    matches.sort_by(|a, b| a.0.cmp(&b.0));
+    let (mut exact, path) = (
+        matches.iter().filter(|it| it.0.name == name),
+        Vec::from_iter(path),
+    );
+    let Some((entry, types)) = exact.next() else {
+        if matches.is_empty() || !path.is_empty() {
+            let verb = if path.is_empty() { "contains" } else { "is" };
+            return Err(Error::failed(format!(
+                "no type has a name that {verb} {name:?}; \"pravo schema\" lists the providers \
+                 that were searched, and \"pravo init\" adds those that the specification imports"
+            )));
+        }
+        return Ok(Found::Matches(matches.into_iter().map(|it| it.0).collect()));
+    };
+    let mut block = types.find(entry.category, name)?.unwrap_or_default().block;
+    for step in &path {
+        block = inner_block(&block, step).ok_or_else(|| {
+            format!("{name} has no block {step:?}; \"pravo schema {name}\" lists the blocks")
+        })?;
+    }
+    Ok(Found::Exact {
+        entry: entry.clone(),
+        namesakes: exact.map(|it| it.0.clone()).collect(),
+        path,
+        block,
+    })
+}
+
+fn entry(name: &str, category: Category, source: &str, types: &StoredTypes) -> Entry {
+    Entry {
+        name: name.to_owned(),
+        category,
+        provider: source.to_owned(),
+        version: types.version.clone(),
+    }
+}
+
+fn read_schemas(project: &Project) -> Result<Vec<(String, StoredTypes)>, Error> {
+    let (module, mut providers) = (module_folder(project.root()), Vec::new());
+    for source in generated_sources(&module) {
+        let path = schema_path(&source)?;
+        let bytes = std::fs::read(module.join(&path)).map_err(|error| error.to_string());
+        let types = bytes.and_then(|bytes| StoredTypes::read(&bytes));
+        providers.push((source, types.map_err(|error| format!("{path}: {error}"))?));
+    }
+    if providers.is_empty() {
+        return Err(Error::failed(
+            "this root has no provider schemas; import a provider and run \"pravo init\"",
+        ));
+    }
+    Ok(providers)
+}
+
+/// Returns a nested block, or the fields of an attribute that holds objects.
+pub fn inner_block(block: &Block, name: &str) -> Option<Block> {
+    if let Some(nested) = block.nested(name) {
+        return Some(nested.block.clone());
+    }
+    let outer = block.attribute(name)?;
+    let attributes = match &outer.kind {
+        AttributeKind::Nested(_, attributes) => attributes.clone(),
+        AttributeKind::Value(kind) => fields(outer, kind)?,
+    };
+    Some(Block {
+        attributes,
+        description: outer.description.clone(),
+        ..Block::default()
+    })
+}
+
+/// Returns the fields of the objects in a value, each with the flags of the whole attribute.
+fn fields(outer: &Attribute, kind: &Type) -> Option<Vec<Attribute>> {
+    let (types, optional) = match kind {
+        Type::List(inner) | Type::Set(inner) | Type::Map(inner) => return fields(outer, inner),
+        Type::Object(types, optional) => (types, optional),
+        _ => return None,
+    };
+    let field = |(name, kind): (&String, &Type)| Attribute {
+        name: name.clone(),
+        kind: AttributeKind::Value(kind.clone()),
+        required: outer.required && !optional.contains(name),
+        optional: outer.optional || optional.contains(name),
+        description: String::new(),
+        ..outer.clone()
+    };
+    Some(types.iter().map(field).collect())
+}

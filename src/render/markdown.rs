@@ -1,0 +1,316 @@
+//! Renders a plan as Markdown for a pull request, within a limit on its size.
+//!
+//! Text from the specification, the state or a provider only ever stands in code spans, fenced
+//! blocks or escaped HTML. So it can't become markup, a link or a mention.
+
+use crate::plan::{self, Style};
+use crate::text::counted;
+use pravo_graph::{Graph, Node};
+use pravo_plan::{Change, Plan};
+use pravo_state::Address;
+use pravo_state::text::{one_line, printable};
+use std::collections::BTreeMap;
+
+/// The smallest limit that leaves room for the counts and the note on what is left out.
+pub const MIN_BYTES: usize = 1000;
+
+/// The room that is kept for that note.
+const NOTE_BYTES: usize = 500;
+
+/// The most characters of a code span.
+const LONGEST_SPAN: usize = 500;
+
+/// The most nodes of the graph.
+const MOST_NODES: usize = 30;
+
+/// The facts about a plan that are not in the plan itself.
+#[derive(Clone, Debug, Default)]
+pub struct Report {
+    /// The policies that refuse it, a message each.
+    pub refusals: Vec<String>,
+    /// Further facts as a label and a value, such as its approvals and the command to apply it.
+    pub facts: Vec<(&'static str, String)>,
+}
+
+/// A rendered plan.
+pub struct Markdown {
+    /// The text.
+    pub text: String,
+    /// The number of destroyed resources that did not fit even as a bare list.
+    pub unnamed_destroys: usize,
+}
+
+/// A text that takes only as much as fits, and counts the rest.
+struct Page {
+    text: String,
+    limit: usize,
+    left_out: Vec<String>,
+}
+
+impl Page {
+    fn room(&self) -> usize {
+        self.limit.saturating_sub(self.text.len())
+    }
+
+    /// Adds the items that fit between `open` and `close`. Returns the number of the others.
+    fn push_some(&mut self, open: &str, items: impl Iterator<Item = String>, close: &str) -> usize {
+        let (mut body, mut left) = (String::new(), 0);
+        let room = self.room().saturating_sub(open.len() + close.len());
+        for item in items {
+            if body.len() + item.len() <= room {
+                body.push_str(&item);
+            } else {
+                left += 1;
+            }
+        }
+        if !body.is_empty() {
+            self.text.extend([open, &body, close]);
+        }
+        left
+    }
+
+    /// Adds a section, and notes how many of its items did not fit.
+    fn section(&mut self, heading: &str, noun: &str, items: impl Iterator<Item = String>) {
+        let left = self.push_some(heading, items, "\n");
+        self.left_out
+            .extend((left > 0).then(|| counted(left, noun)));
+    }
+}
+
+/// Renders a plan in at most `max_bytes`, or [`MIN_BYTES`] if that is more.
+pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) -> Markdown {
+    let shown = plan.changes.iter().filter(|change| change.is_shown());
+    let (destroys, others): (Vec<_>, Vec<_>) = shown.partition(|change| change.destroys());
+    let mut page = Page {
+        text: heading(plan, report),
+        limit: max_bytes.max(MIN_BYTES) - NOTE_BYTES,
+        left_out: Vec::new(),
+    };
+    let unnamed_destroys = push_destroys(&mut page, plan, &destroys);
+    let refusals = report.refusals.iter().map(|text| fenced("text", text));
+    page.section("#### Refused by policies\n\n", "refusal", refusals);
+    let header = &plan.header;
+    let own = [
+        ("Reason", header.reason.clone()),
+        ("Commit", header.commit.as_ref().map(ToString::to_string)),
+    ];
+    let own = own
+        .into_iter()
+        .filter_map(|(label, value)| Some((label, value?)));
+    let facts = own.chain(report.facts.iter().cloned());
+    page.section(
+        "#### Review\n\n",
+        "fact",
+        facts.map(|(label, value)| format!("- {label}: {}\n", code(&value))),
+    );
+    let warnings = plan
+        .warnings
+        .iter()
+        .cloned()
+        .chain(plan.summary.left_line());
+    page.section(
+        "#### Warnings\n\n",
+        "warning",
+        warnings.map(|text| fenced("text", &text)),
+    );
+
+    let rest = Some(plan::other_changes(plan, style)).filter(|text| !text.is_empty());
+    let rest = rest
+        .into_iter()
+        .map(|text| folded("Outputs and policies", &text));
+    page.section("", "diff of outputs and policies", rest);
+    let all = || destroys.iter().chain(&others);
+    let diffs = all().map(|change| {
+        let summary = format!(
+            "<code>{}</code> {}",
+            html(change.address.as_str()),
+            html(&fate(plan, change))
+        );
+        folded(&summary, &plan::change(change, plan.is_destroy(), style))
+    });
+    // The other changes are named in a list, if their diffs can't all be shown.
+    let size = diffs.clone().try_fold(0, |sum, diff| {
+        Some(sum + diff.len()).filter(|it| *it + 20 <= page.room())
+    });
+    if size.is_none() {
+        let (limit, half) = (page.limit, page.room() / 2);
+        page.limit -= half;
+        page.section(
+            "#### Other changes\n\n",
+            "name",
+            others.iter().map(|change| item(plan, change)),
+        );
+        page.limit = limit;
+    }
+    page.section("#### Changes\n\n", "diff", diffs);
+    match reach(all().copied()) {
+        Some(graph) if graph.edges.is_empty() => {}
+        Some(graph) => {
+            let diagram = fenced("mermaid", &graph.to_mermaid());
+            page.section(
+                "#### Reach\n\nArrows point to dependencies.\n\n",
+                "graph",
+                [diagram].into_iter(),
+            );
+        }
+        None => page
+            .left_out
+            .push(format!("the graph, which has over {MOST_NODES} resources")),
+    }
+    if !page.left_out.is_empty() {
+        let note = format!(
+            "_Left out for size: {}. `pravo view` shows the whole plan._\n",
+            page.left_out.join(", ")
+        );
+        page.text.push_str(&note);
+    }
+    Markdown {
+        text: page.text.trim_end().to_owned() + "\n",
+        unnamed_destroys,
+    }
+}
+
+fn heading(plan: &Plan, report: &Report) -> String {
+    let line = plan::conclusion(plan);
+    let refused = if report.refusals.is_empty() {
+        ""
+    } else {
+        "**A policy refuses this plan.** "
+    };
+    let policies = plan::policies_line(plan).replace('\n', " ");
+    format!(
+        "### {line}\n\n{refused}{policies}{}\n\n",
+        plan.summary.graph_line()
+    )
+}
+
+/// Adds the list of destroys, in the fullest form that fits. Returns the number that is not named.
+fn push_destroys(page: &mut Page, plan: &Plan, destroys: &[&Change]) -> usize {
+    let heading = format!("#### Destroys {}\n\n", counted(destroys.len(), "resource"));
+    let items = destroys.iter().map(|change| item(plan, change));
+    // The full form must leave room for the verdicts.
+    if items.clone().map(|item| item.len()).sum::<usize>() + heading.len() < page.room() * 3 / 4 {
+        return page.push_some(&heading, items, "\n");
+    }
+    let names = destroys
+        .iter()
+        .map(|change| format!("{}\n", one_line(change.address.as_str())));
+    // No address begins with a backtick, so none can close the block.
+    let unnamed = page.push_some(&(heading + "```text\n"), names, "```\n\n");
+    if unnamed > 0 {
+        let count = counted(unnamed, "more destroyed resource");
+        let alert =
+            format!("> [!CAUTION]\n> **This list is incomplete: {count} did not fit.**\n\n");
+        page.text.push_str(&alert);
+    }
+    unnamed
+}
+
+/// Returns the words for what happens to a resource.
+fn fate(plan: &Plan, change: &Change) -> String {
+    let deposed = change.extras.deposed.len();
+    let deposed =
+        (deposed > 0).then(|| format!("{} will be destroyed", counted(deposed, "deposed object")));
+    let parts = change.heading(plan.is_destroy()).into_iter().chain(deposed);
+    Vec::from_iter(parts).join("; ")
+}
+
+fn item(plan: &Plan, change: &Change) -> String {
+    let (address, kind) = (code(change.address.as_str()), code(&change.type_name));
+    let fate = fate(plan, change);
+    // Remarks such as "moved from" quote the user's text.
+    let is_plain = fate
+        .chars()
+        .all(|c| c.is_ascii_alphabetic() || " (),;".contains(c));
+    format!(
+        "- {address} ({kind}) {}\n",
+        if is_plain { fate } else { code(&fate) }
+    )
+}
+
+/// Returns the changes and their direct dependents, or `None` if there are too many.
+fn reach<'a>(changes: impl Iterator<Item = &'a Change> + Clone) -> Option<Graph> {
+    let dependents = changes.clone().flat_map(|change| &change.dependents);
+    let mut labels: BTreeMap<&Address, String> =
+        dependents.map(|it| (it, it.to_string())).collect();
+    labels.extend(changes.clone().map(|it| {
+        (
+            &it.address,
+            format!("{} {}", it.action.as_str(), it.address),
+        )
+    }));
+    if labels.len() > MOST_NODES {
+        return None;
+    }
+    let index = |address: &Address| labels.keys().position(|other| *other == address);
+    let edges = changes.flat_map(|change| {
+        let inward = change.dependents.iter().map(|from| (from, &change.address));
+        inward.chain(change.dependencies.iter().map(|to| (&change.address, to)))
+    });
+    let mut edges = Vec::from_iter(edges.filter_map(|(from, to)| index(from).zip(index(to))));
+    edges.sort_unstable();
+    edges.dedup();
+    let node = |label| Node {
+        label,
+        detail: String::new(),
+    };
+    let nodes = labels.into_values().map(node).collect();
+    Some(Graph { nodes, edges })
+}
+
+/// Returns a folded `diff` block. Its signs move to the first column, where they get their colour.
+fn folded(summary: &str, text: &str) -> String {
+    let line = |line: &str| {
+        let sign = match line.get(..3).map(str::trim) {
+            Some("+") => '+',
+            Some("-") => '-',
+            Some("#") => '#',
+            Some("") | None => ' ',
+            Some(_) if line.starts_with(char::is_alphabetic) => return format!("# {line}\n"),
+            Some(_) => '!',
+        };
+        format!("{sign}{}\n", line.get(3..).unwrap_or_default())
+    };
+    let block = fenced("diff", &text.lines().map(line).collect::<String>());
+    format!("<details><summary>{summary}</summary>\n\n{block}\n</details>\n")
+}
+
+/// Returns a run of backticks that is longer than any in the text.
+fn backticks(text: &str, at_least: usize) -> String {
+    let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);
+    "`".repeat(at_least.max(longest + 1))
+}
+
+fn fenced(language: &str, text: &str) -> String {
+    let (text, fence) = (
+        printable(text.trim_end()).replace('\r', "\\r"),
+        backticks(text, 3),
+    );
+    format!("{fence}{language}\n{text}\n{fence}\n")
+}
+
+fn code(text: &str) -> String {
+    let mut text = one_line(text);
+    if let Some((end, _)) = text.char_indices().nth(LONGEST_SPAN) {
+        text.replace_range(end.., "…");
+    }
+    let ticks = backticks(&text, 1);
+    let space = if ticks.len() > 1 || text.is_empty() {
+        " "
+    } else {
+        ""
+    };
+    format!("{ticks}{space}{text}{space}{ticks}")
+}
+
+/// Escapes a line for a `<summary>`.
+fn html(text: &str) -> String {
+    let character = |c: char| match c {
+        _ if c.is_alphanumeric() || " .,()_-".contains(c) => c.to_string(),
+        _ => format!("&#{};", u32::from(c)),
+    };
+    one_line(text).chars().map(character).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,69 @@
+//! Markdown of plans that are far larger than a comment.
+
+use super::{Report, markdown};
+use crate::plan::Style;
+use pravo_plan::{Change, Plan};
+use serde_json::{from_value, json};
+
+/// Returns a plan of 10,000 changes, whose last ones are destroys.
+fn plan(destroys: usize) -> Plan {
+    let header = json!({
+        "created": "", "command": "", "lineage": "", "tags": [], "inject_vars": false,
+        "fingerprint": "", "mode": "apply", "refresh": "age",
+    });
+    let mut plan: Plan = from_value(json!({
+        "header": header, "providers": [], "changes": [], "order": [], "outputs": {},
+        "summary": pravo_plan::Summary::default(), "open": [], "warnings": [], "expects": {},
+        "reads": {}, "frozen": {}, "needs": {}, "stopped": [],
+    }))
+    .unwrap();
+    for n in (0..10_000).rev() {
+        let change: Change = from_value(json!({
+            "address": format!("zone.vm_{n}"), "mode": "Managed", "type_name": "null_resource",
+            "action": if n < destroys { "delete" } else { "create" }, "provider": "", "reasons": [],
+            "refreshed": false, "drifted": false, "gone": false, "removed": n < destroys,
+            "dependencies": [], "dependents": [], "order": "delete_first", "requires_replace": [],
+            "write_only_set": [], "sensitive": [], "sensitive_before": [], "deposed": [],
+            "warnings": [],
+        }))
+        .unwrap();
+        plan.summary.count(&change);
+        plan.changes.push(change);
+    }
+    plan
+}
+
+#[test]
+fn destroys_come_first_and_everything_else_is_counted() {
+    let report = Report {
+        refusals: vec!["no".repeat(50)],
+        facts: vec![("Needs", "1 approval".to_owned())],
+    };
+    for (destroys, limit) in [(0, 1000), (3, 1500), (300, 65_000), (4000, 65_000)] {
+        let found = markdown(&plan(destroys), &report, Style::default(), limit);
+        let text = &found.text;
+        assert!(text.len() <= limit && found.unnamed_destroys == 0);
+        let list = text.split("\n#### ").nth(1).unwrap();
+        assert_eq!(list.matches("zone.vm_").count(), destroys);
+        assert!(text.contains("Needs: `1 approval`") && text.contains("nonono"));
+        let diffs = 10_000 - text.matches("<details>").count();
+        assert!(
+            text.lines()
+                .last()
+                .unwrap()
+                .contains(&format!("{diffs} diffs"))
+        );
+    }
+}
+
+#[test]
+fn a_list_of_destroys_that_cannot_fit_says_so() {
+    for limit in [1000, 65_000] {
+        let found = markdown(&plan(10_000), &Report::default(), Style::default(), limit);
+        assert!(found.text.len() <= limit);
+        let named = found.text.matches("zone.vm_").count();
+        assert_eq!(named + found.unnamed_destroys, 10_000);
+        let alert = format!("incomplete: {} more destroyed", found.unnamed_destroys);
+        assert!(found.text.contains(&alert));
+    }
+}
