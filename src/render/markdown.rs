@@ -171,7 +171,7 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
 }
 
 fn heading(plan: &Plan, report: &Report) -> String {
-    let line = plan::conclusion(plan);
+    let line = plan::conclusion(plan).replacen(". ", ".\n\n", 1);
     let refused = if report.refusals.is_empty() {
         ""
     } else {

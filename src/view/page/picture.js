@@ -84,7 +84,7 @@ function drawBox(view, box) {
   };
   return svg(target ? "a" : "g", attributes,
     svg("title", {}, describe(box)),
-    marks.overlap && svg("rect", { class: "ring", x: -5, y: -5, width: width + 10, height: height + 10, rx: 12 }),
+    marks.overlap && svg("rect", { class: "ring", x: -3, y: -3, width: width + 6, height: height + 6, rx: 11 }),
     !address && svg("rect", { class: "frame", x: 4, y: 4, width, height, rx: 8 }),
     svg("rect", { class: "frame", width, height, rx: 8 }),
     svg("text", { x: 12, y: 21 }, box.label),
@@ -100,7 +100,7 @@ function drawBox(view, box) {
  */
 function draw(view, { boxes, edges, width, height }) {
   const selected = boxes.findIndex((box) => box.address && box.address === view.route.resource);
-  const size = { markerUnits: "userSpaceOnUse", markerWidth: 7, markerHeight: 8, refX: 7, refY: 4 };
+  const size = { markerUnits: "userSpaceOnUse", markerWidth: 7, markerHeight: 8, refX: 9, refY: 4 };
   const arrow = svg("marker", { id: "arrow", orient: "auto-start-reverse", ...size },
     svg("path", { d: "M0 0.5L7 4L0 7.5z" }));
   const paths = edges.map(({ from, to, count, path }) => {
