@@ -11,7 +11,7 @@ use crate::providers::{constraints, places, warn_of_missing_configuration};
 use packages::Module;
 use pravo_actors::Found;
 use pravo_install::{Installer, Options, Taken};
-use pravo_spec::generate::{generate, pravo_package};
+use pravo_spec::generate::{built_in_files, generate};
 use pravo_spec::{Specification, provider_imports, provider_versions};
 use pravo_state::Event;
 use pravo_store::State;
@@ -58,7 +58,9 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
     let tell = |event: pravo_install::Event<'_>| emit(context, event);
     let module = Module::of(&context.root);
     let made = module.make()?;
-    module.write(&pravo_package())?;
+    for file in built_in_files() {
+        module.write(&file)?;
+    }
     if made {
         module.ignore_generated()?;
     }

@@ -2,12 +2,11 @@
 //!
 //! As in Terraform, sensitive values are in the document, with marks beside them.
 
-mod names;
 mod values;
 
-use names::Names;
 use pravo_engine::surroundings::{Surroundings, Unchanged};
 use pravo_plan::{Action, Change, Order, Plan, Reason};
+use pravo_state::record::tfstate::{InstanceName, Names};
 use pravo_state::{Address, AttributePath, Data, Mode, PathStep, json::from_plain, sensitive};
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
@@ -41,7 +40,10 @@ pub fn document(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Value
         .map(|it| Resource::unchanged(it, redact));
     let mut resources = Vec::from_iter(changed.chain(unchanged));
     resources.sort_by_key(|resource| resource.address);
-    let names = Names::new(resources.iter().map(|it| (it.address, it.mode, it.kind)));
+    let mut names = Names::default();
+    for it in &resources {
+        names.add(it.address, InstanceName::flat(it.address, it.mode, it.kind));
+    }
 
     let planned = resources.iter().filter(|it| it.is_planned());
     let changes = planned
@@ -175,14 +177,14 @@ impl<'a> Resource<'a> {
     }
 
     /// Returns an entry with the fields that name the resource, followed by `more`.
-    fn entry(&self, names: &Names<'_>, more: Value) -> Value {
-        let address = names.address(self.address).unwrap_or_default();
+    fn entry(&self, names: &Names, more: Value) -> Value {
+        let name = names.get(self.address);
         let mut entry = json!({
-            "address": address,
+            "address": name.map(ToString::to_string),
             "pravo_address": self.address,
             "mode": self.mode.as_str(),
             "type": self.kind,
-            "name": address.rsplit('.').next(),
+            "name": name.map(|it| &it.name),
             "provider_name": self.provider,
         });
         if let (Value::Object(entry), Value::Object(more)) = (&mut entry, more) {
@@ -191,7 +193,7 @@ impl<'a> Resource<'a> {
         entry
     }
 
-    fn with_values(&self, names: &Names<'_>, side: &Side<'_>) -> Value {
+    fn with_values(&self, names: &Names, side: &Side<'_>) -> Value {
         let (values, marks) = (side.value(), side.sensitive());
         let version = self.schema_version;
         self.entry(
@@ -201,7 +203,7 @@ impl<'a> Resource<'a> {
     }
 
     /// Returns its entries in `resource_changes`: its own, and one for each deposed object.
-    fn changes(&self, names: &Names<'_>) -> Vec<Value> {
+    fn changes(&self, names: &Names) -> Vec<Value> {
         let mut change = values::change(
             self.change.map_or(&["no-op"], actions),
             &self.before,
@@ -218,7 +220,7 @@ impl<'a> Resource<'a> {
         }
         let previous = planned
             .moved_from()
-            .map(|from| names::address(from, self.mode, self.kind));
+            .map(|from| InstanceName::flat(from, self.mode, self.kind).to_string());
         let own = json!({"previous_address": previous, "change": change, "action_reason": reason(planned)});
         // The plan knows only the ID of a deposed object, and not its key.
         let deposed = planned.extras.deposed.iter().zip(1..).map(|(id, number)| {
@@ -233,7 +235,7 @@ impl<'a> Resource<'a> {
             .collect()
     }
 
-    fn configuration(&self, names: &Names<'_>, surroundings: &Surroundings) -> Value {
+    fn configuration(&self, names: &Names, surroundings: &Surroundings) -> Value {
         let mut expressions = json!({});
         for reference in surroundings
             .references
@@ -241,16 +243,20 @@ impl<'a> Resource<'a> {
             .into_iter()
             .flatten()
         {
-            if let Some(target) = names.address(&reference.to) {
+            if let Some(target) = names.get(&reference.to) {
                 let attribute = reference
                     .attribute
                     .iter()
                     .map(|name| format!("{target}.{name}"));
-                let texts = attribute.chain([target.to_owned()]).collect();
+                let texts = attribute.chain([target.to_string()]).collect();
                 values::add_references(&mut expressions, &reference.from.0, texts);
             }
         }
-        let dependencies = self.dependencies.iter().filter_map(|it| names.address(it));
+        let dependencies = self
+            .dependencies
+            .iter()
+            .filter_map(|it| names.get(it))
+            .map(ToString::to_string);
         self.entry(
             names,
             json!({

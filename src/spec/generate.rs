@@ -32,6 +32,15 @@ pub const PRAVO_IMPORT: &str = "pravo.dev/pravo";
 /// The text of the package with pravo's own definitions, [`PRAVO_IMPORT`].
 pub const PRAVO_TEXT: &str = include_str!("generate/pravo.cue");
 
+/// The import path of the package with Terraform's functions.
+pub const FUNCTIONS_IMPORT: &str = "pravo.dev/terraform";
+
+/// The import path and the text of each package that is part of pravo.
+const BUILT_IN: [(&str, &str); 2] = [
+    (PRAVO_IMPORT, PRAVO_TEXT),
+    (FUNCTIONS_IMPORT, include_str!("generate/terraform.cue")),
+];
+
 /// The flag on `$type` which says that nested attributes of flat types allow null. Packages
 /// that were generated without it are still in use.
 pub(crate) const NULLABLE: &str = "nullable";
@@ -67,12 +76,22 @@ pub struct StoredSchema {
 /// The version of the form of a stored schema.
 const FORMAT: u32 = 1;
 
-/// The file with pravo's own definitions, for editors and the `cue` command.
-pub fn pravo_package() -> GeneratedFile {
-    GeneratedFile {
-        path: format!("{FOLDER}/{PRAVO_IMPORT}/pravo.cue"),
-        bytes: PRAVO_TEXT.as_bytes().to_vec(),
-    }
+/// Returns the files of the built-in packages, for editors and the `cue` command.
+pub fn built_in_files() -> [GeneratedFile; 2] {
+    BUILT_IN.map(|(import, text)| {
+        let name = import.rsplit('/').next().unwrap_or(import);
+        GeneratedFile {
+            path: format!("{FOLDER}/{import}/{name}.cue"),
+            bytes: text.as_bytes().to_vec(),
+        }
+    })
+}
+
+/// Returns the built-in packages, in the form in which the loader takes them.
+pub(crate) fn built_in_packages<P: From<&'static str>, T: From<&'static str>>() -> Vec<(P, T)> {
+    BUILT_IN
+        .map(|(import, text)| (import.into(), text.into()))
+        .into()
 }
 
 /// The files of a provider's package: the CUE texts, first that of the provider, last the schema.

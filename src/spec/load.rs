@@ -11,7 +11,7 @@ pub use versions::{Versions, provider_versions};
 
 use crate::error::SpecErrors;
 use crate::fingerprint::Fingerprint;
-use crate::generate::{PRAVO_IMPORT, PRAVO_TEXT, member_of, source_of_import};
+use crate::generate::{built_in_packages, member_of, source_of_import};
 use crate::specification::{LoadOptions, Specification};
 use crate::view::{View, evaluating, first_position};
 use pravo_cue::eval::Evaluator;
@@ -78,7 +78,7 @@ fn package(
     member_of: Option<MemberOf>,
 ) -> Result<(PackageId, Set), SpecErrors> {
     let generated = Generated {
-        given: vec![(PRAVO_IMPORT.into(), PRAVO_TEXT.into())],
+        given: built_in_packages(),
         member_of,
     };
     package_with(ev, disk, options, &generated)

@@ -6,7 +6,6 @@ The state is sealed, has the resources `a` and `b`, and a policy wants an approv
 import asyncio
 import json
 import os
-import subprocess
 import sys
 from pathlib import Path
 from typing import Any
@@ -62,7 +61,8 @@ async def change(client: Client) -> None:
     assert refusal["exit_code"] == 5
     assert "needs 1 approval" in refusal["diagnostics"][0]["summary"]
     approver = os.environ | {"PRAVO_CONFIG_DIR": APPROVER}
-    subprocess.run([PRAVO, "plan", "approve", plan["id"]], env=approver, check=True)
+    approval = await asyncio.create_subprocess_exec(PRAVO, "plan", "approve", plan["id"], env=approver)
+    assert await approval.wait() == 0
     assert (await call(client, "apply", id=plan["id"], reason="Go"))["applied"] == ["b"]
     newest = (await call(client, "log"))["transactions"][0]
     assert (newest["author"], newest["reason"], newest["approved_by"]) == ("helper", "Go", ["eve"])

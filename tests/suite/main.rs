@@ -11,6 +11,7 @@ mod bad_input;
 mod browser;
 mod crash;
 mod estate;
+mod functions;
 mod imports;
 mod install;
 mod leaks;

@@ -106,6 +106,12 @@ pub(crate) enum State {
         #[arg(long)]
         dry_run: bool,
     },
+    /// Write the resources and outputs as a state file for OpenTofu or Terraform
+    #[command(after_help = "Example:\n  pravo state export-tfstate new.tfstate")]
+    ExportTfstate {
+        /// The file to write, which must not exist; it holds sensitive values
+        file: PathBuf,
+    },
     /// Copy the state into a directory, without locks and stored plans
     #[command(after_help = "Example:\n  pravo state pull backup")]
     Pull {

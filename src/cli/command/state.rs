@@ -57,6 +57,7 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         State::Mv { from, to } => edit::relocate(context, &from, &to),
         State::ReplaceProvider { from, to, .. } => provider::replace(context, &from, &to),
         State::Recover { file } => edit::recover(context, &file),
+        State::ExportTfstate { file } => tfstate::export(context, &file),
         State::ImportTfstate { file, map, dry_run } => {
             tfstate::run(context, &file, map.as_deref(), dry_run)
         }

@@ -1,6 +1,9 @@
-//! Takes over what OpenTofu or Terraform has recorded.
+//! Takes over what OpenTofu or Terraform has recorded, or hands a state back to them.
 
+mod export;
 mod loops;
+
+pub use export::export;
 
 use super::edit::require_admin;
 use crate::context::Context;

@@ -6,7 +6,7 @@
 
 use super::{package_with, provider_imports};
 use crate::discover::{Found, Kind, discover_despite_errors};
-use crate::generate::{PRAVO_IMPORT, PRAVO_TEXT, package_name};
+use crate::generate::{built_in_packages, package_name};
 use crate::settings::Part;
 use crate::specification::{Answers, text_of};
 use crate::view::View;
@@ -60,7 +60,7 @@ pub fn provider_versions(options: &LoadOptions) -> Result<Versions, SpecErrors> 
 
 /// Returns a package for each imported provider, whose instances take any configuration.
 fn placeholders(options: &LoadOptions) -> Generated {
-    let mut given = vec![(PRAVO_IMPORT.into(), PRAVO_TEXT.into())];
+    let mut given = built_in_packages();
     for (source, import) in provider_imports(&options.root) {
         let path = import.split([':', '@']).next().unwrap_or_default();
         let package = package_name(source.rsplit('/').next().unwrap_or_default());

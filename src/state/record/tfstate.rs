@@ -1,7 +1,11 @@
-//! Reads a state file of OpenTofu or Terraform, format 4, as records.
+//! Reads a state file of OpenTofu or Terraform, format 4, as records. [`export`] writes one.
 
+mod export;
+mod names;
 mod places;
 
+pub use export::export;
+pub use names::{InstanceName, Names};
 pub use places::{Declared, LeftOut, places};
 
 use super::{Attributes, Deposed, Mode, Opaque, Origin, Record, RecordExtras};

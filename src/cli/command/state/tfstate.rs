@@ -1,12 +1,13 @@
-//! `pravo state import-tfstate`: takes over what OpenTofu or Terraform has recorded.
+//! `pravo state import-tfstate` and `export-tfstate`: state files of OpenTofu and Terraform.
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::render::text::counted;
 use pravo_engine::state::tfstate::{self, Import};
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// Runs the command.
+/// Runs `import-tfstate`.
 pub(super) fn run(
     context: &Context,
     path: &Path,
@@ -15,6 +16,25 @@ pub(super) fn run(
 ) -> Result<Code, Failure> {
     let import = tfstate::import(&context.project, path, map, dry_run)?;
     context.report(&text(&import, dry_run), &document(&import, dry_run));
+    Ok(Code::Done)
+}
+
+/// Runs `export-tfstate`.
+pub(super) fn export(context: &Context, path: &Path) -> Result<Code, Failure> {
+    let resources = tfstate::export(&context.project, path)?;
+    let lines = resources
+        .iter()
+        .map(|(from, to)| format!("Exported {from} as {to}\n"));
+    let last = format!(
+        "Wrote {} to {}.\n",
+        counted(resources.len(), "resource"),
+        path.display()
+    );
+    let exported = resources
+        .iter()
+        .map(|(from, to)| json!({"from": from, "to": to}));
+    let document = json!({"exported": Vec::from_iter(exported)});
+    context.report(&String::from_iter(lines.chain([last])), &document);
     Ok(Code::Done)
 }
 

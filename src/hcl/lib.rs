@@ -1,0 +1,75 @@
+//! Parses HCL, the language of Terraform, with positions and comments. Start with [`parse`].
+//!
+//! The published parsers for Rust refuse valid files, or change the text of indented heredocs
+//! without an error. That is why pravo has its own.
+
+mod body;
+mod expression;
+mod scanner;
+mod template;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+pub use tree::{Attribute, Block, Body, Comments, Entry, Expr, Item, Kind, Loop, Part};
+
+use scanner::Parser;
+use std::fmt;
+
+/// The most bytes of a file.
+pub const MAX_BYTES: usize = 32 << 20;
+
+/// The most levels of blocks, brackets and templates inside each other.
+pub const MAX_DEPTH: usize = 64;
+
+/// The most levels of an expression's tree. Each operator of a chain counts as one.
+pub const MAX_HEIGHT: usize = 256;
+
+/// A syntax error. Its message never quotes the text, which may hold a secret.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Error {
+    /// The line, from 1.
+    pub line: usize,
+    /// The column in characters, from 1.
+    pub column: usize,
+    /// What is wrong.
+    pub message: String,
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}: {}", self.line, self.column, self.message)
+    }
+}
+
+impl std::error::Error for Error {}
+
+/// Parses a file such as `main.tf`. It may have a byte order mark and CRLF line ends.
+///
+/// # Errors
+/// Fails at the first syntax error, and on input past a limit.
+pub fn parse(text: &str) -> Result<Body, Error> {
+    Parser::new(text.strip_prefix('\u{feff}').unwrap_or(text))?.file()
+}
+
+/// Parses one expression, such as the value of `TF_VAR_tags`.
+///
+/// # Errors
+/// As for [`parse`].
+pub fn parse_expression(text: &str) -> Result<Expr, Error> {
+    let mut parser = Parser::new(text)?;
+    let value = parser.bracketed(Parser::expression)?;
+    parser.skip_lines()?;
+    if parser.peek().is_some() {
+        return parser.fail("expected the end of the expression");
+    }
+    Ok(value)
+}
+
+/// Parses a file for `templatefile`.
+///
+/// # Errors
+/// As for [`parse`].
+pub fn parse_template(text: &str) -> Result<Expr, Error> {
+    Parser::new(text)?.template(template::Form::File)
+}

@@ -1,0 +1,187 @@
+//! Writes records as a state file of format 4.
+
+use super::{InstanceName, Names};
+use crate::record::{Attributes, Opaque};
+use crate::{AttributePath, Mode, Outputs, PathStep, Record, Step};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The release that the file names. Every later one reads its files.
+const TERRAFORM_VERSION: &str = "1.5.0";
+
+/// Returns the state file, and the name that each record has in it.
+///
+/// An address in Terraform's form is kept. Any other becomes a name in the root module.
+pub fn export(records: &[&Record], outputs: &Outputs, lineage: &str) -> (Value, Names) {
+    let parse =
+        |record: &Record| InstanceName::parse(&record.addr, record.mode, &record.origin.kind);
+    let mut names = Names::default();
+    // The names that are kept come first, so that they get no number.
+    for record in records {
+        parse(record)
+            .into_iter()
+            .for_each(|name| names.add(&record.addr, name));
+    }
+    for record in records.iter().filter(|record| parse(record).is_none()) {
+        names.add(
+            &record.addr,
+            InstanceName::flat(&record.addr, record.mode, &record.origin.kind),
+        );
+    }
+    let mut blocks = BTreeMap::<InstanceName, Vec<(&Option<Step>, &Record)>>::new();
+    for (record, name) in records
+        .iter()
+        .filter_map(|it| Some((*it, names.get(&it.addr)?)))
+    {
+        let block = InstanceName {
+            key: None,
+            ..name.clone()
+        };
+        blocks.entry(block).or_default().push((&name.key, record));
+    }
+    let resources = blocks.into_iter().map(|(block, mut instances)| {
+        instances.sort_by_key(|(key, _)| *key);
+        let objects = instances
+            .iter()
+            .flat_map(|(key, record)| objects(record, key, &names));
+        without_empty(json!({
+            "module": block.module(),
+            "mode": block.mode.as_str(),
+            "type": block.kind,
+            "name": block.name,
+            "provider": provider(instances[0].1),
+            "instances": Vec::from_iter(objects),
+        }))
+    });
+    let outputs = outputs.0.iter().map(|(name, output)| {
+        let steps = crate::Address::parse(name).map(|address| address.steps());
+        let name = match steps.as_deref() {
+            Ok([Step::Field(name)]) => name.clone(),
+            _ => name.replace(|c: char| !c.is_alphanumeric(), "_"),
+        };
+        let fields = json!({"value": output.value, "type": type_of(&output.value), "sensitive": output.sensitive});
+        (name, fields)
+    });
+    let file = json!({
+        "version": 4,
+        "terraform_version": TERRAFORM_VERSION,
+        "serial": 1,
+        "lineage": lineage,
+        "outputs": Map::from_iter(outputs),
+        "resources": Vec::from_iter(resources),
+    });
+    (file, names)
+}
+
+/// Returns the address of a record's provider. The key `$aws_west` stands for the alias `west`.
+fn provider(record: &Record) -> String {
+    let (source, key) = (&record.origin.provider, &record.origin.provider_key);
+    let own = format!(
+        "${}_",
+        source
+            .rsplit('/')
+            .next()
+            .unwrap_or_default()
+            .replace('-', "_")
+    );
+    let alias = key
+        .strip_prefix(&own)
+        .filter(|it| it.starts_with(char::is_alphabetic) && !it.contains('.'));
+    format!(
+        "provider[{source:?}]{}",
+        alias.map_or_else(String::new, |alias| format!(".{alias}"))
+    )
+}
+
+/// Returns the current object of a record, unless it is gone, and its deposed ones.
+fn objects(record: &Record, key: &Option<Step>, names: &Names) -> Vec<Value> {
+    let key = key.as_ref().map(|key| match key {
+        Step::Field(name) => json!(name),
+        Step::Index(index) => json!(index),
+    });
+    let dependencies = record
+        .dependencies
+        .iter()
+        .filter_map(|address| names.get(address));
+    let dependencies = BTreeSet::from_iter(dependencies.map(InstanceName::block));
+    let paths = record
+        .extras
+        .sensitive
+        .iter()
+        .filter_map(|text| AttributePath::parse(text));
+    let paths = Vec::from_iter(paths.map(|path| Value::from_iter(path.0.iter().map(step))));
+    let object = |version: i64, attributes: &Attributes, private: &Option<Opaque>| {
+        json!({
+            "index_key": key,
+            "schema_version": version,
+            "attributes": attributes.value(),
+            "sensitive_attributes": paths,
+            "private": private.as_ref().map(|private| STANDARD.encode(private.bytes())),
+            "dependencies": (record.mode == Mode::Managed).then_some(&dependencies),
+            "create_before_destroy": record.create_before_destroy,
+        })
+    };
+    let current = (!record.gone).then(|| {
+        let mut current = object(
+            record.schema_version,
+            &record.attributes,
+            &record.extras.private,
+        );
+        current["status"] = record.tainted.then_some("tainted").into();
+        current["identity"] = record
+            .extras
+            .identity
+            .as_ref()
+            .map(Attributes::value)
+            .into();
+        current["identity_schema_version"] = record.extras.identity_schema_version.into();
+        current
+    });
+    let deposed = record.extras.deposed.iter().map(|old| {
+        let mut deposed = object(old.schema_version, &old.attributes, &old.private);
+        deposed["deposed"] = old.key.as_str().into();
+        deposed
+    });
+    current
+        .into_iter()
+        .chain(deposed)
+        .map(without_empty)
+        .collect()
+}
+
+fn step(step: &PathStep) -> Value {
+    match step {
+        PathStep::Attribute(name) => json!({"type": "get_attr", "value": name}),
+        PathStep::Key(key) => json!({"type": "index", "value": {"value": key, "type": "string"}}),
+        PathStep::Index(at) => json!({"type": "index", "value": {"value": at, "type": "number"}}),
+    }
+}
+
+/// Removes the fields of an object that are null or false, and an empty `module`.
+fn without_empty(mut object: Value) -> Value {
+    if let Value::Object(fields) = &mut object {
+        fields.retain(|name, value| {
+            !value.is_null() && *value != false && (name != "module" || value != "")
+        });
+    }
+    object
+}
+
+/// Returns the type of an output. pravo keeps none, so a list is a tuple and a map is an object.
+fn type_of(value: &Value) -> Value {
+    match value {
+        Value::Null => json!("dynamic"),
+        Value::Bool(_) => json!("bool"),
+        Value::Number(_) => json!("number"),
+        Value::String(_) => json!("string"),
+        Value::Array(items) => json!(["tuple", Vec::from_iter(items.iter().map(type_of))]),
+        Value::Object(fields) => {
+            let types = fields
+                .iter()
+                .map(|(name, value)| (name.clone(), type_of(value)));
+            json!(["object", Map::from_iter(types)])
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! Gives each resource an address in Terraform's form.
+
+use crate::{Address, Mode, Step};
+use std::collections::{HashMap, HashSet};
+use std::fmt;
+
+/// The address of a resource instance in Terraform, such as `module.m["k"].aws_vpc.main[0]`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct InstanceName {
+    /// The calls of modules that lead to it, each with its key.
+    pub modules: Vec<(String, Option<Step>)>,
+    /// Resource or data source.
+    pub mode: Mode,
+    /// Its type.
+    pub kind: String,
+    /// The name of its block.
+    pub name: String,
+    /// Its key, if the block has `count` or `for_each`.
+    pub key: Option<Step>,
+}
+
+impl InstanceName {
+    /// Reads an address that is Terraform's, written as a path of CUE.
+    pub fn parse(address: &Address, mode: Mode, kind: &str) -> Option<Self> {
+        Self::of_steps(&address.steps(), mode, kind)
+    }
+
+    fn of_steps(steps: &[Step], mode: Mode, kind: &str) -> Option<Self> {
+        let is = |step: &Step, word: &str| matches!(step, Step::Field(name) if name == word);
+        let own = match (mode, steps) {
+            (Mode::Managed, own) => own,
+            (Mode::Data, [first, own @ ..]) if is(first, "data") => own,
+            (Mode::Data, _) => &[],
+        };
+        if let [first, Step::Field(name), key @ ..] = own
+            && is(first, kind)
+            && key.len() <= 1
+            && is_identifier(name)
+        {
+            return Some(Self {
+                modules: Vec::new(),
+                mode,
+                kind: kind.to_owned(),
+                name: name.clone(),
+                key: key.first().cloned(),
+            });
+        }
+        let [first, Step::Field(call), next, ..] = steps else {
+            return None;
+        };
+        if !is(first, "module") || !is_identifier(call) || steps.len() > MOST_STEPS {
+            return None;
+        }
+        let (key, mut inner) = match Self::of_steps(&steps[2..], mode, kind) {
+            Some(inner) => (None, inner),
+            None => (Some(next.clone()), Self::of_steps(&steps[3..], mode, kind)?),
+        };
+        inner.modules.insert(0, (call.clone(), key));
+        Some(inner)
+    }
+
+    /// Returns a name in the root module that is made of the steps of an address.
+    pub fn flat(address: &Address, mode: Mode, kind: &str) -> Self {
+        let steps = address.steps().into_iter().map(|step| match step {
+            Step::Field(name) => name.replace(|c: char| !c.is_ascii_alphanumeric(), "_"),
+            Step::Index(index) => index.to_string(),
+        });
+        let name = Vec::from_iter(steps).join("_");
+        Self {
+            modules: Vec::new(),
+            mode,
+            kind: kind.to_owned(),
+            name: if is_identifier(&name) {
+                name
+            } else {
+                format!("_{name}")
+            },
+            key: None,
+        }
+    }
+
+    /// Returns the same address as a path of CUE.
+    pub fn address(&self) -> Address {
+        let field = |name: &str| Step::Field(name.to_owned());
+        let mut steps = Vec::new();
+        for (call, key) in &self.modules {
+            steps.extend(
+                [field("module"), field(call)]
+                    .into_iter()
+                    .chain(key.clone()),
+            );
+        }
+        steps.extend((self.mode == Mode::Data).then(|| field("data")));
+        steps.extend(
+            [field(&self.kind), field(&self.name)]
+                .into_iter()
+                .chain(self.key.clone()),
+        );
+        Address::from_steps(&steps)
+    }
+
+    /// Returns the address of its module, which is empty for the root.
+    pub fn module(&self) -> String {
+        let call = |(name, key): &(String, Option<Step>)| format!("module.{name}{}", key_text(key));
+        Vec::from_iter(self.modules.iter().map(call)).join(".")
+    }
+
+    /// Returns the address of its block, without any key.
+    pub fn block(&self) -> String {
+        let mut block = Self {
+            key: None,
+            ..self.clone()
+        };
+        block.modules.iter_mut().for_each(|(_, key)| *key = None);
+        block.to_string()
+    }
+}
+
+/// The most steps of an address in a module. Each call of a module can be read in two ways.
+const MOST_STEPS: usize = 40;
+
+impl fmt::Display for InstanceName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let dot = if self.modules.is_empty() { "" } else { "." };
+        let data = if self.mode == Mode::Data { "data." } else { "" };
+        let Self {
+            kind, name, key, ..
+        } = self;
+        write!(
+            f,
+            "{}{dot}{data}{kind}.{name}{}",
+            self.module(),
+            key_text(key)
+        )
+    }
+}
+
+fn key_text(key: &Option<Step>) -> String {
+    match key {
+        None => String::new(),
+        Some(Step::Index(index)) => format!("[{index}]"),
+        Some(Step::Field(name)) => {
+            let quoted = serde_json::Value::from(name.as_str()).to_string();
+            format!("[{}]", quoted.replace("${", "$${").replace("%{", "%%{"))
+        }
+    }
+}
+
+fn is_identifier(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_alphabetic() || c == '_')
+        && name
+            .chars()
+            .all(|c| c.is_alphanumeric() || "_-".contains(c))
+}
+
+/// The names of the resources in one document. No two are the same.
+#[derive(Default)]
+pub struct Names {
+    by_address: HashMap<Address, InstanceName>,
+    taken: HashSet<InstanceName>,
+}
+
+impl Names {
+    /// Gives an address a name. If that is taken, a number is added to it.
+    pub fn add(&mut self, address: &Address, wanted: InstanceName) {
+        let (mut name, mut number) = (wanted.clone(), 1);
+        while !self.taken.insert(name.clone()) {
+            number += 1;
+            name.name = format!("{}-{number}", wanted.name);
+        }
+        self.by_address.insert(address.clone(), name);
+    }
+
+    /// Returns the name of an address.
+    pub fn get(&self, address: &Address) -> Option<&InstanceName> {
+        self.by_address.get(address)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{InstanceName, Names};
+    use crate::{Address, Mode};
+
+    #[test]
+    fn an_address_in_terraforms_form_is_read_back() {
+        for (path, mode, wanted) in [
+            ("t.a", Mode::Managed, Some("t.a")),
+            ("t.\"a-b\"[2]", Mode::Managed, Some("t.a-b[2]")),
+            ("data.t.a.\"${x}\"", Mode::Data, Some("data.t.a[\"$${x}\"]")),
+            (
+                "module.m.k.module.n[0].t.a",
+                Mode::Managed,
+                Some("module.m[\"k\"].module.n[0].t.a"),
+            ),
+            (
+                "module.m.data.data.t.a",
+                Mode::Data,
+                Some("module.m[\"data\"].data.t.a"),
+            ),
+            ("t.a", Mode::Data, None),
+            ("t.a.b.c", Mode::Managed, None),
+            ("web", Mode::Managed, None),
+        ] {
+            let address = Address::parse(path).unwrap();
+            let name = InstanceName::parse(&address, mode, "t");
+            assert_eq!(name.as_ref().map(ToString::to_string).as_deref(), wanted);
+            assert!(name.is_none_or(|name| name.address() == address));
+        }
+    }
+
+    #[test]
+    fn flat_names_are_identifiers_and_differ() {
+        let mut names = Names::default();
+        let found = ["a.b", "a_b", "\"a-b\"", "web[0]", "\"1\"", "\"\""].map(|text| {
+            let address = Address::parse(text).unwrap();
+            names.add(&address, InstanceName::flat(&address, Mode::Managed, "t"));
+            names.get(&address).unwrap().to_string()
+        });
+        assert_eq!(
+            found,
+            ["t.a_b", "t.a_b-2", "t.a_b-3", "t.web_0", "t._1", "t._"]
+        );
+    }
+}

@@ -1,0 +1,81 @@
+//! The functions of `docs/functions.md`, against the answers of OpenTofu.
+
+use crate::world::{World, text};
+use serde_json::Value;
+
+const CASES: &str = include_str!("../spec/functions.txt");
+
+const PAGE: &str = include_str!("../../docs/functions.md");
+
+const PACKAGES: &str = "strings list math path encoding/base64 encoding/hex encoding/json \
+                        encoding/yaml crypto/md5 crypto/sha1 crypto/sha256 pravo.dev/terraform";
+
+/// Returns a call in CUE: by the page's table of the standard library, or else by the package.
+fn translate(call: &str) -> String {
+    let (name, arguments) = call.strip_suffix(')').unwrap().split_once('(').unwrap();
+    let table = PAGE
+        .split("\n## ")
+        .find(|part| part.starts_with("The standard library"));
+    let start = format!("| `{name}(");
+    let Some(row) = table
+        .unwrap()
+        .lines()
+        .find_map(|line| line.strip_prefix(&start))
+    else {
+        assert!(PAGE.contains(&format!("`{name}`")), "the page lacks {name}");
+        return format!("(terraform.#{name} & {{args: [{arguments}]}}).result");
+    };
+    let (parameters, body) = row
+        .strip_suffix("` |")
+        .unwrap()
+        .split_once(")` | `")
+        .unwrap();
+    let bind = |(at, parameter)| format!("let {parameter} = [{arguments}][{at}], ");
+    let bindings = String::from_iter(parameters.split(", ").enumerate().map(bind));
+    format!("{{{bindings}out: {body}}}.out")
+}
+
+/// Evaluates some calls in one command. Returns `None` if any fails.
+fn evaluate(world: &World, calls: &[&str]) -> Option<Vec<Value>> {
+    let body = Vec::from_iter(calls.iter().map(|call| translate(call))).join(",\n");
+    let is_used = |path: &&str| body.contains(&format!("{}.", path.rsplit('/').next().unwrap()));
+    let imports = PACKAGES
+        .split(' ')
+        .filter(is_used)
+        .map(|path| format!("import {path:?}\n"));
+    world.write(
+        "main.cue",
+        format!(
+            "package main\n{}all: [{body}]\n",
+            String::from_iter(imports)
+        ),
+    );
+    let output = world.pravo(&["eval", "--json", "-e", "all"]);
+    assert!(!text(&output.stderr).contains("imported and not used"));
+    output
+        .status
+        .success()
+        .then(|| serde_json::from_slice(&output.stdout).unwrap())
+}
+
+#[test]
+fn each_function_answers_or_fails_as_in_opentofu() {
+    let world = World::new("functions");
+    let cases = CASES
+        .lines()
+        .skip(1)
+        .map(|line| line.split_once(" => ").unwrap());
+    let (wrong, right): (Vec<_>, Vec<_>) = cases.partition(|(_, answer)| *answer == "error");
+    let answers = evaluate(&world, &Vec::from_iter(right.iter().map(|it| it.0))).unwrap();
+    assert_eq!(answers.len(), right.len());
+    for ((call, wanted), answer) in right.into_iter().zip(answers) {
+        assert_eq!(
+            answer,
+            serde_json::from_str::<Value>(wanted).unwrap(),
+            "{call}"
+        );
+    }
+    for (call, _) in wrong {
+        assert_eq!(evaluate(&world, &[call]), None, "{call}");
+    }
+}
