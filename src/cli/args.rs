@@ -94,6 +94,31 @@ pub(crate) struct Import {
     pub(crate) generate: Option<PathBuf>,
 }
 
+/// Arguments of `adopt`. Its files are relative to the folder, as with `terraform -chdir`.
+#[derive(Debug, Args)]
+pub(crate) struct Adopt {
+    /// The folder with the .tf files; other paths start from it [default: .]
+    pub(crate) dir: Option<PathBuf>,
+    /// The state file, as "terraform state pull" prints it [default: terraform.tfstate]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) state: Option<PathBuf>,
+    /// The output of "terraform show -json PLAN"; the changes in it are accepted
+    #[arg(long, value_name = "FILE")]
+    pub(crate) plan: Option<PathBuf>,
+    /// Also read values of variables from this file; may be repeated
+    #[arg(long, value_name = "FILE")]
+    pub(crate) var_file: Vec<PathBuf>,
+    /// Adopt this workspace
+    #[arg(long, value_name = "NAME")]
+    pub(crate) workspace: Option<String>,
+    /// Only translate, and write the CUE files into this new directory
+    #[arg(long, value_name = "DIR", conflicts_with = "dry_run")]
+    pub(crate) out: Option<PathBuf>,
+    /// Only translate, print the remarks, and write nothing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
 /// Arguments of `schema`.
 #[derive(Debug, Args)]
 pub(crate) struct Schema {
@@ -155,6 +180,9 @@ pub(crate) enum Command {
     /// Find the providers of the specification and generate their CUE packages
     #[command(after_help = "Example:\n  pravo -C network init")]
     Init(Init),
+    /// Translate a folder of Terraform into CUE, take over its state, and check both by a plan
+    #[command(after_help = "Example:\n  pravo adopt infra -var-file prod.tfvars")]
+    Adopt(Adopt),
     /// Evaluate the specification and find its resources, without the state
     #[command(after_help = "Example:\n  pravo validate -t env=prod")]
     Validate(Validate),

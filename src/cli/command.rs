@@ -1,5 +1,6 @@
 //! The commands, one file each.
 
+mod adopt;
 mod apply;
 pub(crate) mod cue;
 mod drift;
@@ -39,6 +40,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
     }
     match command {
         Command::Init(arguments) => init::run(context, &arguments),
+        Command::Adopt(arguments) => adopt::run(context, arguments),
         Command::Validate(arguments) => validate::run(context, &arguments),
         Command::Schema(arguments) => schema::run(context, &arguments),
         Command::Mcp(arguments) => mcp::run(context, &arguments),

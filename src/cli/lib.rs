@@ -161,11 +161,14 @@ fn cue(screen: Screen, arguments: &[String]) -> u8 {
 
 fn in_root(
     screen: Screen,
-    global: Global,
+    mut global: Global,
     recorded: String,
     command: Command,
     log_mask: Option<LogMask>,
 ) -> Code {
+    if let Command::Adopt(args::Adopt { dir: Some(dir), .. }) = &command {
+        global.root.push(dir);
+    }
     let json = global.json;
     let events = json && matches!(command, Command::Apply(_) | Command::Destroy(_));
     let screen = Screen {

@@ -31,6 +31,7 @@ const EVALUATING: &str = "evaluating the specification";
 pub(crate) struct Context {
     /// The absolute path of the root.
     pub(crate) root: PathBuf,
+    pub(crate) provider_dir: PathBuf,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
     /// The tags of the project, or of the saved plan that is applied.
@@ -76,6 +77,7 @@ impl Context {
     pub(crate) fn begin(project: &Project) -> ContextGuard {
         let Project {
             root,
+            provider_dir,
             options,
             platform,
         } = project.clone();
@@ -88,6 +90,7 @@ impl Context {
             tags: options.tags.clone(),
             inject_vars: options.inject_vars,
             root,
+            provider_dir,
             options,
             platform,
             buckets: Arc::default(),

@@ -4,6 +4,7 @@
 //! `pravo` crate re-exports. The modules hold the wider, internal interface for pravo's own front
 //! ends; the public types in `api` are thin wrappers around it.
 
+pub mod adopt;
 mod api;
 mod cancel;
 pub mod catalog;

@@ -83,6 +83,8 @@ impl fmt::Debug for ProjectOptions {
 #[derive(Clone)]
 pub struct Project {
     pub(crate) root: PathBuf,
+    /// The directory that providers run in. It is the root, except during an adoption.
+    pub(crate) provider_dir: PathBuf,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
 }
@@ -104,6 +106,7 @@ impl Project {
         options.provider_host = options.provider_host.map(|program| start.join(program));
         let platform = Platform::new(std::mem::take(&mut options.environment), start);
         Ok(Self {
+            provider_dir: root.clone(),
             root,
             options: Arc::new(options),
             platform: Arc::new(platform),

@@ -81,7 +81,7 @@ pub(crate) fn warn_of_missing_configuration(context: &Context) {
 fn configuration(context: &Context) -> ConfigPlaces {
     let path = |name: &str| context.platform.path(name);
     ConfigPlaces {
-        root: context.root.clone(),
+        root: context.provider_dir.clone(),
         named: path("TF_CLI_CONFIG_FILE"),
         home: path("HOME"),
         xdg_config: path("XDG_CONFIG_HOME"),
@@ -109,7 +109,7 @@ pub(crate) fn places(context: &Context, constraints: BTreeMap<String, String>) -
         root: context.root.clone(),
         checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
     };
-    let mut launch = LaunchOptions::new(&context.root, platform.public_variables());
+    let mut launch = LaunchOptions::new(&context.provider_dir, platform.public_variables());
     launch.log = context.options.log_mask.is_some();
     launch.terminal = context.options.providers_may_prompt;
     Installer {

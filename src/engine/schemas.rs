@@ -52,7 +52,7 @@ impl Schemas {
     }
 }
 
-fn read(root: &Path, source: &str) -> Option<StoredTypes> {
+pub(crate) fn read(root: &Path, source: &str) -> Option<StoredTypes> {
     let bytes = std::fs::read(module_folder(root).join(schema_path(source).ok()?)).ok()?;
     StoredTypes::read(&bytes).ok()
 }

@@ -188,6 +188,16 @@ impl Change {
             || !self.extras.deposed.is_empty()
     }
 
+    /// Returns the names of the attributes that get another known value.
+    pub fn changed_attributes(&self) -> Vec<&str> {
+        let (Some(before), Some(Data::Map(after))) = (&self.before, self.after.as_deref()) else {
+            return Vec::new();
+        };
+        let known = after.iter().filter(|(_, value)| value.is_wholly_known());
+        let changed = known.filter(|(name, value)| before.get(name) != Some(value));
+        changed.map(|(name, _)| name).collect()
+    }
+
     /// The heading after `# ADDR (TYPE) `; nothing for an entry that is not shown.
     /// `destroy` is whether the whole plan is one of a destroy.
     pub fn heading(&self, destroy: bool) -> Option<String> {

@@ -10,7 +10,7 @@ try {
   root.run("ada", "apply", "-auto-approve", "-reason", "Serve three sites");
   root.store("eve", "-replace", "configs.blog", "-reason", "Write the blog's configuration again");
   const id = root.store("dan", "-replace", "ports.shop", "-reason", "Give the shop another port");
-  const url = `${await root.view(id)}&resource=configs.shop`;
+  const url = `${await root.view(id)}&resource=ports.shop`;
   const page = await root.open(url, { viewport: { width: 1440, height: 620 }, deviceScaleFactor: 1.5 });
   await shows(page, "#inspector", "Why");
   await page.screenshot({ path: "docs/viewer.png" });

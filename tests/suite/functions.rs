@@ -11,8 +11,13 @@ const PACKAGES: &str = "strings list math path encoding/base64 encoding/hex enco
                         encoding/yaml crypto/md5 crypto/sha1 crypto/sha256 pravo.dev/terraform";
 
 /// Returns a call in CUE: by the page's table of the standard library, or else by the package.
-fn translate(call: &str) -> String {
+fn translate(call: &str, as_defaults: bool) -> String {
     let (name, arguments) = call.strip_suffix(')').unwrap().split_once('(').unwrap();
+    let given = if as_defaults {
+        format!("for it in [{arguments}] {{*it | _}}")
+    } else {
+        arguments.to_owned()
+    };
     let table = PAGE
         .split("\n## ")
         .find(|part| part.starts_with("The standard library"));
@@ -23,7 +28,7 @@ fn translate(call: &str) -> String {
         .find_map(|line| line.strip_prefix(&start))
     else {
         assert!(PAGE.contains(&format!("`{name}`")), "the page lacks {name}");
-        return format!("(terraform.#{name} & {{args: [{arguments}]}}).result");
+        return format!("(terraform.#{name} & {{args: [{given}]}}).result");
     };
     let (parameters, body) = row
         .strip_suffix("` |")
@@ -36,8 +41,8 @@ fn translate(call: &str) -> String {
 }
 
 /// Evaluates some calls in one command. Returns `None` if any fails.
-fn evaluate(world: &World, calls: &[&str]) -> Option<Vec<Value>> {
-    let body = Vec::from_iter(calls.iter().map(|call| translate(call))).join(",\n");
+fn evaluate(world: &World, calls: &[&str], as_defaults: bool) -> Option<Vec<Value>> {
+    let body = Vec::from_iter(calls.iter().map(|call| translate(call, as_defaults))).join(",\n");
     let is_used = |path: &&str| body.contains(&format!("{}.", path.rsplit('/').next().unwrap()));
     let imports = PACKAGES
         .split(' ')
@@ -66,16 +71,24 @@ fn each_function_answers_or_fails_as_in_opentofu() {
         .skip(1)
         .map(|line| line.split_once(" => ").unwrap());
     let (wrong, right): (Vec<_>, Vec<_>) = cases.partition(|(_, answer)| *answer == "error");
-    let answers = evaluate(&world, &Vec::from_iter(right.iter().map(|it| it.0))).unwrap();
-    assert_eq!(answers.len(), right.len());
-    for ((call, wanted), answer) in right.into_iter().zip(answers) {
-        assert_eq!(
-            answer,
-            serde_json::from_str::<Value>(wanted).unwrap(),
-            "{call}"
-        );
+    // An argument is often a tag with a default.
+    for as_defaults in [false, true] {
+        let answers = evaluate(
+            &world,
+            &Vec::from_iter(right.iter().map(|it| it.0)),
+            as_defaults,
+        )
+        .unwrap();
+        assert_eq!(answers.len(), right.len());
+        for ((call, wanted), answer) in right.iter().zip(answers) {
+            assert_eq!(
+                answer,
+                serde_json::from_str::<Value>(wanted).unwrap(),
+                "{call}"
+            );
+        }
     }
     for (call, _) in wrong {
-        assert_eq!(evaluate(&world, &[call]), None, "{call}");
+        assert_eq!(evaluate(&world, &[call], false), None, "{call}");
     }
 }

@@ -85,7 +85,7 @@ pub fn import(
     Ok(import)
 }
 
-fn read(context: &Context, path: &Path) -> Result<String, String> {
+pub(crate) fn read(context: &Context, path: &Path) -> Result<String, String> {
     let shown = path.display();
     let bytes = std::fs::read(context.root.join(path))
         .map_err(|error| format!("cannot read {shown}: {error}"))?;

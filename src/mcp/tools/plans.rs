@@ -6,13 +6,12 @@ use pravo_engine::plan::{Keep, Pending, Purpose};
 use pravo_engine::saved::{self, PlanRef};
 use pravo_engine::stored::StoredPlans;
 use pravo_engine::{ApplyOptions, Error, PlanOptions, Project, Selection};
-use pravo_plan::{Change, Plan};
+use pravo_plan::Plan;
 use pravo_render::plan::{self as render, Style};
 use pravo_state::time::parse_span;
 use rmcp::schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
-use std::collections::BTreeSet;
 
 #[derive(Default, Deserialize, JsonSchema)]
 #[schemars(crate = "rmcp::schemars")]
@@ -93,7 +92,7 @@ fn changes(plan: &Plan, under: &str, action: &str) -> Answer {
             "address": change.address,
             "type": change.type_name,
             "action": change.action.as_str(),
-            "changed": changed_attributes(change),
+            "changed": change.changed_attributes(),
             "forces_replacement": Vec::from_iter(forcing),
             "deposed_objects": Some(change.extras.deposed.len()).filter(|count| *count > 0),
             "applied": change.extras.applied.is_some(),
@@ -110,19 +109,6 @@ fn changes(plan: &Plan, under: &str, action: &str) -> Answer {
         "outputs_and_policies": render::other_changes(plan, Style::default()),
     });
     Answer::new(compact(fields), "changes", rows)
-}
-
-/// Returns the names of the attributes that get another known value.
-fn changed_attributes(change: &Change) -> BTreeSet<&str> {
-    let (Some(before), Some(pravo_state::Data::Map(after))) =
-        (&change.before, change.after.as_deref())
-    else {
-        return BTreeSet::new();
-    };
-    let changed = after
-        .iter()
-        .filter(|(name, value)| value.is_wholly_known() && before.get(name) != Some(value));
-    changed.map(|(name, _)| name).collect()
 }
 
 /// Returns the project with the reason that locks, plans and the log record.

@@ -18,14 +18,17 @@ import (
 	"text/template"
 )
 
+// The type of a value is tested by an operation such as `value + ""`, which takes its default.
+// `value & string` would drop a default of another type.
+
 // tostring(value) converts a number or a bool to a string. Null stays null.
 #tostring: {
 	args: [null | bool | number | string]
 	let value = args[0]
 	if value == null {result: null}
-	if (value & (bool | int | string)) != _|_ {result: "\(value)"}
+	if value != null && (value + 0) == _|_ {result: "\(value)"}
 	// 102 is the letter f: the notation without an exponent.
-	if (value & float) != _|_ {
+	if (value + 0) != _|_ {
 		if math.Round(value) == value {result: "\(math.Round(value))"}
 		if math.Round(value) != value {result: strconv.FormatFloat(value, 102, -1, 64)}
 	}
@@ -35,8 +38,8 @@ import (
 #tonumber: {
 	args: [null | number | string]
 	let value = args[0]
-	if (value & string) == _|_ {result: value}
-	if (value & string) != _|_ {
+	if (value + "") == _|_ {result: value}
+	if (value + "") != _|_ {
 		result: number & json.Unmarshal(regexp.ReplaceAll(#"^\+?(-?)0*(\d)"#, value, "$1$2"))
 	}
 }
@@ -45,17 +48,17 @@ import (
 #tobool: {
 	args: [null | bool | "true" | "false"]
 	let value = args[0]
-	if (value & string) == _|_ {result: value}
-	if (value & string) != _|_ {result: value == "true"}
+	if (value + "") == _|_ {result: value}
+	if (value + "") != _|_ {result: value == "true"}
 }
 
 // toset(list) sorts a list of strings or numbers, and removes its duplicates.
 #toset: {
 	args: [[...]]
 	let items = args[0]
-	let texts = [for item in items if (item & string) != _|_ {item}]
-	let numbers = [for item in items if (item & number) != _|_ {item}]
-	let scalars = [for item in items if (item & (bool | number | string)) != _|_ {item}]
+	let texts = [for item in items if (item + "") != _|_ {item}]
+	let numbers = [for item in items if (item + 0) != _|_ {item}]
+	let scalars = [for item in items if "\(item)" != _|_ {item}]
 	let sorted = [
 		if len(numbers) == len(items) {list.Sort(numbers, list.Ascending)},
 		if len(texts) > 0 && len(scalars) == len(items) {(#sort & {"args": [scalars]}).result},
@@ -68,8 +71,8 @@ import (
 #length: {
 	args: [_]
 	let value = args[0]
-	if (value & string) != _|_ {result: len((_#characters & {text: value}).result)}
-	if (value & string) == _|_ {result: len([for _ in value {0}])}
+	if (value + "") != _|_ {result: len((_#characters & {text: value}).result)}
+	if (value + "") == _|_ {result: len([for _ in value {0}])}
 }
 
 // merge(map, ...) combines maps. A later value replaces an earlier one, and null maps are skipped.
@@ -116,8 +119,8 @@ import (
 // coalesce(value, ...) returns the first value that is neither null nor an empty string.
 #coalesce: {
 	args: [...]
-	let found = [for value in args if value != null if (value & "") == _|_ {value}]
-	let hasText = len([for value in args if (value & string) != _|_ {0}]) > 0
+	let found = [for value in args if value != null if !list.Contains([""], value) {value}]
+	let hasText = len([for value in args if (value + "") != _|_ {0}]) > 0
 	if len(found) == 0 {result: error("coalesce: all values are null or empty")}
 	if len(found) > 0 && !hasText {result: found[0]}
 	if len(found) > 0 && hasText {result: (#tostring & {"args": [found[0]]}).result}
@@ -292,11 +295,11 @@ import (
 #formatlist: {
 	args: [string, ...]
 	let given = args
-	let lengths = [for value in given if (value & [...]) != _|_ {len(value)}, 1]
+	let lengths = [for value in given if list.Take(value, 0) != _|_ {len(value)}, 1]
 	result: [for at in list.Range(0, lengths[0], 1) {
 		(#format & {"args": [for value in given {
-			if (value & [...]) != _|_ {value[at]}
-			if (value & [...]) == _|_ {value}
+			if list.Take(value, 0) != _|_ {value[at]}
+			if list.Take(value, 0) == _|_ {value}
 		}]}).result
 	}]
 }
@@ -361,7 +364,7 @@ _#verb: {
 	flags: string
 	verb:  string
 	value: _
-	let isScalar = (value & (bool | number | string)) != _|_
+	let isScalar = "\(value)" != _|_
 	let given = value
 	let asNumber = (#tonumber & {args: [given]}).result
 	if verb =~ "[dboxX]" {_printf: ["%\(flags)\(verb)", math.Round(asNumber)]}

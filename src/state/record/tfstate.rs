@@ -25,6 +25,8 @@ pub struct Tfstate {
     pub instances: BTreeMap<String, Instance>,
     /// The instances of its data sources. They decide loops, but are read again, not imported.
     pub data_sources: Vec<Record>,
+    /// The names of those instances, in the same order.
+    data_names: Vec<InstanceName>,
     /// Its outputs.
     pub outputs: Outputs,
 }
@@ -34,6 +36,7 @@ pub struct Tfstate {
 pub struct Instance {
     /// Its record. The address is made of module names, resource name and keys: `m.a.k`.
     pub record: Record,
+    name: InstanceName,
     /// How many steps of that address are modules and their keys.
     module_steps: usize,
     /// The reason why it can't be imported; its record has no attributes then.
@@ -103,7 +106,14 @@ impl Tfstate {
         for resource in file.resources.iter().flatten() {
             match resource.mode.as_str() {
                 "managed" => state.add(resource)?,
-                "data" => state.data_sources.extend(resource.data_records()),
+                "data" => {
+                    state.data_sources.extend(resource.data_records());
+                    let names = resource
+                        .instances
+                        .iter()
+                        .map(|it| resource.name_of(it, Mode::Data));
+                    state.data_names.extend(names);
+                }
                 other => {
                     return Err(format!(
                         "gives {} the unknown mode {other:?}",
@@ -120,6 +130,19 @@ impl Tfstate {
             state.outputs.0.insert(name, output);
         }
         Ok(state)
+    }
+
+    /// Returns the records of all resources and data sources, by their names in the file.
+    ///
+    /// # Errors
+    /// Fails if an instance can't be imported.
+    pub fn into_records(self) -> Result<BTreeMap<InstanceName, Record>, String> {
+        let resources = self.instances.into_values().map(|it| match it.unfit {
+            Some(why) => Err(format!("has {}, but {why}", it.name)),
+            None => Ok((it.name, it.record)),
+        });
+        let data_sources = self.data_names.into_iter().zip(self.data_sources);
+        resources.chain(data_sources.map(Ok)).collect()
     }
 
     fn add(&mut self, resource: &Resource) -> Result<(), String> {
@@ -141,6 +164,7 @@ impl Tfstate {
                 Some(_) => format!("{address}[{}]", objects[0].index_key),
                 None => address.clone(),
             };
+            let name = resource.name_of(objects[0], Mode::Managed);
             let (current, deposed): (Vec<_>, Vec<_>) = objects
                 .into_iter()
                 .partition(|object| object.deposed.is_none());
@@ -159,6 +183,7 @@ impl Tfstate {
                 };
             let instance = Instance {
                 record,
+                name,
                 module_steps: modules.len(),
                 unfit,
             };
@@ -174,6 +199,16 @@ impl Resource {
         format!("{}{dot}{}.{}", self.module, self.kind, self.name)
     }
 
+    fn name_of(&self, object: &Object, mode: Mode) -> InstanceName {
+        InstanceName {
+            modules: module_calls(&self.module).unwrap_or_default(),
+            mode,
+            kind: self.kind.clone(),
+            name: self.name.clone(),
+            key: key_step(&object.index_key),
+        }
+    }
+
     /// Returns the records of a data source. An instance in an older form has no attributes.
     fn data_records(&self) -> impl Iterator<Item = Record> {
         self.instances.iter().map(|object| {
@@ -184,6 +219,7 @@ impl Resource {
             if let Some(attributes) = &object.attributes {
                 record.attributes = attributes.clone();
             }
+            record.schema_version = object.schema_version;
             record
         })
     }
@@ -268,25 +304,31 @@ fn key_step(key: &Value) -> Option<Step> {
     }
 }
 
-/// The names and keys in `module.a["k"].module.b[0]`.
-fn module_steps(mut rest: &str) -> Option<Vec<Step>> {
-    let mut steps = Vec::new();
+/// Returns the names and keys in `module.a["k"].module.b[0]`, one after the other.
+fn module_steps(path: &str) -> Option<Vec<Step>> {
+    let steps = |(name, key)| [Step::Field(name)].into_iter().chain(key);
+    Some(module_calls(path)?.into_iter().flat_map(steps).collect())
+}
+
+/// Returns the calls in `module.a["k"].module.b[0]`, each with its key.
+fn module_calls(mut rest: &str) -> Option<Vec<(String, Option<Step>)>> {
+    let mut calls = Vec::new();
     while !rest.is_empty() {
-        let (step, tail) = if let Some(quoted) = rest.strip_prefix("[\"") {
+        let named = rest.trim_start_matches('.').strip_prefix("module.")?;
+        let (name, after) = named.split_at(named.find(['.', '[']).unwrap_or(named.len()));
+        let (key, tail) = if let Some(quoted) = after.strip_prefix("[\"") {
             let (key, tail) = parse_quoted(quoted)?;
-            (Step::Field(key), tail.strip_prefix(']')?)
-        } else if let Some(inner) = rest.strip_prefix('[') {
+            (Some(Step::Field(key)), tail.strip_prefix(']')?)
+        } else if let Some(inner) = after.strip_prefix('[') {
             let (digits, tail) = inner.split_once(']')?;
-            (Step::Index(digits.parse().ok()?), tail)
+            (Some(Step::Index(digits.parse().ok()?)), tail)
         } else {
-            let named = rest.trim_start_matches('.').strip_prefix("module.")?;
-            let (name, tail) = named.split_at(named.find(['.', '[']).unwrap_or(named.len()));
-            (Step::Field(name.to_owned()), tail)
+            (None, after)
         };
-        steps.push(step);
+        calls.push((name.to_owned(), key));
         rest = tail;
     }
-    Some(steps)
+    Some(calls)
 }
 
 /// The source in `module.m.provider["HOST/NAMESPACE/NAME"].alias`, or the name in the

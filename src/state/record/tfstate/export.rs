@@ -75,11 +75,11 @@ pub fn export(records: &[&Record], outputs: &Outputs, lineage: &str) -> (Value, 
     (file, names)
 }
 
-/// Returns the address of a record's provider. The key `$aws_west` stands for the alias `west`.
+/// Returns the address of a record's provider. The field `$aws_west` stands for the alias `west`.
 fn provider(record: &Record) -> String {
     let (source, key) = (&record.origin.provider, &record.origin.provider_key);
     let own = format!(
-        "${}_",
+        "{}_",
         source
             .rsplit('/')
             .next()

@@ -1,0 +1,336 @@
+//! Translates variables: their types, their defaults, and the values that they are given.
+
+use super::{Bodies, SECRETS, is_true};
+use crate::code::{comment, member, quote};
+use crate::folder::Module;
+use crate::inputs::literal;
+use crate::providers::REMOTE_STATE;
+use crate::scope::Scope;
+use pravo_hcl::{Attribute, Block, Entry, Expr, Kind};
+use pravo_state::Type;
+
+/// A `type` of a variable, taken apart.
+enum Form<'a> {
+    Plain(Type),
+    Collection(fn(Box<Type>) -> Type, &'a Expr),
+    Object(&'a [Entry]),
+    /// `optional(TYPE, DEFAULT)`
+    Optional(&'a Expr, Option<&'a Expr>),
+}
+
+fn form(kind: &Expr) -> Form<'_> {
+    let any = || Box::new(Type::Dynamic);
+    let (name, arguments) = match &*kind.kind {
+        Kind::Name(name) => (name.as_str(), &[][..]),
+        Kind::Call {
+            name, arguments, ..
+        } => (name.as_str(), &arguments[..]),
+        _ => (kind.as_str().unwrap_or_default(), &[][..]),
+    };
+    match (name, arguments) {
+        ("string", _) => Form::Plain(Type::String),
+        ("number", _) => Form::Plain(Type::Number),
+        ("bool", _) => Form::Plain(Type::Bool),
+        ("list", [inner]) => Form::Collection(Type::List, inner),
+        ("set", [inner]) => Form::Collection(Type::Set, inner),
+        ("map", [inner]) => Form::Collection(Type::Map, inner),
+        ("list" | "tuple", _) => Form::Plain(Type::List(any())),
+        ("map", _) => Form::Plain(Type::Map(any())),
+        ("optional", [inner, default @ ..]) => Form::Optional(inner, default.first()),
+        ("object", [fields]) => match &*fields.kind {
+            Kind::Object(entries) => Form::Object(entries),
+            _ => Form::Plain(Type::Dynamic),
+        },
+        _ => Form::Plain(Type::Dynamic),
+    }
+}
+
+fn type_of(kind: &Expr) -> Type {
+    match form(kind) {
+        Form::Plain(plain) => plain,
+        Form::Collection(make, inner) => make(Box::new(type_of(inner))),
+        Form::Optional(inner, _) => type_of(inner),
+        Form::Object(entries) => {
+            let named = entries
+                .iter()
+                .map(|it| (it.key.as_str().unwrap_or_default().to_owned(), &it.value));
+            let optional = named
+                .clone()
+                .filter(|(_, kind)| matches!(form(kind), Form::Optional(..)));
+            Type::Object(
+                named.map(|(name, kind)| (name, type_of(kind))).collect(),
+                optional.map(|it| it.0).collect(),
+            )
+        }
+    }
+}
+
+/// Returns the type of a variable.
+pub(crate) fn variable_type(block: &Block) -> Type {
+    block.body.get("type").map_or(Type::Dynamic, type_of)
+}
+
+/// Returns true for a value with fields in it. As a default in CUE it would be mixed with a given
+/// value, so it is passed like one.
+fn has_fields(value: &Expr) -> bool {
+    match &*value.kind {
+        Kind::Object(entries) => !entries.is_empty(),
+        Kind::Tuple(items) => items.iter().any(|(item, _)| has_fields(item)),
+        _ => false,
+    }
+}
+
+/// Returns the type of the tag for a variable, if one can set it.
+fn tag_type(block: &Block, value: Option<&Expr>) -> Option<&'static str> {
+    match (variable_type(block), value.map(|it| &*it.kind)) {
+        _ if is_true(block, "sensitive") => None,
+        (Type::String, _) | (Type::Dynamic, Some(Kind::Template(_)) | None) => Some(""),
+        (Type::Number, _) | (Type::Dynamic, Some(Kind::Number(_))) => Some(",type=number"),
+        (Type::Bool, _) | (Type::Dynamic, Some(Kind::Bool(_))) => Some(",type=bool"),
+        _ => None,
+    }
+}
+
+impl Scope<'_> {
+    /// Returns a type as a constraint.
+    fn constraint(&mut self, kind: &Expr) -> String {
+        match form(kind) {
+            Form::Plain(Type::String) => "string".to_owned(),
+            Form::Plain(Type::Number) => "number".to_owned(),
+            Form::Plain(Type::Bool) => "bool".to_owned(),
+            Form::Plain(Type::List(_)) => "[...]".to_owned(),
+            Form::Plain(Type::Map(_)) => "{...}".to_owned(),
+            Form::Plain(_) => "_".to_owned(),
+            Form::Collection(make, inner) => {
+                match (make(Box::new(Type::Dynamic)), self.nullable(inner)) {
+                    (Type::Map(_), inner) => format!("{{[string]: {inner}}}"),
+                    (_, inner) => format!("[...{inner}]"),
+                }
+            }
+            Form::Optional(inner, default) => self.with_default(
+                Some(inner),
+                Some(default.unwrap_or(&Expr::new(Kind::Null, 0))),
+            ),
+            Form::Object(entries) => {
+                let fields = Vec::from_iter(entries.iter().map(
+                    |Entry {
+                         key,
+                         value,
+                         comments,
+                     }| {
+                        let field = format!(
+                            "{}: {}",
+                            self.label(key.as_str().unwrap_or_default()),
+                            self.nullable(value)
+                        );
+                        if kind.is_multiline {
+                            self.commented(comments, &field)
+                        } else {
+                            field
+                        }
+                    },
+                ));
+                self.enclose(['{', '}'], &fields, kind.is_multiline)
+            }
+        }
+    }
+
+    /// Returns a constraint that a cautious translation lets be null too.
+    fn nullable(&mut self, kind: &Expr) -> String {
+        let text = self.constraint(kind);
+        match form(kind) {
+            _ if !self.shared.job.is_cautious || text == "_" => text,
+            Form::Optional(..) => text,
+            Form::Collection(..) | Form::Plain(Type::List(_) | Type::Map(_)) => {
+                format!("*{text} | null")
+            }
+            _ => format!("{text} | null"),
+        }
+    }
+
+    fn with_default(&mut self, kind: Option<&Expr>, default: Option<&Expr>) -> String {
+        let Some(default) = default else {
+            return kind.map_or("_".to_owned(), |kind| self.nullable(kind));
+        };
+        let constraint = kind.map_or("_".to_owned(), |kind| self.constraint(kind));
+        let value = self
+            .value(default, &kind.map_or(Type::Dynamic, type_of))
+            .text;
+        let null = if self.shared.job.is_cautious && value != "null" && constraint != "_" {
+            " | null"
+        } else {
+            ""
+        };
+        match value.as_str() {
+            // A list or a map without a value is empty.
+            "[]" | "{}" if constraint != "_" && null.is_empty() => constraint,
+            "[]" | "{}" if constraint != "_" => format!("*{constraint}{null}"),
+            _ if has_fields(default) && constraint != "_" => {
+                format!("*({constraint} & {value}) | {constraint}{null}")
+            }
+            _ => format!("*{value} | {constraint}{null}"),
+        }
+    }
+
+    pub(super) fn variable_block(&mut self, block: &Block) -> String {
+        let (name, is_root) = (&block.labels[0], self.index == 0);
+        let given = self.shared.job.inputs.values.get(name).filter(|_| is_root);
+        let is_secret = is_true(block, "sensitive");
+        let default = block
+            .body
+            .get("default")
+            .filter(|it| given.is_none() && !has_fields(it));
+        let tag = tag_type(block, given.or(block.body.get("default"))).filter(|_| is_root);
+        let mut text = block
+            .body
+            .get("description")
+            .and_then(Expr::as_str)
+            .map_or_else(String::new, |it| comment(it.trim()));
+        let is_given_null = given.is_some_and(|it| *it.kind == Kind::Null);
+        let constraint = if is_given_null {
+            "_".to_owned()
+        } else {
+            self.with_default(block.body.get("type"), default)
+        };
+        let mark = if default.is_none() && tag.is_none() {
+            "!"
+        } else {
+            ""
+        };
+        text += &format!("{}{mark}: {constraint}", self.label(name));
+        text.extend(tag.map(|kind| format!(" @tag({}{kind})", crate::code::identifier(name))));
+        if is_secret && given.is_some() && !self.shared.job.inputs.from_environment.contains(name) {
+            let advice = "which plans show unless the attribute is sensitive. Read it with pravo.#Env and sensitive: true.";
+            self.remark(
+                block.line,
+                "secret",
+                format!("{name} is in {SECRETS}.cue as a plain value, {advice}"),
+            );
+        }
+        let rules = block.body.blocks().filter_map(|rule| {
+            Some((rule.body.get("condition")?, rule.body.get("error_message")?))
+        });
+        let mut checks = Vec::new();
+        for (condition, message) in rules {
+            let gaps = self.gaps;
+            let condition = self
+                .inline(condition, &Type::Bool)
+                .operand(crate::code::PRIMARY);
+            let message = quote(message.as_str().unwrap_or("this value is not valid").trim());
+            checks.extend(
+                (self.gaps == gaps).then(|| format!("if !{condition} {{error({message})}},")),
+            );
+        }
+        let check = (!checks.is_empty())
+            .then(|| format!("check: {}: [\n{}\n]", self.label(name), checks.join("\n")));
+        self.further_fields.extend(check);
+        text
+    }
+
+    /// Returns the fields that a call gives to the variables of a module.
+    pub(super) fn inputs<'b>(
+        &mut self,
+        called: &Module,
+        given: impl Iterator<Item = &'b Attribute>,
+    ) -> Vec<String> {
+        let (mut fields, mut names) = (Vec::new(), Vec::new());
+        for Attribute {
+            name,
+            value,
+            comments,
+        } in given
+        {
+            let block = called.block(&format!("variable.{name}"));
+            let code = self.value(value, &block.map_or(Type::Dynamic, variable_type));
+            let is_nullable = block
+                .and_then(|it| it.body.get("nullable"))
+                .is_none_or(|it| *it.kind != Kind::Bool(false));
+            let field = self.field(&self.label(name), &code, !is_nullable);
+            fields.push(self.commented(comments, &field));
+            names.push(name);
+        }
+        for (_, block) in called
+            .all("variable")
+            .filter(|(_, it)| !names.contains(&&it.labels[0]))
+        {
+            if let Some(default) = block.body.get("default").filter(|it| has_fields(it)) {
+                fields.push(format!(
+                    "{}: {}",
+                    self.label(&block.labels[0]),
+                    self.value(default, &variable_type(block)).text
+                ));
+            }
+        }
+        fields
+    }
+
+    /// Adds the values of the root's variables, and those of remote states, to their files.
+    pub(super) fn root_values(&mut self, bodies: &mut Bodies) {
+        let job = self.shared.job;
+        for (file, block) in self.module.all("variable") {
+            let (name, kind, is_secret) = (
+                &block.labels[0],
+                variable_type(block),
+                is_true(block, "sensitive"),
+            );
+            let Some(value) = job
+                .inputs
+                .values
+                .get(name)
+                .or(block.body.get("default").filter(|it| has_fields(it)))
+            else {
+                continue;
+            };
+            let label = self.label(name);
+            self.file = file.to_owned();
+            let (target, line) = if is_secret && job.inputs.from_environment.contains(name) {
+                self.remark(
+                    block.line,
+                    "environment",
+                    format!("{name} is still read from TF_VAR_{name}, so keep that set."),
+                );
+                let source = format!(
+                    "{} & {{name: \"TF_VAR_{name}\", sensitive: true}}",
+                    member("pravo.dev/pravo.#Env")
+                );
+                (
+                    "values",
+                    format!(
+                        "secret: {label}: {source}\nvar: {label}: secret{}.value\n",
+                        crate::code::select(name)
+                    ),
+                )
+            } else {
+                let text = self.value(value, &kind).text;
+                // As a default, the value can still be changed by the tag.
+                let text = if tag_type(block, Some(value)).is_some() {
+                    format!("*{text} | _")
+                } else {
+                    text
+                };
+                (
+                    if is_secret { SECRETS } else { "values" },
+                    format!("var: {label}: {text}\n"),
+                )
+            };
+            *bodies.entry(target.to_owned()).or_default() += &line;
+        }
+        for (name, record) in job
+            .instances
+            .iter()
+            .filter(|(name, _)| name.kind == REMOTE_STATE)
+        {
+            let outputs = literal(&record.attributes.value()["outputs"]["value"]);
+            let steps = name.address().steps().into_iter().map(|step| match step {
+                pravo_state::Step::Field(name) => format!("{}: ", quote(&name)),
+                pravo_state::Step::Index(_) => "[_]: ".to_owned(),
+            });
+            let line = format!(
+                "{}outputs: {}\n",
+                String::from_iter(steps),
+                self.value(&outputs, &Type::Dynamic).text
+            );
+            *bodies.entry(SECRETS.to_owned()).or_default() += &line;
+        }
+    }
+}

@@ -1,0 +1,289 @@
+//! Adopts a folder of Terraform: translates it, takes over its state, and checks both by a plan.
+//!
+//! All of it happens in a `draft` directory. The folder gets its new files only at the end.
+
+mod check;
+mod draft;
+mod records;
+
+pub use pravo_adopt::Remark;
+
+use crate::cancel::CancelToken;
+use crate::context::Context;
+use crate::error::Error;
+use crate::init::{InitOptions, init};
+use crate::project::Project;
+use crate::state::tfstate::read;
+use draft::Draft;
+use pravo_adopt::{Folder, Inputs, Instances, Job, follow_moves, translate};
+use pravo_spec::generate::Category;
+use pravo_state::record::tfstate::{InstanceName, Tfstate};
+use pravo_state::{Block, Diagnostic, Mode, Outputs};
+use std::cell::RefCell;
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+/// The options of [`adopt`]. Paths are relative to the folder.
+#[derive(Clone, Debug, Default)]
+pub struct AdoptOptions {
+    /// The state file, if it is not where Terraform keeps a local one.
+    pub state: Option<PathBuf>,
+    /// The output of `terraform show -json` for a plan. Its changes are expected.
+    pub plan: Option<PathBuf>,
+    /// Further files with values of variables.
+    pub var_files: Vec<PathBuf>,
+    /// The workspace, unless it is the default one.
+    pub workspace: Option<String>,
+    /// If set, the translation is only evaluated, and written to this new directory.
+    pub out: Option<PathBuf>,
+    /// If true, it is only evaluated.
+    pub dry_run: bool,
+    /// Cancels the plan.
+    pub cancel: CancelToken,
+}
+
+/// The result of [`adopt`].
+#[derive(Debug, Default)]
+pub struct Adoption {
+    /// The files of the specification.
+    pub files: Vec<String>,
+    /// The state file, and the number of its resources; `None` if no state was taken over.
+    pub state: Option<(PathBuf, usize)>,
+    /// The number of changes that the next plan shows, as Terraform's would.
+    pub changes: usize,
+    /// The remarks.
+    pub remarks: Vec<Remark>,
+}
+
+/// Terraform's state, and its plan.
+#[derive(Default)]
+struct Recorded {
+    path: PathBuf,
+    instances: Instances,
+    outputs: Outputs,
+    /// The addresses that Terraform's own plan changes, if that was given.
+    expected: Option<HashSet<String>>,
+}
+
+/// Adopts the folder that is the project's root. It changes no object and no file of Terraform.
+///
+/// # Errors
+/// Fails if the HCL is wrong, or if the translation does not evaluate or would change something
+/// that Terraform would not. The translation is then left in `adopt.rejected`.
+pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Error> {
+    let (context, only_looks) = (
+        &Context::begin(project),
+        options.dry_run || options.out.is_some(),
+    );
+    let wrong = |text: String| Error::Specification(vec![Diagnostic::error(text)]);
+    let folder = Folder::read(&context.root).map_err(wrong)?;
+    let inputs = Inputs::read(
+        &folder,
+        &|name| context.platform.variable(name),
+        &options.var_files,
+    )
+    .map_err(wrong)?;
+    if let (missing @ [_, ..], false) = (&inputs.missing(&folder)[..], only_looks) {
+        let names = pravo_plan::some_of(missing);
+        return Err(Error::failed(format!(
+            "no value is given for {names}; use -var-file, or set TF_VAR_NAME"
+        )));
+    }
+    if let Some(name) = folder.missing_module().filter(|_| !only_looks) {
+        return Err(Error::failed(format!(
+            "the module {name} is not installed; run \"terraform init\""
+        )));
+    }
+    let mut recorded = match state_path(&context.root, &folder, options) {
+        Err(_) if only_looks && options.state.is_none() => Recorded::default(),
+        path => Recorded::read(context, &folder, path?)?,
+    };
+    recorded.expected = options
+        .plan
+        .as_deref()
+        .map(|path| check::changes_in(context, path))
+        .transpose()?;
+    let mut draft = Draft::new(project, folder.package(), only_looks)?;
+    install(context, &mut draft, &folder, &recorded, only_looks)?;
+    let schemas = schema_reader(draft.project.root());
+    let workspace = options.workspace.as_deref().unwrap_or("default");
+    let (folder, inputs, instances) = (&folder, &inputs, &recorded.instances);
+    let mut job = Job {
+        folder,
+        inputs,
+        instances,
+        schemas: &schemas,
+        workspace,
+        is_cautious: false,
+    };
+    let mut adoption = Adoption::default();
+    let result = loop {
+        let translation = translate(&job);
+        draft.replace(&translation)?;
+        adoption.remarks = translation.remarks;
+        let result = if only_looks {
+            records::evaluate(&draft.project, &recorded.instances, false).map(drop)
+        } else {
+            records::import(&mut draft, &job, &recorded, &mut adoption)
+                .and_then(|()| check::check(&draft.project, &recorded, options, &mut adoption))
+        };
+        match result {
+            Err(Error::Specification(_)) if !job.is_cautious => job.is_cautious = true,
+            result => break result,
+        }
+    };
+    adoption.files = draft.files();
+    match (result, &options.out) {
+        (Ok(()), None) if only_looks => {}
+        (Ok(()), None) => draft.finish()?,
+        (Ok(()), Some(out)) => draft.keep_as(out)?,
+        (Err(error), _) => return Err(reject(context, draft, options, &adoption.remarks, &error)),
+    }
+    Ok(adoption)
+}
+
+/// Keeps a translation that has failed for the user to look at, and returns the error for that.
+fn reject(
+    context: &Context,
+    draft: Draft,
+    options: &AdoptOptions,
+    remarks: &[Remark],
+    error: &Error,
+) -> Error {
+    remarks
+        .iter()
+        .for_each(|remark| context.warn(&remark.to_string()));
+    let place = options
+        .out
+        .as_deref()
+        .or((!options.dry_run).then_some(Path::new(draft::REJECTED)));
+    let summary = match place.map(|place| (place.display(), draft.keep_as(place))) {
+        Some((place, Ok(()))) => format!("nothing was adopted; the translation is in {place}"),
+        Some((_, Err(error))) => {
+            format!("nothing was adopted, and the translation is lost: {error}")
+        }
+        None => "the translation does not evaluate".to_owned(),
+    };
+    Error::Failed([error.diagnostics(), &[Diagnostic::error(summary)]].concat())
+}
+
+fn state_path(root: &Path, folder: &Folder, options: &AdoptOptions) -> Result<PathBuf, Error> {
+    const PULL: &str = "run \"terraform state pull > state.json\" and give -state state.json";
+    let path = match (
+        &options.state,
+        folder.backend(),
+        options.workspace.as_deref(),
+    ) {
+        (Some(path), ..) => return Ok(path.clone()),
+        (_, Some(kind), _) => {
+            return Err(Error::failed(format!(
+                "the state is in the backend {kind:?}; {PULL}"
+            )));
+        }
+        (_, _, None | Some("default")) => PathBuf::from("terraform.tfstate"),
+        (_, _, Some(name)) => Path::new("terraform.tfstate.d")
+            .join(name)
+            .join("terraform.tfstate"),
+    };
+    if !root.join(&path).exists() {
+        let advice = "give the state with -state FILE, or only translate with -out DIR";
+        return Err(Error::failed(format!(
+            "there is no {}; {advice}",
+            path.display()
+        )));
+    }
+    Ok(path)
+}
+
+impl Recorded {
+    fn read(context: &Context, folder: &Folder, path: PathBuf) -> Result<Self, Error> {
+        let wrong = |problem: String| format!("{} {problem}", path.display());
+        let mut file = Tfstate::parse(&read(context, &path)?).map_err(wrong)?;
+        let (outputs, mut instances) = (std::mem::take(&mut file.outputs), Instances::new());
+        for (old, record) in file.into_records().map_err(wrong)? {
+            let name = follow_moves(folder, old);
+            if instances.insert(name.clone(), record).is_some() {
+                return Err(wrong(format!(
+                    "has two objects that move to {name}; apply once with Terraform"
+                ))
+                .into());
+            }
+        }
+        Ok(Self {
+            path,
+            instances,
+            outputs,
+            expected: None,
+        })
+    }
+
+    fn expects_change(&self, name: &InstanceName) -> bool {
+        self.expected
+            .as_ref()
+            .is_some_and(|all| all.contains(&name.to_string()))
+    }
+
+    fn resources(&self) -> usize {
+        self.instances
+            .keys()
+            .filter(|name| name.mode == Mode::Managed)
+            .count()
+    }
+}
+
+/// Installs the providers, whose schemas say how values are written. A translation that is only
+/// looked at goes on without those that can't be installed.
+fn install(
+    context: &Context,
+    draft: &mut Draft,
+    folder: &Folder,
+    recorded: &Recorded,
+    only_looks: bool,
+) -> Result<(), Error> {
+    let resources = recorded
+        .instances
+        .values()
+        .filter(|record| record.mode == Mode::Managed);
+    let mut sources = folder.sources();
+    sources.extend(resources.map(|record| pravo_adopt::full_source(&record.origin.provider)));
+    let groups = if only_looks {
+        sources.into_iter().map(|it| BTreeSet::from([it])).collect()
+    } else {
+        vec![sources]
+    };
+    for sources in groups {
+        draft.write("providers.cue", &folder.providers_file(&sources), false)?;
+        match init(&draft.project, &InitOptions::default()) {
+            Err(error) if only_looks => {
+                context.warn_of_errors("a provider has no schema", error.diagnostics())
+            }
+            result => drop(result?),
+        }
+    }
+    Ok(())
+}
+
+/// Returns a function that reads each schema once.
+fn schema_reader(root: &Path) -> impl Fn(&str, Category, &str) -> Option<Rc<Block>> + use<> {
+    let (root, files, blocks) = (
+        root.to_owned(),
+        RefCell::new(HashMap::new()),
+        RefCell::new(std::collections::BTreeMap::new()),
+    );
+    move |source, category, kind| {
+        let source = pravo_adopt::full_source(source);
+        let find = || {
+            let mut files = files.borrow_mut();
+            let types = files
+                .entry(source.clone())
+                .or_insert_with(|| crate::schemas::read(&root, &source));
+            Some(Rc::new(types.as_ref()?.find(category, kind).ok()??.block))
+        };
+        blocks
+            .borrow_mut()
+            .entry((source.clone(), category, kind.to_owned()))
+            .or_insert_with(find)
+            .clone()
+    }
+}
