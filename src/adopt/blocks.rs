@@ -92,7 +92,8 @@ fn definition_of(module: &Module) -> String {
     )
 }
 
-/// Returns the name of the file for `NAME.tf`. CUE skips files whose names begin or end in some ways.
+/// Returns the name of the file for `NAME.tf`. CUE skips files whose names begin or end in some
+/// ways.
 fn stem(name: &str) -> String {
     let stem = name
         .rsplit_once('.')

@@ -140,7 +140,8 @@ impl Scope<'_> {
         {
             let name = key.as_str();
             // An object type drops the attributes that it does not name.
-            if matches!((wanted, name), (Type::Object(known, _), Some(name)) if !known.contains_key(name))
+            if let (Type::Object(known, _), Some(name)) = (wanted, name)
+                && !known.contains_key(name)
             {
                 continue;
             }
@@ -149,7 +150,7 @@ impl Scope<'_> {
                 .map(|name| self.label(name))
                 .unwrap_or_else(|| self.computed_label(key));
             has_computed_key |= name.is_none();
-            let is_optional = matches!((wanted, name), (Type::Object(_, optional), Some(name)) if optional.iter().any(|it| it == name));
+            let is_optional = name.is_some_and(|name| convert::is_optional(wanted, name));
             let field = self.field(&label, &code, is_optional);
             fields.insert(label.trim_matches('"').to_owned(), code.kind().clone());
             parts.push(if is_multiline {

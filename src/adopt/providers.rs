@@ -163,7 +163,8 @@ impl Folder {
         needed
     }
 
-    /// Returns each instance that a called module needs, the caller's instance for it, and its source.
+    /// Returns each instance that a called module needs, the caller's instance for it, and its
+    /// source.
     pub(crate) fn passed(
         &self,
         caller: &Module,
@@ -226,7 +227,8 @@ impl Folder {
             .filter(|text| !text.is_empty())
     }
 
-    /// Returns a specification that only declares these providers, so that `init` gets their schemas.
+    /// Returns a specification that only declares these providers, so that `init` gets their
+    /// schemas.
     pub fn providers_file(&self, sources: &BTreeSet<String>) -> String {
         let declare =
             |(source, n): (&String, usize)| format!("$p{n}: {}\n", self.provider(source, &[]));

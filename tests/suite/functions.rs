@@ -40,8 +40,8 @@ fn translate(call: &str, as_defaults: bool) -> String {
     format!("{{{bindings}out: {body}}}.out")
 }
 
-/// Evaluates some calls in one command. Returns `None` if any fails.
-fn evaluate(world: &World, calls: &[&str], as_defaults: bool) -> Option<Vec<Value>> {
+/// Evaluates some calls in one command. Returns the error message if any fails.
+fn evaluate(world: &World, calls: &[&str], as_defaults: bool) -> Result<Vec<Value>, String> {
     let body = Vec::from_iter(calls.iter().map(|call| translate(call, as_defaults))).join(",\n");
     let is_used = |path: &&str| body.contains(&format!("{}.", path.rsplit('/').next().unwrap()));
     let imports = PACKAGES
@@ -61,6 +61,7 @@ fn evaluate(world: &World, calls: &[&str], as_defaults: bool) -> Option<Vec<Valu
         .status
         .success()
         .then(|| serde_json::from_slice(&output.stdout).unwrap())
+        .ok_or_else(|| text(&output.stderr).to_string())
 }
 
 #[test]
@@ -89,6 +90,6 @@ fn each_function_answers_or_fails_as_in_opentofu() {
         }
     }
     for (call, _) in wrong {
-        assert_eq!(evaluate(&world, &[call], false), None, "{call}");
+        assert!(evaluate(&world, &[call], false).is_err(), "{call}");
     }
 }

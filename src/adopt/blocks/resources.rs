@@ -320,7 +320,8 @@ impl Scope<'_> {
         self.field(&label, &code, !takes_null(&kind))
     }
 
-    /// Returns the value that all instances of a resource have for an attribute, unless it is secret.
+    /// Returns the value that all instances of a resource have for an attribute, unless it is
+    /// secret.
     fn recorded(&self, block: &Block, attribute: &str) -> Option<serde_json::Value> {
         let job = self.shared.job;
         let module = |calls: &[(String, _)]| {

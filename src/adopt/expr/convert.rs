@@ -21,6 +21,11 @@ pub(crate) fn field_of<'a>(kind: &'a Type, name: &str) -> &'a Type {
     }
 }
 
+/// Returns true if an object type lets an attribute be left out.
+pub(super) fn is_optional(kind: &Type, name: &str) -> bool {
+    matches!(kind, Type::Object(_, optional) if optional.iter().any(|it| it == name))
+}
+
 /// Returns what is known of a value that has one of two types.
 pub(super) fn either(a: &Type, b: &Type) -> Type {
     let inner = || Box::new(either(element_of(a), element_of(b)));

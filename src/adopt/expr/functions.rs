@@ -1,4 +1,5 @@
-//! Translates calls: to CUE's standard library, to `pravo.dev/terraform`, or to the language itself.
+//! Translates calls: to CUE's standard library, to `pravo.dev/terraform`, or to the language
+//! itself.
 
 use super::convert::either;
 use super::loops::mentions;

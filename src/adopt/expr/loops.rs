@@ -23,7 +23,8 @@ pub(super) fn mentions(expr: &Expr, name: &str) -> bool {
 }
 
 impl Scope<'_> {
-    /// Begins a loop. If its order matters, a map is read in the order of its keys, as in Terraform.
+    /// Begins a loop. If its order matters, a map is read in the order of its keys, as in
+    /// Terraform.
     pub(crate) fn clause(
         &mut self,
         collection: &Expr,

@@ -1,5 +1,6 @@
 //! Translates references: to variables, local values, resources and modules, and into them.
 
+use super::convert::is_optional;
 use super::{element_of, field_of};
 use crate::blocks::{ignored, variable_type};
 use crate::code::{Code, PRIMARY, Shape, quote, select};
@@ -150,7 +151,8 @@ impl Scope<'_> {
                     (_, Some(nested)) => nested.implied_type(),
                     _ => Type::Dynamic,
                 };
-                // A plain reference gives what was written, and Terraform gives what the provider has.
+                // A plain reference gives what was written, and Terraform gives what the provider
+                // has.
                 let is_ignored = ignored
                     .iter()
                     .any(|path| path == "all" || path.split(['.', '[']).next() == Some(name));
@@ -176,8 +178,8 @@ impl Scope<'_> {
             }
             Shape::List(inner) | Shape::Map(inner) => Code::shaped(text, (**inner).clone()),
             Shape::Value(kind) => {
-                let is_optional = matches!(kind, Type::Object(_, optional) if optional.iter().any(|it| it == name));
-                Code::new(text, field_of(kind, name).clone()).or_null(is_optional || is_cautious)
+                let may_be_null = is_optional(kind, name) || is_cautious;
+                Code::new(text, field_of(kind, name).clone()).or_null(may_be_null)
             }
         }
     }

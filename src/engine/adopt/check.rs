@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::plan::{Pending, PlanOptions, Purpose};
 use crate::project::Project;
 use crate::state::tfstate::read;
-use pravo_plan::{Action, Reason, Refresh};
+use pravo_plan::{Action, Change, Reason, Refresh};
 use pravo_state::Address;
 use pravo_state::record::tfstate::InstanceName;
 use serde_json::Value;
@@ -57,90 +57,52 @@ pub(super) fn check(
             false,
         )
     };
-    let expected = recorded.expected.as_ref();
     let unread = plan(Refresh::Nothing, Purpose::Show)?.into_plan();
-    let unread = HashSet::<&Address>::from_iter(
-        unread
-            .changes
-            .iter()
-            .filter(|it| it.is_change())
-            .map(|it| &it.address),
-    );
+    let unread = unread.changes.iter().filter(|it| it.is_change());
+    let unread = HashSet::<&Address>::from_iter(unread.map(|it| &it.address));
     let pending = plan(Refresh::All, Purpose::Apply)?;
-    let (file, mut unexplained) = (recorded.path.display().to_string(), Vec::new());
     let mut remark = |code, text| {
         adoption.remarks.push(Remark {
-            file: file.clone(),
+            file: recorded.path.display().to_string(),
             line: 0,
             code,
             text,
-        })
+        });
     };
     let changes = Vec::from_iter(pending.plan().changes.iter().filter(|it| it.is_change()));
+    let mut unexplained = Vec::new();
     for change in &changes {
         let name = InstanceName::parse(&change.address, change.mode, &change.type_name);
-        let record = name.as_ref().and_then(|name| recorded.instances.get(name));
-        let name = name.map_or_else(|| change.address.to_string(), |name| name.to_string());
-        let why = match record {
-            _ if expected.is_some_and(|all| all.contains(&name)) => {
-                "Terraform's plan changes it too"
-            }
-            _ if !unread.contains(&change.address) => "something has changed outside Terraform",
-            None if expected.is_none() && change.action == Action::Create => {
-                "it is not in the state"
-            }
-            Some(record) if record.tainted || !change.action.is_change() => {
-                "its last apply did not finish"
-            }
-            _ if change
-                .reasons
-                .iter()
-                .any(|it| matches!(it, Reason::InputsUnknown(_))) =>
-            {
-                "it reads another change"
-            }
-            _ => {
-                unexplained.push(format!(
-                    "  {name}: {} {}",
-                    change.action.as_str(),
-                    change.changed_attributes().join(", ")
-                ));
-                continue;
-            }
-        };
-        remark(
-            "change",
-            format!(
-                "the next apply will {} {name}, because {why}.",
-                change.action.as_str()
-            ),
+        let why = explain(
+            change,
+            name.as_ref(),
+            recorded,
+            unread.contains(&change.address),
         );
+        let name = name.map_or_else(|| change.address.to_string(), |name| name.to_string());
+        let action = change.action.as_str();
+        if let Some(why) = why {
+            remark(
+                "change",
+                format!("the next apply will {action} {name}, because {why}."),
+            );
+        } else {
+            let attributes = change.changed_attributes().join(", ");
+            unexplained.push(format!("  {name}: {action} {attributes}"));
+        }
     }
     if !unexplained.is_empty() {
-        let summary = "the translation would change these resources. If Terraform would too, give its plan with -plan";
-        let more = unexplained
-            .len()
-            .checked_sub(MOST_NAMED + 1)
-            .map(|more| format!("  and {} more", more + 1));
-        unexplained.truncate(MOST_NAMED);
-        return Err(Error::detailed(
-            summary,
-            [unexplained, Vec::from_iter(more)].concat().join("\n"),
-        ));
+        return Err(unexplained_changes(unexplained));
     }
-    let differing = pending.plan().outputs.iter().filter(|(_, output)| {
-        output
-            .before
-            .as_ref()
-            .zip(output.after.as_ref())
-            .is_some_and(|(a, b)| a != b && b.is_wholly_known())
-    });
-    differing.for_each(|(name, _)| {
-        remark(
-            "output",
-            format!("the output {name} has another value now. Check its translation."),
-        )
-    });
+    for (name, output) in &pending.plan().outputs {
+        if let (Some(before), Some(after)) = (&output.before, &output.after)
+            && before != after
+            && after.is_wholly_known()
+        {
+            let text = format!("the output {name} has another value now. Check its translation.");
+            remark("output", text);
+        }
+    }
     adoption.changes = changes.len();
     if changes.is_empty()
         && let Some(error) = pending.apply(|_| {})?.error
@@ -148,4 +110,38 @@ pub(super) fn check(
         return Err(error.into());
     }
     Ok(())
+}
+
+/// Returns the reason why Terraform would make a change too, if there is one.
+fn explain(
+    change: &Change,
+    name: Option<&InstanceName>,
+    recorded: &Recorded,
+    is_planned_without_refresh: bool,
+) -> Option<&'static str> {
+    let reads_unknown = |reason: &Reason| matches!(reason, Reason::InputsUnknown(_));
+    Some(match name.and_then(|name| recorded.instances.get(name)) {
+        _ if name.is_some_and(|name| recorded.expects_change(name)) => {
+            "Terraform's plan changes it too"
+        }
+        _ if !is_planned_without_refresh => "something has changed outside Terraform",
+        None if recorded.expected.is_none() && change.action == Action::Create => {
+            "it is not in the state"
+        }
+        Some(record) if record.tainted || !change.action.is_change() => {
+            "its last apply did not finish"
+        }
+        _ if change.reasons.iter().any(reads_unknown) => "it reads another change",
+        _ => return None,
+    })
+}
+
+fn unexplained_changes(mut lines: Vec<String>) -> Error {
+    if lines.len() > MOST_NAMED {
+        let more = lines.split_off(MOST_NAMED).len();
+        lines.push(format!("  and {more} more"));
+    }
+    let summary = "the translation would change these resources. If Terraform would too, give its \
+                   plan with -plan";
+    Error::detailed(summary, lines.join("\n"))
 }

@@ -13,8 +13,8 @@ use pravo_state::{Address, Mode, OutputChanges, Record, Step};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-/// Returns the specification with the recorded values in it, so that its loops are decided. Unless a
-/// plan follows, it checks the attributes too.
+/// Returns the specification with the recorded values in it, so that its loops are decided. Unless
+/// a plan follows, it checks the attributes too.
 pub(super) fn evaluate(
     project: &Project,
     instances: &Instances,

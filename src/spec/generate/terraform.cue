@@ -364,7 +364,7 @@ _#verb: {
 	flags: string
 	verb:  string
 	value: _
-	let isScalar = "\(value)" != _|_
+	let isScalar = json.Marshal(value) !~ #"^[\[{]|^null$"#
 	let given = value
 	let asNumber = (#tonumber & {args: [given]}).result
 	if verb =~ "[dboxX]" {_printf: ["%\(flags)\(verb)", math.Round(asNumber)]}
