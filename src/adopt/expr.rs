@@ -4,6 +4,7 @@
 //! translated with the type that is wanted of it, and returns the type that it has.
 
 mod convert;
+mod fallback;
 mod files;
 mod functions;
 mod loops;

@@ -43,9 +43,32 @@ pub struct Job<'a> {
     pub schemas: &'a Schemas<'a>,
     /// The value of `terraform.workspace`.
     pub workspace: &'a str,
-    /// If true, values of unknown type are converted too, and every input of a module may be null.
-    /// That is right in more cases, and harder to read.
-    pub is_cautious: bool,
+    /// The modules that are translated cautiously.
+    pub caution: Caution,
+}
+
+/// Selects the modules in which values of unknown type are converted too, and in which every input
+/// may be null. That is right in more cases, and harder to read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Caution {
+    /// No module.
+    Nowhere,
+    /// All but the root.
+    InModules,
+    /// The root too.
+    Everywhere,
+}
+
+impl Job<'_> {
+    /// Makes the next translation more cautious. Returns false if that is not possible.
+    pub fn raise_caution(&mut self) -> bool {
+        self.caution = match self.caution {
+            Caution::Nowhere if self.folder.modules.len() > 1 => Caution::InModules,
+            Caution::Nowhere | Caution::InModules => Caution::Everywhere,
+            Caution::Everywhere => return false,
+        };
+        true
+    }
 }
 
 /// A file of the specification.

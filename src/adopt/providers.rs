@@ -192,6 +192,12 @@ impl Folder {
             .collect()
     }
 
+    /// Returns true if any module reads the outputs of another state.
+    pub fn reads_remote_state(&self) -> bool {
+        let mut blocks = self.modules.iter().flat_map(|module| module.all("data"));
+        blocks.any(|(_, block)| block.labels[0] == REMOTE_STATE)
+    }
+
     /// Returns the source of every provider that is used.
     pub fn sources(&self) -> BTreeSet<String> {
         let configured = self.modules.iter().flat_map(|module| {

@@ -2,7 +2,7 @@
 
 use crate::code::{self, Code, comment, identifier, is_plain, quote};
 use crate::folder::Module;
-use crate::{Job, Remark};
+use crate::{Caution, Job, Remark};
 use pravo_hcl::{Comments, Expr};
 use pravo_state::Type;
 use std::cell::RefCell;
@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 /// The fields and imports that translated expressions refer to, beside the types of resources.
 const NAMES: &str = "var local data ephemeral module check secret call list strings math json yaml \
-    base64 hex md5 sha1 sha256 filepath pravo terraform args";
+    base64 hex md5 sha1 sha256 strconv filepath pravo terraform args";
 
 /// The longest chain of local values and outputs whose types are worked out.
 const LONGEST_CHAIN: usize = 40;
@@ -89,6 +89,15 @@ impl<'a> Scope<'a> {
             calls: 0,
             embeds: BTreeSet::new(),
             depth: 0,
+        }
+    }
+
+    /// Returns true if this module is translated cautiously. See [`Caution`].
+    pub(crate) fn is_cautious(&self) -> bool {
+        match self.shared.job.caution {
+            Caution::Nowhere => false,
+            Caution::InModules => self.index > 0,
+            Caution::Everywhere => true,
         }
     }
 

@@ -15,7 +15,7 @@ use crate::init::{InitOptions, init};
 use crate::project::Project;
 use crate::state::tfstate::read;
 use draft::Draft;
-use pravo_adopt::{Folder, Inputs, Instances, Job, follow_moves, translate};
+use pravo_adopt::{Caution, Folder, Inputs, Instances, Job, follow_moves, translate};
 use pravo_spec::generate::Category;
 use pravo_state::record::tfstate::{InstanceName, Tfstate};
 use pravo_state::{Block, Diagnostic, Mode, Outputs};
@@ -105,7 +105,7 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
         .map(|path| check::changes_in(context, path))
         .transpose()?;
     let mut draft = Draft::new(project, folder.package(), only_looks)?;
-    install(context, &mut draft, &folder, &recorded, only_looks)?;
+    let has_schemas = install(context, &mut draft, &folder, &recorded, only_looks)?;
     let schemas = schema_reader(draft.project.root());
     let workspace = options.workspace.as_deref().unwrap_or("default");
     let (folder, inputs, instances) = (&folder, &inputs, &recorded.instances);
@@ -115,7 +115,7 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
         instances,
         schemas: &schemas,
         workspace,
-        is_cautious: false,
+        caution: Caution::Nowhere,
     };
     let mut adoption = Adoption::default();
     let result = loop {
@@ -123,16 +123,21 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
         draft.replace(&translation)?;
         adoption.remarks = translation.remarks;
         let result = if only_looks {
-            records::evaluate(&draft.project, &recorded.instances, false).map(drop)
+            look(&draft.project, &job, has_schemas)
         } else {
             records::import(&mut draft, &job, &recorded, &mut adoption)
                 .and_then(|()| check::check(&draft.project, &recorded, options, &mut adoption))
         };
         match result {
-            Err(Error::Specification(_)) if !job.is_cautious => job.is_cautious = true,
+            Err(Error::Specification(_)) if job.raise_caution() => {}
             result => break result,
         }
     };
+    if let Some(lack) = lacks(&job, has_schemas).filter(|_| only_looks) {
+        context.warn(&format!(
+            "the translation is not fully checked, because {lack}"
+        ));
+    }
     adoption.files = draft.files();
     match (result, &options.out) {
         (Ok(()), None) if only_looks => {}
@@ -141,6 +146,31 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
         (Err(error), _) => return Err(reject(context, draft, options, &adoption.remarks, &error)),
     }
     Ok(adoption)
+}
+
+/// Returns the reason why a translation can't be evaluated to the end, if there is one.
+fn lacks(job: &Job<'_>, has_schemas: bool) -> Option<String> {
+    let variables = job.inputs.missing(job.folder);
+    Some(if !has_schemas {
+        "a provider is not installed".to_owned()
+    } else if let Some(name) = job.folder.missing_module() {
+        format!("the module {name} is not installed")
+    } else if !variables.is_empty() {
+        format!("no value is given for {}", pravo_plan::some_of(&variables))
+    } else if job.instances.is_empty() && job.folder.reads_remote_state() {
+        "the outputs of its remote states are not known".to_owned()
+    } else {
+        return None;
+    })
+}
+
+/// Checks a translation without a plan, as far as its inputs allow.
+fn look(draft: &Project, job: &Job<'_>, has_schemas: bool) -> Result<(), Error> {
+    match lacks(job, has_schemas) {
+        None => records::evaluate(draft, job.instances, false).map(drop),
+        Some(_) if has_schemas => Ok(pravo_spec::vet(&Context::begin(draft).load_options())?),
+        Some(_) => Ok(()),
+    }
 }
 
 /// Keeps a translation that has failed for the user to look at, and returns the error for that.
@@ -233,14 +263,14 @@ impl Recorded {
 }
 
 /// Installs the providers, whose schemas say how values are written. A translation that is only
-/// looked at goes on without those that can't be installed.
+/// looked at goes on without those that can't be installed. Returns true if all are installed.
 fn install(
     context: &Context,
     draft: &mut Draft,
     folder: &Folder,
     recorded: &Recorded,
     only_looks: bool,
-) -> Result<(), Error> {
+) -> Result<bool, Error> {
     let resources = recorded
         .instances
         .values()
@@ -252,16 +282,18 @@ fn install(
     } else {
         vec![sources]
     };
+    let mut has_all = true;
     for sources in groups {
         draft.write("providers.cue", &folder.providers_file(&sources), false)?;
         match init(&draft.project, &InitOptions::default()) {
             Err(error) if only_looks => {
-                context.warn_of_errors("a provider has no schema", error.diagnostics())
+                context.warn_of_errors("a provider has no schema", error.diagnostics());
+                has_all = false;
             }
             result => drop(result?),
         }
     }
-    Ok(())
+    Ok(has_all)
 }
 
 /// Returns a function that reads each schema once.

@@ -35,7 +35,7 @@ pub use error::{Position, SpecErrors};
 pub use lifecycle::{Ignored, Lifecycle};
 pub use load::{
     Answer, PlainEvaluation, Versions, formatted, module_folder, provider_imports,
-    provider_versions, root_package,
+    provider_versions, root_package, vet,
 };
 pub use node::{
     AttributeReads, Counts, Needs, NodeDecl, NodeExtras, Obstacle, Offered, OpenContainer,

@@ -15,7 +15,9 @@ use crate::generate::{built_in_packages, member_of, source_of_import};
 use crate::specification::{LoadOptions, Specification};
 use crate::view::{View, evaluating, first_position};
 use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::package::PackageId;
+use pravo_cue::eval::validate::Config;
 use pravo_cue::print::{Report, ReportStyle, position_text, write_reports};
 use pravo_cue::syntax::format::{Node, Style, format};
 use pravo_cue::syntax::names::Names;
@@ -68,6 +70,28 @@ impl Specification {
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);
         tags::wrong(&mut view, set.taken()).into_result()?;
         Self::of_package(view, fingerprint, options.environment.clone())
+    }
+}
+
+/// Evaluates the package in the root like `cue vet -c=false`, so values may be missing.
+///
+/// # Errors
+/// Fails if it can't be loaded, or if values conflict.
+pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
+    let mut ev = memory::evaluator();
+    let (package, _) = package(&mut ev, &Disk::default(), options, Some(member_of))?;
+    let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+    let root = view.root();
+    view.ev.finalize(root);
+    let config = Config {
+        all: true,
+        ..Config::default()
+    };
+    let error = view.ev.validate(root, config);
+    if error == ErrId::default() {
+        Ok(())
+    } else {
+        Err(view.errors(error))
     }
 }
 

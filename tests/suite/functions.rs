@@ -7,7 +7,7 @@ const CASES: &str = include_str!("../spec/functions.txt");
 
 const PAGE: &str = include_str!("../../docs/functions.md");
 
-const PACKAGES: &str = "strings list math path encoding/base64 encoding/hex encoding/json \
+const PACKAGES: &str = "strings strconv list math path encoding/base64 encoding/hex encoding/json \
                         encoding/yaml crypto/md5 crypto/sha1 crypto/sha256 pravo.dev/terraform";
 
 /// Returns a call in CUE: by the page's table of the standard library, or else by the package.
@@ -92,4 +92,35 @@ fn each_function_answers_or_fails_as_in_opentofu() {
     for (call, _) in wrong {
         assert!(evaluate(&world, &[call], false).is_err(), "{call}");
     }
+}
+
+#[test]
+fn calls_nest_to_any_depth() {
+    // Each of these returns its argument, if that is a short string.
+    let wrappers = [
+        ("merge", "{a: X}", ".a"),
+        ("join", r#""", [X]"#, ""),
+        ("format", r#""%s", X"#, ""),
+        ("compact", "[X]", "[0]"),
+        ("toset", "[X]", "[0]"),
+        ("coalesce", "null, X", ""),
+    ];
+    let wrap = |inner: String, (name, arguments, rest): (&str, &str, &str)| {
+        let arguments = arguments.replace('X', &inner);
+        format!("(terraform.#{name} & {{args: [{arguments}]}}).result{rest}")
+    };
+    let mut calls = Vec::new();
+    for a in wrappers {
+        calls.extend(wrappers.map(|b| [a, b, b, a, a].into_iter().fold(r#""x""#.to_owned(), wrap)));
+    }
+    let world = World::new("nested-functions");
+    let all = calls.join(",\n");
+    world.write(
+        "main.cue",
+        format!("package main\nimport \"pravo.dev/terraform\"\nall: [{all}]\n"),
+    );
+    let output = world.pravo(&["eval", "--json", "-e", "all"]);
+    assert!(output.status.success(), "{}", text(&output.stderr));
+    let answers: Vec<String> = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(answers, vec!["x"; calls.len()]);
 }

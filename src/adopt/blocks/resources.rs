@@ -289,14 +289,22 @@ impl Scope<'_> {
         let declared = schema.and_then(|block| block.attribute(name));
         let kind = declared.map_or(Type::Dynamic, |it| written(&it.kind.implied_type()));
         let label = self.label(name);
+        // The provider fills in a computed attribute only if it is left out.
+        let omits_null = !takes_null(&kind) || declared.is_some_and(|it| it.computed);
         if let Kind::Conditional(test, then, otherwise) = &*value.kind
-            && *otherwise.kind == Kind::Null
+            && (*then.kind == Kind::Null || *otherwise.kind == Kind::Null)
         {
-            let (test, code) = (self.inline(test, &Type::Bool).text, self.value(then, &kind));
-            return format!(
-                "if {test} {{{}}}",
-                self.field(&label, &code, !takes_null(&kind))
-            );
+            let test = self.inline(test, &Type::Bool);
+            let (test, value) = if *otherwise.kind == Kind::Null {
+                (test.text, then)
+            } else {
+                (
+                    format!("!{}", test.operand(crate::code::PRIMARY)),
+                    otherwise,
+                )
+            };
+            let code = self.value(value, &kind);
+            return format!("if {test} {{{}}}", self.field(&label, &code, omits_null));
         }
         let (gaps, remarks) = (self.gaps, self.remarks.len());
         let mut code = self.value(value, &kind);
@@ -317,7 +325,7 @@ impl Scope<'_> {
             );
             code = self.value(&literal(&recorded), &kind);
         }
-        self.field(&label, &code, !takes_null(&kind))
+        self.field(&label, &code, omits_null)
     }
 
     /// Returns the value that all instances of a resource have for an attribute, unless it is
@@ -351,13 +359,10 @@ impl Scope<'_> {
     fn nested_blocks(&mut self, blocks: &[&Block], outer: Option<&Schema>) -> String {
         let name = block_name(blocks[0]);
         let (nesting, schema) = outer.and_then(|outer| inner_schema(outer, name)).unzip();
-        let (label, is_single) = (
-            self.label(name),
-            matches!(nesting, Some(Nesting::Single | Nesting::Group)),
-        );
+        let is_single = matches!(nesting, Some(Nesting::Single | Nesting::Group));
         let mut parts = Vec::new();
         for (at, block) in blocks.iter().enumerate() {
-            let (clause, body) = self.nested(|scope| {
+            let (clause, label, body) = self.nested(|scope| {
                 let (clause, body) = match (
                     block.name.as_str(),
                     block.body.get("for_each"),
@@ -369,7 +374,11 @@ impl Scope<'_> {
                     _ => (None, &block.body),
                 };
                 let fields = scope.body(body, schema.as_ref(), &[], None);
-                (clause, scope.enclose(['{', '}'], &fields, true))
+                (
+                    clause,
+                    scope.label(name),
+                    scope.enclose(['{', '}'], &fields, true),
+                )
             });
             let part = match (clause, is_single) {
                 (Some(clause), true) => format!("{clause} {{\n{label}: {body}\n}}"),
@@ -387,7 +396,7 @@ impl Scope<'_> {
         if is_single {
             parts.join("\n")
         } else {
-            format!("{label}: [{}]", parts.join(", "))
+            format!("{}: [{}]", self.label(name), parts.join(", "))
         }
     }
 

@@ -139,7 +139,7 @@ impl Scope<'_> {
     fn nullable(&mut self, kind: &Expr) -> String {
         let text = self.constraint(kind);
         match form(kind) {
-            _ if !self.shared.job.is_cautious || text == "_" => text,
+            _ if !self.is_cautious() || text == "_" => text,
             Form::Optional(..) => text,
             Form::Collection(..) | Form::Plain(Type::List(_) | Type::Map(_)) => {
                 format!("*{text} | null")
@@ -156,7 +156,7 @@ impl Scope<'_> {
         let value = self
             .value(default, &kind.map_or(Type::Dynamic, type_of))
             .text;
-        let null = if self.shared.job.is_cautious && value != "null" && constraint != "_" {
+        let null = if self.is_cautious() && value != "null" && constraint != "_" {
             " | null"
         } else {
             ""

@@ -84,7 +84,7 @@ impl Scope<'_> {
             let (key, item) = (scope.variable("key"), scope.variable("item"));
             let changed = change(
                 scope,
-                Code::shaped(&item, element.clone()).or_null(scope.shared.job.is_cautious),
+                Code::shaped(&item, element.clone()).or_null(scope.is_cautious()),
             );
             let inner = Box::new(changed.kind().clone());
             let shape = Shape::Value(if is_map {
@@ -130,7 +130,7 @@ impl Scope<'_> {
 
     /// Converts a plain value. One of unknown type is converted only by a cautious translation.
     pub(crate) fn convert(&mut self, code: Code, wanted: &Type) -> Code {
-        let is_cautious = self.shared.job.is_cautious;
+        let is_cautious = self.is_cautious();
         let by = |function: &str| {
             Code::new(call(function, &format!("[{}]", code.text)), wanted.clone())
                 .or_null(code.may_be_null)
@@ -203,7 +203,7 @@ impl Scope<'_> {
             let is_absent =
                 matches!(code.kind(), Type::Object(known, _) if !known.contains_key(name));
             let converted = self.convert(
-                own.or_null(!optional.contains(name) && self.shared.job.is_cautious),
+                own.or_null(!optional.contains(name) && self.is_cautious()),
                 kind,
             );
             let guard = if optional.contains(name) {

@@ -1,10 +1,9 @@
 //! Translates calls: to CUE's standard library, to `pravo.dev/terraform`, or to the language
 //! itself.
 
-use super::convert::either;
 use super::loops::mentions;
 use super::{common, element_of};
-use crate::code::{Code, DISJUNCTION, PRIMARY, Shape, UNARY, call, member};
+use crate::code::{Code, PRIMARY, Shape, call, member, quote};
 use crate::providers::Instance;
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
@@ -13,7 +12,7 @@ use pravo_state::Type;
 
 /// The functions of the standard library: the name, the types of the arguments and of the result as
 /// letters for [`letter`], and the form, in which `@` begins a member of a package.
-const STANDARD: [(&str, &str, &str); 31] = [
+const STANDARD: [(&str, &str, &str); 33] = [
     ("lower", "s>s", "@strings.ToLower($0)"),
     ("upper", "s>s", "@strings.ToUpper($0)"),
     ("trimspace", "s>s", "@strings.TrimSpace($0)"),
@@ -21,6 +20,12 @@ const STANDARD: [(&str, &str, &str); 31] = [
     ("trimprefix", "ss>s", "@strings.TrimPrefix($0, $1)"),
     ("trimsuffix", "ss>s", "@strings.TrimSuffix($0, $1)"),
     ("chomp", "s>s", "@strings.TrimRight($0, \"\\r\\n\")"),
+    (
+        "indent",
+        "ns>s",
+        "@strings.Replace($1, \"\\n\", \"\\n\"+@strings.Repeat(\" \", $0), -1)",
+    ),
+    ("parseint", "sn>n", "@strconv.ParseInt($0, $1, 0)"),
     ("startswith", "ss>b", "@strings.HasPrefix($0, $1)"),
     ("endswith", "ss>b", "@strings.HasSuffix($0, $1)"),
     ("strcontains", "ss>b", "@strings.Contains($0, $1)"),
@@ -61,7 +66,7 @@ const STANDARD: [(&str, &str, &str); 31] = [
 
 /// The functions of `pravo.dev/terraform` with their types. The last argument may be repeated.
 const PACKAGE: &str = "tonumber:_>n tobool:_>b toset:_>T length:_>n merge:_>M lookup:_>_ keys:_>S \
-    values:_>L zipmap:_>M coalesce:_>0 coalescelist:_>0 compact:_>S distinct:_>0 element:_n>e \
+    transpose:_>M values:_>L zipmap:_>M coalesce:_>0 coalescelist:_>0 compact:_>S distinct:_>0 element:_n>e \
     index:_>n one:_>e sort:_>S setunion:_>T setintersection:_>T setsubtract:_>T setproduct:_>L \
     range:n>N join:s_>s replace:s>s substr:sn>s title:s>s regexall:s>L regex:s>_ format:s_>s \
     formatlist:s_>S jsonencode:_>s cidrsubnet:sn>s cidrsubnets:sn>S cidrhost:sn>s cidrnetmask:s>s";
@@ -241,6 +246,11 @@ impl Scope<'_> {
                     ..code
                 }
             }
+            // The name of the folder is a common part of names, and does not tie them to a machine.
+            ("basename", [only]) if is_working_directory(only) => {
+                let dir = &self.shared.job.folder.root().dir;
+                Code::new(quote(&dir.file_name()?.to_string_lossy()), Type::String)
+            }
             ("tostring", [only]) => self.value(only, &Type::String),
             ("toset", [only]) if matches!(&*only.kind, Kind::Tuple(items) if items.iter().all(|it| it.0.as_str().is_some())) => {
                 self.value(only, &Type::Set(Box::new(Type::String)))
@@ -250,20 +260,10 @@ impl Scope<'_> {
                 Type::Bool,
             )
             .with_precedence(4),
-            ("try", [first, rest @ ..]) => {
-                rest.iter().fold(self.value(first, wanted), |code, next| {
-                    let next = self.value(next, wanted);
-                    fall_back(&code, &next)
-                })
-            }
+            ("try", [_, ..]) => self.first_that_works(arguments, wanted),
             ("lookup", [map, key, rest @ ..]) if rest.len() < 2 => {
-                let found = self.value(
-                    &Expr::new(Kind::Index(map.clone(), key.clone()), map.line),
-                    wanted,
-                );
-                rest.iter().fold(found, |found, default| {
-                    fall_back(&found, &self.value(default, wanted))
-                })
+                let found = Expr::new(Kind::Index(map.clone(), key.clone()), map.line);
+                self.first_that_works(&[&[found], rest].concat(), wanted)
             }
             ("length", [only]) => {
                 let code = self.expr(only, &Type::Dynamic);
@@ -286,22 +286,12 @@ impl Scope<'_> {
     }
 }
 
-/// Returns `first`, or `second` where that fails.
-fn fall_back(first: &Code, second: &Code) -> Code {
-    let is_empty = matches!(second.text.as_str(), "null" | "[]" | "{}");
-    let kind = match (first.kind(), second.kind()) {
-        (Type::Dynamic, kind @ (Type::Object(..) | Type::List(_)))
-            if is_empty && second.text == "[]" =>
-        {
-            kind.clone()
-        }
-        (own, _) if is_empty => own.clone(),
-        (a, b) => either(a, b),
+/// Returns true for `path.cwd`.
+fn is_working_directory(expr: &Expr) -> bool {
+    let Kind::Get(inner, name) = &*expr.kind else {
+        return false;
     };
-    let text = format!("*{} | {}", first.operand(UNARY + 1), second.operand(1));
-    Code::new(text, kind)
-        .with_precedence(DISJUNCTION)
-        .or_null(first.may_be_null || second.may_be_null)
+    name == "cwd" && matches!(&*inner.kind, Kind::Name(root) if root == "path")
 }
 
 /// Returns the parts of a `format` whose verbs are all `%s` or `%d`.

@@ -22,6 +22,14 @@ pub(super) fn mentions(expr: &Expr, name: &str) -> bool {
     found
 }
 
+fn is_empty(expr: &Expr) -> bool {
+    match &*expr.kind {
+        Kind::Tuple(items) => items.is_empty(),
+        Kind::Object(entries) => entries.is_empty(),
+        _ => false,
+    }
+}
+
 impl Scope<'_> {
     /// Begins a loop. If its order matters, a map is read in the order of its keys, as in
     /// Terraform.
@@ -31,6 +39,17 @@ impl Scope<'_> {
         names: (Option<&str>, &str),
         is_ordered: bool,
     ) -> Clause {
+        // A loop over `c ? items : []` is a condition and a loop.
+        if let Kind::Conditional(test, items, otherwise) = &*collection.kind
+            && is_empty(otherwise)
+        {
+            let test = self.inline(test, &Type::Bool).text;
+            let clause = self.clause(items, names, is_ordered);
+            return Clause {
+                text: format!("if {test} {}", clause.text),
+                ..clause
+            };
+        }
         let source = self.nested(|scope| {
             scope.is_inline |= !collection.is_multiline;
             scope.expr(collection, &Type::Dynamic)
@@ -56,17 +75,26 @@ impl Scope<'_> {
         };
         let key = (!is_set && (names.0.is_some() || is_sorted))
             .then(|| self.variable(names.0.unwrap_or("key")));
+        let is_simple = source.is_simple();
         let (value, source) = (self.variable(names.1), source.operand(PRIMARY));
-        let may_be_null = self.shared.job.is_cautious && matches!(element, Shape::Value(_));
-        let mut item = Code::shaped(&value, element).or_null(may_be_null);
+        let may_be_null = self.is_cautious() && matches!(element, Shape::Value(_));
+        let item = Code::shaped(&value, element).or_null(may_be_null);
         let text = match &key {
             Some(key) if is_sorted => {
                 // A `let` would be shorter, but CUE refuses one that nothing reads.
-                item.text = format!("{source}[{key}]");
-                format!(
-                    "for {key} in {}([for {value}, _ in {source} {{{value}}}])",
-                    member("list.SortStrings")
-                )
+                let map = if is_simple {
+                    source.clone()
+                } else {
+                    self.variable("map")
+                };
+                let head = if is_simple {
+                    String::new()
+                } else {
+                    format!("for {map} in [{source}] ")
+                };
+                let sort = member("list.SortStrings");
+                let keys = format!("{sort}([for {key}, _ in {map} {{{key}}}])");
+                format!("{head}for {key} in {keys} for {value} in [{map}[{key}]]")
             }
             Some(key) => format!("for {key}, {value} in {source}"),
             None => format!("for {value} in {source}"),

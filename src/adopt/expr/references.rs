@@ -65,6 +65,11 @@ impl Scope<'_> {
         let found = match *names {
             ["path", "module"] => string(&module.path),
             ["path", "root"] => string("."),
+            ["path", "cwd"] => {
+                let text = "path.cwd is fixed to the folder's path on this machine.";
+                self.remark(line, "fixed", text);
+                string(&self.shared.job.folder.root().dir.to_string_lossy())
+            }
             ["terraform" | "tofu", "workspace"] => string(self.shared.job.workspace),
             ["var", name] => module
                 .block(&format!("variable.{name}"))
@@ -101,7 +106,7 @@ impl Scope<'_> {
             format!("var{}", select(&block.labels[0])),
             variable_type(block),
         );
-        code.or_null(has_null_default || self.index > 0 && self.shared.job.is_cautious)
+        code.or_null(has_null_default || self.index > 0 && self.is_cautious())
     }
 
     fn of_known(&mut self, text: String, known: Known) -> Code {
@@ -138,7 +143,7 @@ impl Scope<'_> {
     }
 
     pub(super) fn get(&mut self, inner: &Code, name: &str) -> Code {
-        let (source, is_cautious) = (inner.operand(PRIMARY), self.shared.job.is_cautious);
+        let (source, is_cautious) = (inner.operand(PRIMARY), self.is_cautious());
         let text = format!("{source}{}", select(name));
         match &inner.shape {
             Shape::Resource(schema, ignored) => {
@@ -209,7 +214,7 @@ impl Scope<'_> {
             inner.operand(PRIMARY),
             self.inline(key, &wanted).text
         );
-        let may_be_null = self.shared.job.is_cautious && matches!(element, Shape::Value(_));
+        let may_be_null = self.is_cautious() && matches!(element, Shape::Value(_));
         Code::shaped(text, element).or_null(may_be_null)
     }
 }

@@ -216,6 +216,11 @@ impl Evaluator {
         let Some(unknown) = self.unknown_arguments(f, &args)? else {
             return Ok(result);
         };
+        // No answer can mend the call, so a default may replace it as in plain CUE.
+        let has_failed = result.err().is_some() || self.reg.errs != errors_before;
+        if has_failed && !self.waits_for_input(unknown) {
+            return Ok(result);
+        }
         self.reg.errs = errors_before;
         Ok(Val::bare(Data::Err(unknown)))
     }

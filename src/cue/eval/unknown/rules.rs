@@ -223,7 +223,7 @@ impl Evaluator {
 
     /// Returns true if an unknown waits for a node or a tag. Other clauses that are not decided are
     /// usual in the comparators and schemas that builtins take after their data.
-    fn waits_for_input(&self, unknown: ErrId) -> bool {
+    pub(crate) fn waits_for_input(&self, unknown: ErrId) -> bool {
         let mut causes = self.causes(unknown).into_iter();
         causes.any(|cause| !matches!(cause, Cause::Clause(_)))
     }
