@@ -1,7 +1,8 @@
 //! The time and memory that `pravo adopt` needs for a large folder, without its final plan.
 //!
-//! `cargo bench --bench adopt [-- SIZE…]` (10,000 resources without sizes). Each resource is a block
-//! of its own, with a comment, a function call and a reference, and has an entry in the state.
+//! `cargo bench --bench adopt [-- SIZE…]` (10,000 resources without sizes). Each resource is a
+//! block of its own, with a comment, two function calls and a reference, and has an entry in the
+//! state.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(unreachable_pub, reason = "what benches share is theirs alone")]
@@ -20,8 +21,8 @@ fn block(n: usize) -> String {
         _ => format!("null_resource.r{}.id", n / 10),
     };
     format!(
-        "# Resource {n}.\nresource \"null_resource\" \"r{n}\" {{\n  triggers = {{\n    \
-         name = format(\"%s-%05d\", var.env, {n})\n    parent = {parent}\n  }}\n}}\n"
+        "# Resource {n}.\nresource \"null_resource\" \"r{n}\" {{\n  triggers = merge(var.tags, {{\n    \
+         name = format(\"%s-%05d\", var.env, {n})\n    parent = {parent}\n  }})\n}}\n"
     )
 }
 
@@ -31,7 +32,7 @@ fn recorded(n: usize) -> Value {
     } else {
         (n / 10).to_string()
     };
-    let triggers = json!({"name": format!("dev-{n:05}"), "parent": parent});
+    let triggers = json!({"name": format!("dev-{n:05}"), "parent": parent, "team": "a"});
     let attributes = json!({"id": n.to_string(), "triggers": triggers});
     json!({
         "mode": "managed",
@@ -49,7 +50,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     for size in sizes(&[10_000]) {
         let dir = tempfile::tempdir()?;
         let blocks = String::from_iter((0..size).map(block));
-        let variable = "variable \"env\" { default = \"dev\" }\n";
+        let variable = "variable \"env\" { default = \"dev\" }\n\
+                        variable \"tags\" { default = { team = \"a\" } }\n";
         fs::write(dir.path().join("main.tf"), format!("{variable}{blocks}"))?;
         let resources = Vec::from_iter((0..size).map(recorded));
         let state = json!({"version": 4, "serial": 1, "lineage": "bench", "resources": resources});

@@ -148,6 +148,7 @@ impl Scope<'_> {
         Bodies::from([(self.module.package.clone(), text)])
     }
 
+    /// Returns the hidden fields of a package: its embedded files, and the placeholder.
     fn embedded(&self) -> String {
         let line = |(path, kind): &(String, &str)| {
             format!(
@@ -155,7 +156,12 @@ impl Scope<'_> {
                 quote(path)
             )
         };
-        self.embeds.iter().map(line).collect()
+        let mut text = String::from_iter(self.embeds.iter().map(line));
+        if self.has_missing {
+            let note = comment("Replace each use of this by a value.");
+            text += &format!("\n{note}{}: _ @tag(missing)\n", code::MISSING);
+        }
+        text
     }
 
     fn blocks(&mut self, name: &str, body: &pravo_hcl::Body) -> String {
@@ -294,7 +300,7 @@ impl Scope<'_> {
                 "module",
                 format!("the module {name} is not installed. Run \"terraform init\" first."),
             );
-            return format!("{head} _");
+            return format!("{head} {}", self.missing());
         };
         let value = self.repeat(block, |scope| {
             let passed = folder.passed(scope.module, block).into_iter();

@@ -13,6 +13,10 @@ pub(crate) const UNARY: u8 = 8;
 /// The precedence of `a | b`, the lowest.
 pub(crate) const DISJUNCTION: u8 = 0;
 
+/// The field that stands for every value which is not available. It is a tag without a value, so
+/// pravo reports each resource that needs it, and nothing else.
+pub(crate) const MISSING: &str = "_missing";
+
 /// Encloses an import in the text, until [`file`] moves it to the top. Strings escape it.
 const IMPORT: char = '\u{1}';
 

@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 /// The fields and imports that translated expressions refer to, beside the types of resources.
 const NAMES: &str = "var local data ephemeral module check secret call list strings math json yaml \
-    base64 hex md5 sha1 sha256 strconv filepath pravo terraform args";
+    base64 hex md5 sha1 sha256 strconv template filepath pravo terraform args";
 
 /// The longest chain of local values and outputs whose types are worked out.
 const LONGEST_CHAIN: usize = 40;
@@ -60,6 +60,8 @@ pub(crate) struct Scope<'a> {
     pub(crate) is_inline: bool,
     /// The number of expressions so far that could not be translated.
     pub(crate) gaps: usize,
+    /// True if the module refers to [`code::MISSING`].
+    pub(crate) has_missing: bool,
     pub(crate) remarks: Vec<Remark>,
     commented: usize,
     /// The checks and the calls of providers' functions that stand beside the current block.
@@ -83,6 +85,7 @@ impl<'a> Scope<'a> {
             variables: Vec::new(),
             is_inline: false,
             gaps: 0,
+            has_missing: false,
             remarks: Vec::new(),
             commented: 0,
             further_fields: Vec::new(),
@@ -119,9 +122,13 @@ impl<'a> Scope<'a> {
             "untranslated",
             format!("{what}. Write its value or an expression in CUE."),
         );
-        Code::new("_", Type::Dynamic)
-            .with_precedence(code::UNARY)
-            .or_null(true)
+        Code::new(self.missing(), Type::Dynamic).or_null(true)
+    }
+
+    /// Returns the reference to a value that is not available.
+    pub(crate) fn missing(&mut self) -> &'static str {
+        self.has_missing = true;
+        code::MISSING
     }
 
     /// Returns how many of the remarks stand as comments already.

@@ -42,7 +42,7 @@ pub fn document(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Value
     resources.sort_by_key(|resource| resource.address);
     let mut names = Names::default();
     for it in &resources {
-        names.add(it.address, InstanceName::flat(it.address, it.mode, it.kind));
+        names.add(it.address, terraform_name(it.address, it.mode, it.kind));
     }
 
     let planned = resources.iter().filter(|it| it.is_planned());
@@ -220,7 +220,7 @@ impl<'a> Resource<'a> {
         }
         let previous = planned
             .moved_from()
-            .map(|from| InstanceName::flat(from, self.mode, self.kind).to_string());
+            .map(|from| terraform_name(from, self.mode, self.kind).to_string());
         let own = json!({"previous_address": previous, "change": change, "action_reason": reason(planned)});
         // The plan knows only the ID of a deposed object, and not its key.
         let deposed = planned.extras.deposed.iter().zip(1..).map(|(id, number)| {
@@ -345,4 +345,10 @@ fn outputs(plan: &Plan, surroundings: &Surroundings, redact: bool) -> (Value, Va
         changes.insert(name.clone(), change);
     }
     (planned.into(), changes.into())
+}
+
+/// Keeps an address that is in Terraform's form. Any other becomes a name in the root module.
+fn terraform_name(address: &Address, mode: Mode, type_name: &str) -> InstanceName {
+    InstanceName::parse(address, mode, type_name)
+        .unwrap_or_else(|| InstanceName::flat(address, mode, type_name))
 }

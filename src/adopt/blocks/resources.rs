@@ -84,7 +84,13 @@ impl Scope<'_> {
             self.remark(block.line, "remote-state", text);
             return format!(
                 "{head} {}",
-                self.repeat(block, |_| "{outputs: _}".to_owned())
+                self.repeat(block, |scope| {
+                    let has_copy = !scope.shared.job.instances.is_empty();
+                    format!(
+                        "{{outputs: {}}}",
+                        if has_copy { "_" } else { scope.missing() }
+                    )
+                })
             );
         }
         let value = self.repeat(block, |scope| {

@@ -279,6 +279,10 @@ impl Scope<'_> {
                 .get(name)
                 .or(block.body.get("default").filter(|it| has_fields(it)))
             else {
+                if block.body.get("default").is_none() && tag_type(block, None).is_none() {
+                    let line = format!("var: {}: {}\n", self.label(name), self.missing());
+                    *bodies.entry("values".to_owned()).or_default() += &line;
+                }
                 continue;
             };
             let label = self.label(name);

@@ -1,6 +1,6 @@
 //! Converts values where Terraform would, and turns resources into plain values.
 
-use crate::code::{Code, PRIMARY, Shape, call, quote, select};
+use crate::code::{Code, MISSING, PRIMARY, Shape, call, quote, select};
 use crate::scope::Scope;
 use pravo_state::Type;
 
@@ -138,7 +138,8 @@ impl Scope<'_> {
         match (code.kind(), wanted) {
             (_, Type::Dynamic) => code,
             (own, _)
-                if own == wanted || matches!(code.text.as_str(), "null" | "_" | "[]" | "{}") =>
+                if own == wanted
+                    || matches!(code.text.as_str(), "null" | MISSING | "[]" | "{}") =>
             {
                 Code {
                     shape: Shape::Value(wanted.clone()),

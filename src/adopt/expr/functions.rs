@@ -10,9 +10,12 @@ use pravo_hcl::{Expr, Kind, Part};
 use pravo_spec::generate::Category;
 use pravo_state::Type;
 
+/// The name of the call that pads a number for `format`. No function of Terraform can have it.
+const PRINTF: &str = "%d";
+
 /// The functions of the standard library: the name, the types of the arguments and of the result as
 /// letters for [`letter`], and the form, in which `@` begins a member of a package.
-const STANDARD: [(&str, &str, &str); 33] = [
+const STANDARD: [(&str, &str, &str); 34] = [
     ("lower", "s>s", "@strings.ToLower($0)"),
     ("upper", "s>s", "@strings.ToUpper($0)"),
     ("trimspace", "s>s", "@strings.TrimSpace($0)"),
@@ -60,13 +63,15 @@ const STANDARD: [(&str, &str, &str); 33] = [
         "s>s",
         "@encoding/base64.Encode(null, @crypto/sha256.Sum256($0))",
     ),
+    (PRINTF, "sn>s", "@text/template.Execute($0, $1)"),
     ("jsondecode", "s>_", "@encoding/json.Unmarshal($0)"),
     ("yamldecode", "s>_", "@encoding/yaml.Unmarshal($0)"),
 ];
 
 /// The functions of `pravo.dev/terraform` with their types. The last argument may be repeated.
 const PACKAGE: &str = "tonumber:_>n tobool:_>b toset:_>T length:_>n merge:_>M lookup:_>_ keys:_>S \
-    transpose:_>M values:_>L zipmap:_>M coalesce:_>0 coalescelist:_>0 compact:_>S distinct:_>0 element:_n>e \
+    transpose:_>M values:_>L zipmap:_>M coalesce:_>0 coalescelist:_>0 \
+    compact:_>S distinct:_>0 element:_n>e \
     index:_>n one:_>e sort:_>S setunion:_>T setintersection:_>T setsubtract:_>T setproduct:_>L \
     range:n>N join:s_>s replace:s>s substr:sn>s title:s>s regexall:s>L regex:s>_ format:s_>s \
     formatlist:s_>S jsonencode:_>s cidrsubnet:sn>s cidrsubnets:sn>S cidrhost:sn>s cidrnetmask:s>s";
@@ -251,6 +256,7 @@ impl Scope<'_> {
                 let dir = &self.shared.job.folder.root().dir;
                 Code::new(quote(&dir.file_name()?.to_string_lossy()), Type::String)
             }
+            ("merge", [base, overrides]) => self.merge_literal(base, overrides, wanted)?,
             ("tostring", [only]) => self.value(only, &Type::String),
             ("toset", [only]) if matches!(&*only.kind, Kind::Tuple(items) if items.iter().all(|it| it.0.as_str().is_some())) => {
                 self.value(only, &Type::Set(Box::new(Type::String)))
@@ -294,17 +300,28 @@ fn is_working_directory(expr: &Expr) -> bool {
     name == "cwd" && matches!(&*inner.kind, Kind::Name(root) if root == "path")
 }
 
-/// Returns the parts of a `format` whose verbs are all `%s` or `%d`.
+/// Returns the parts of a `format` whose verbs are all `%s` or `%d`, the latter with any width.
 fn interpolation(pattern: &str, values: &[Expr]) -> Option<Vec<Part>> {
     let mut pieces = pattern.split('%');
     let mut parts = vec![Part::Text(pieces.next()?.to_owned())];
     let mut values = values.iter();
     for piece in pieces {
-        let text = piece.strip_prefix(['s', 'd'])?;
-        parts.extend([
-            Part::Value(values.next()?.clone()),
-            Part::Text(text.to_owned()),
-        ]);
+        let (width, text) = piece.split_at(piece.find(|c: char| !c.is_ascii_digit())?);
+        let (value, verb) = (values.next()?, text.get(..1)?);
+        let value = match (width, verb) {
+            ("", "s" | "d") => value.clone(),
+            (_, "d") => {
+                let template = format!("{{{{printf `%{width}d` .}}}}");
+                let call = Kind::Call {
+                    name: PRINTF.to_owned(),
+                    arguments: vec![Expr::string(&template, value.line), value.clone()],
+                    expands: false,
+                };
+                Expr::new(call, value.line)
+            }
+            _ => return None,
+        };
+        parts.extend([Part::Value(value), Part::Text(text[1..].to_owned())]);
     }
     values.next().is_none().then_some(parts)
 }

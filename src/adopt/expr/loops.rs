@@ -2,10 +2,13 @@
 
 use super::element_of;
 use super::references::ELEMENT;
-use crate::code::{Code, PRIMARY, Shape, member};
+use crate::code::{Code, PRIMARY, Shape, member, quote};
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Loop};
 use pravo_state::Type;
+
+/// The most keys for which a `merge` is written as a loop that skips each of them.
+const MAX_OVERRIDES: usize = 3;
 
 /// The head of a loop in CUE, and the code for its variables.
 pub(crate) struct Clause {
@@ -165,6 +168,58 @@ impl Scope<'_> {
                 ),
             }
         })
+    }
+
+    /// Translates `merge(base, {…})` to a loop beside the fields. Returns `None` unless the keys of
+    /// `overrides` are constant.
+    pub(super) fn merge_literal(
+        &mut self,
+        base: &Expr,
+        overrides: &Expr,
+        wanted: &Type,
+    ) -> Option<Code> {
+        let Kind::Object(entries) = &*overrides.kind else {
+            return None;
+        };
+        let keys: Vec<_> = entries
+            .iter()
+            .map(|it| it.key.as_str())
+            .collect::<Option<_>>()?;
+        if keys.is_empty() || keys.len() > MAX_OVERRIDES {
+            return None;
+        }
+        let wanted = if matches!(wanted, Type::Map(_)) {
+            wanted
+        } else {
+            &Type::Dynamic
+        };
+        let (source, fields) = (self.inline(base, wanted), self.value(overrides, wanted));
+        let (source_type, fields_type) = (element_of(source.kind()), element_of(fields.kind()));
+        let element = if source_type == fields_type {
+            source_type
+        } else {
+            &Type::Dynamic
+        };
+        let (key, value, map) =
+            self.nested(|scope| ["k", "v", "map"].map(|it| scope.variable(it)).into());
+        let head = if source.may_be_null {
+            format!(
+                "for {map} in [{}] if {map} != null for {key}, {value} in {map}",
+                source.text
+            )
+        } else {
+            format!("for {key}, {value} in {}", source.operand(PRIMARY))
+        };
+        let tests = Vec::from_iter(keys.iter().map(|name| format!("{key} != {}", quote(name))));
+        let rest = fields.text.strip_prefix('{')?;
+        let (before, after) = if rest.starts_with('\n') {
+            ("\n", "")
+        } else {
+            ("", ", ")
+        };
+        let copy = format!("{head} if {} {{({key}): {value}}}", tests.join(" && "));
+        let kind = Type::Map(Box::new(element.clone()));
+        Some(Code::new(format!("{{{before}{copy}{after}{rest}"), kind))
     }
 
     pub(super) fn splat(&mut self, source: &Expr, each: &Expr, wanted: &Type) -> Code {

@@ -53,12 +53,12 @@ import (
 
 // tobool(value) converts "true" or "false" to a bool. Null stays null.
 #tobool: {
-	args: [null | bool | "true" | "false"]
+	args: [null | bool | "true" | "false" | "1" | "0"]
 	let data = json.Marshal(args)
 	let given = json.Unmarshal([if data == _|_ {error("wrong arguments \(args)")}, data][0])
 	let value = given[0]
 	if (value + "") == _|_ {result: value}
-	if (value + "") != _|_ {result: value == "true"}
+	if (value + "") != _|_ {result: value == "true" || value == "1"}
 }
 
 // toset(list) sorts a list of strings or numbers, and removes its duplicates.
@@ -91,12 +91,11 @@ import (
 	let data = json.Marshal(args)
 	let given = json.Unmarshal([if data == _|_ {error("wrong arguments \(args)")}, data][0])
 	let maps = [for map in given if map != null {map}]
-	let names = list.SortStrings([for name, _ in {for map in maps for name, _ in map {(name): 0}} {name}])
 	result: {
-		for name in names {
-			let holders = [for index, map in maps for key, _ in map if key == name {index}]
-			(name): maps[holders[len(holders)-1]][name]
-		}
+		for at, map in maps
+		let later = list.Drop(maps, at+1)
+		for key, value in map
+		if len([for other in later if other[key] != _|_ {0}]) == 0 {(key): value}
 	}
 }
 

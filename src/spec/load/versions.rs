@@ -24,7 +24,7 @@ use std::sync::Arc;
 /// pass their errors on, which can cost far more than a specification without errors.
 const MAX_STEPS: u64 = 2_000_000;
 
-/// What a specification asks of the versions of its providers.
+/// The version constraints of a specification's providers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Versions {
     /// The constraints by source. Those of several instances are joined.
