@@ -10,57 +10,57 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub(crate) struct Cancellation {
     interrupted: Cell<bool>,
     error: RefCell<Option<RunError>>,
-    /// Whether either is there, for work on other threads.
+    /// True after an interrupt or a fatal error. Other threads read it.
     set: Arc<AtomicBool>,
     running: Cell<usize>,
 }
 
 impl Cancellation {
-    /// The person asked to stop.
+    /// Records an interrupt by the user.
     pub(crate) fn interrupt(&self) {
         self.interrupted.set(true);
         self.set.store(true, Ordering::Relaxed);
     }
 
-    /// Something happened that ends the whole run. The first error stays.
+    /// Records an error that ends the whole run. Only the first one is kept.
     pub(crate) fn stop(&self, error: RunError) {
         self.error.borrow_mut().get_or_insert(error);
         self.set.store(true, Ordering::Relaxed);
     }
 
-    /// Whether nothing new may start.
+    /// Returns true if no new work may start.
     pub(crate) fn is_set(&self) -> bool {
         self.set.load(Ordering::Relaxed)
     }
 
-    /// The same, for work on other threads.
+    /// Returns the flag behind [`Self::is_set`], for other threads.
     pub(crate) fn flag(&self) -> Arc<AtomicBool> {
         Arc::clone(&self.set)
     }
 
-    /// Whether a person asked for it.
+    /// Returns true if the user interrupted the run.
     pub(crate) fn is_interrupted(&self) -> bool {
         self.interrupted.get()
     }
 
-    /// What ended the run.
+    /// Returns the error that ended the run, if any.
     pub(crate) fn error(&self) -> Option<RunError> {
         self.error.borrow().clone()
     }
 
-    /// How many operations run.
+    /// Returns the number of running operations.
     pub(crate) fn running(&self) -> usize {
         self.running.get()
     }
 
-    /// Counts an operation until the answer is dropped.
+    /// Counts an operation as running until the returned guard is dropped.
     pub(crate) fn count(&self) -> Running<'_> {
         self.running.set(self.running.get() + 1);
         Running(self)
     }
 }
 
-/// An operation that runs.
+/// A guard for a running operation.
 pub(crate) struct Running<'a>(&'a Cancellation);
 
 impl Drop for Running<'_> {

@@ -4,7 +4,7 @@ use crate::plugin::Problem;
 use crate::run::{Class, RunError};
 use pravo_state::{Address, Diagnostic, Severity};
 
-/// A diagnostic that names its node, and the attribute if there is one.
+/// Adds the node's address to a diagnostic, and the attribute if there is one.
 pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic {
     let summary = match diagnostic.summary.trim() {
         "" => std::mem::take(&mut diagnostic.detail),
@@ -29,13 +29,13 @@ pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic
     diagnostic
 }
 
-/// The errors of a provider that can't be used: the same for all its nodes, so that they are shown
-/// once.
+/// Returns the errors of an unusable provider. They are the same for all its nodes, so that they
+/// are shown once.
 pub(crate) fn not_ready(key: &str, problem: Problem) -> RunError {
     let mut diagnostics = problem.diagnostics();
     diagnostics.retain(|d| d.severity == Severity::Error);
     for diagnostic in &mut diagnostics {
-        // It is an attribute of the provider, which has no place in the node that asked.
+        // The attribute belongs to the provider, not to the node that made the call.
         let path = match diagnostic.attribute.take() {
             Some(path) => format!(".{path}"),
             None => String::new(),

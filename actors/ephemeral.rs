@@ -26,7 +26,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::{Mutex, oneshot};
 use tokio::task::JoinHandle;
 
-/// How long a plugin may take to close an ephemeral resource.
+/// The time that a plugin may take to close an ephemeral resource.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Provides the values of ephemeral resources and function calls.
@@ -43,10 +43,10 @@ pub(crate) struct Ephemerals {
 /// The calls of the current plan or apply.
 #[derive(Default)]
 struct Calls {
-    /// By the place of the transient. Whoever comes second waits for the first.
+    /// The results, by the index of the ephemeral value. A second caller waits for the first.
     done: RefCell<BTreeMap<usize, Rc<Mutex<Option<Done>>>>>,
     open: RefCell<Vec<Lease>>,
-    /// The places of those that were needed, each with whether it has to wait for an apply.
+    /// The indexes of the values that were needed, each with true if it is deferred to the apply.
     used: RefCell<BTreeMap<usize, bool>>,
     opened: Cell<usize>,
     called: Cell<usize>,
@@ -54,14 +54,14 @@ struct Calls {
 
 /// The result of opening an ephemeral resource or calling a function.
 struct Done {
-    /// Its configuration. With another one the call is made again.
+    /// Its configuration. The call is repeated if that changes.
     config: Data,
     /// See [`EphemeralCall::pending`].
     pending: usize,
     value: Result<Data, RunError>,
 }
 
-/// An ephemeral resource that is open: a task renews it, and closes it when it is told to.
+/// An open ephemeral resource. A task renews it, and closes it on request.
 struct Lease {
     end: oneshot::Sender<()>,
     task: JoinHandle<()>,
@@ -93,11 +93,10 @@ impl Ephemerals {
         (self.calls.opened.get(), self.calls.called.get())
     }
 
-    /// Makes sure that all transients are in place that somebody reads, as far as what they are
-    /// given is known.
+    /// Provides all ephemeral values that a reader needs, if their inputs are known.
     ///
     /// # Errors
-    /// What keeps one from being opened or called.
+    /// Fails if one can't be opened or called.
     pub(crate) async fn provide(&self, reader: Reader<'_>) -> Result<(), RunError> {
         for place in self.estate.transients.of(reader) {
             self.provide_one(*place, false).await?;
@@ -116,7 +115,7 @@ impl Ephemerals {
         Ok(())
     }
 
-    /// The same for all outputs.
+    /// Does the same for all outputs.
     ///
     /// # Errors
     /// As for [`Self::provide`].
@@ -217,12 +216,12 @@ impl Ephemerals {
         }
     }
 
-    /// The errors of a provider, each with the transient and its place.
+    /// Adds the address and the source position of an ephemeral value to a provider's errors.
     async fn told(&self, passing: &Passing, problem: Problem) -> RunError {
         let address = passing.address();
         let named = problem.diagnostics().into_iter();
         let diagnostics = named.map(|mut diagnostic| {
-            // One that is about an attribute gets the place of that.
+            // An error about an attribute gets the position of that attribute.
             let place = passing.decl.position.as_ref();
             let place = place.filter(|_| diagnostic.attribute.is_none());
             diagnostic = about(address, diagnostic);
@@ -316,7 +315,7 @@ impl Ephemerals {
         let leases = self.calls.open.take();
         let mut closing = Vec::new();
         for Lease { end, task } in leases {
-            // A task that is gone has closed it.
+            // If the task has ended, it has closed the resource already.
             let _ = end.send(());
             closing.push(task);
         }
@@ -335,7 +334,7 @@ impl Ephemerals {
     }
 }
 
-/// Moves each entry to its new place, and drops those that have none.
+/// Moves each entry to its new index, and drops those that have none.
 fn renumber<T>(entries: &RefCell<BTreeMap<usize, T>>, moved: &[Option<usize>]) {
     let old = entries.take().into_iter();
     entries.replace(
@@ -349,14 +348,14 @@ struct Keeper {
     address: Address,
     kind: String,
     plugin: ProviderHandle,
-    /// What the plugin keeps of it.
+    /// The plugin's private data.
     private: Option<Vec<u8>>,
     progress: Rc<Progress>,
     outside: Arc<dyn Outside>,
 }
 
 impl Keeper {
-    /// Renews it whenever its provider asked for that, until the end; then closes it.
+    /// Renews the resource when its provider asks for that, and closes it when `ended` fires.
     async fn keep(mut self, mut renew_at: Option<SystemTime>, mut ended: oneshot::Receiver<()>) {
         while let Some(at) = renew_at {
             tokio::select! {
@@ -365,7 +364,7 @@ impl Keeper {
                 () = tokio::time::sleep(self.until(at)) => renew_at = self.renew().await,
             }
         }
-        // Who is gone wants it closed too.
+        // A dropped sender also means that it should be closed.
         let _ = ended.await;
         self.close().await;
     }
@@ -411,7 +410,7 @@ impl Keeper {
         }
     }
 
-    /// The value stays in use, so whatever goes wrong is a warning.
+    /// Reports a failure as a warning, because the value is still in use.
     fn warn(&self, what: &str, error: CallError) {
         for told in Problem::from(error).diagnostics() {
             let text = format!("{} {what}: {}", self.address, told.summary);

@@ -1,4 +1,4 @@
-//! What stands before a run: the declared nodes, their edges, the schemas of their providers.
+//! The resource graph: the declared nodes, their edges, and the schemas of their providers.
 
 use crate::run::RunError;
 use crate::secrets::Secrets;
@@ -28,10 +28,10 @@ use transients::Transients;
 #[derive(Debug)]
 pub(crate) struct Typed {
     pub(crate) schema: Schema,
-    /// The block of the schema, for those who keep it.
+    /// The block of the schema, shared with the changes of a plan.
     pub(crate) block: Arc<Block>,
     pub(crate) kind: Type,
-    /// Whether the schema has sensitive attributes.
+    /// True if the schema has sensitive attributes.
     pub(crate) has_secrets: bool,
     digest: OnceLock<[u8; 32]>,
 }
@@ -52,7 +52,7 @@ impl Typed {
         (&self.schema.block, &self.kind)
     }
 
-    /// The digest of the schema.
+    /// Returns the digest of the schema.
     pub(crate) fn digest(&self) -> &[u8; 32] {
         self.digest.get_or_init(|| {
             let text = serde_json::to_vec(&self.schema).expect("a schema has names as keys");
@@ -60,46 +60,46 @@ impl Typed {
         })
     }
 
-    /// The object of a record that was written under this schema.
+    /// Returns the object of a record that was written with this schema.
     pub(crate) fn object(&self, record: &Record) -> Result<Data, json::Error> {
         let data = record.attributes.data(&self.kind)?;
         Ok(pravo_plan::normal::canonical(&self.schema.block, data))
     }
 }
 
-/// The plugin of one source, as far as it is known without starting it.
+/// The facts about a plugin that are known without starting it.
 #[derive(Clone, Debug)]
 pub struct Installed {
     /// The version of the plugin.
     pub version: String,
-    /// What it offers.
+    /// Its schema.
     pub schema: Arc<ProviderSchema>,
 }
 
-/// A declared node and what its provider says of its type.
+/// A declared node, with the schema of its type.
 #[derive(Debug)]
 pub(crate) struct Declared {
     pub(crate) decl: Arc<NodeDecl>,
     pub(crate) dependencies: Arc<[Address]>,
     pub(crate) typed: Arc<Typed>,
-    /// What may change on its own.
+    /// The paths in `ignore_changes`.
     pub(crate) ignored: Box<[AttributePath]>,
     pub(crate) age: Arc<Age>,
     pub(crate) own_age: bool,
 }
 
-/// What an object is to be like.
+/// The configuration that an object should have.
 #[derive(Clone, Copy)]
 pub(crate) struct Wanted<'a> {
     pub(crate) config: &'a Data,
-    /// The parts that an existing object keeps as they are.
+    /// The paths in which an existing object keeps its values.
     pub(crate) ignored: &'a [AttributePath],
-    /// It is to be another one, although its provider may see no reason for that.
+    /// True to replace the object even if its provider sees no reason to.
     pub(crate) anew: bool,
 }
 
 impl Declared {
-    /// What its object is to be like under a configuration.
+    /// Combines a configuration with the node's ignored paths.
     pub(crate) fn wants<'a>(&'a self, config: &'a Data, anew: bool) -> Wanted<'a> {
         Wanted {
             config,
@@ -125,16 +125,18 @@ pub(crate) struct Instance {
     pub(crate) dependencies: Vec<Address>,
 }
 
-/// Everything declared. A node is meant by its place in the order of the specification.
+/// All declared nodes and their edges. A node is identified by its index in the order of the
+/// specification.
 #[derive(Debug)]
 pub(crate) struct Estate {
     pub(crate) nodes: Vec<Declared>,
     pub(crate) graph: Graph,
     reads: AttributeReads,
-    /// The places in an order that follows the edges.
+    /// The indexes in topological order.
     pub(crate) sorted: Vec<usize>,
-    /// By place: whether a new object is made before the old one goes. What such a node depends on
-    /// has to follow it: it can't go while it is used, nor come after what reads it.
+    /// For each node, true if it is replaced with `create_before_destroy`. That extends to its
+    /// dependencies, which can neither be destroyed while in use nor be created after their
+    /// dependents.
     pub(crate) renewed: Vec<bool>,
     pub(crate) instances: BTreeMap<String, Instance>,
     pub(crate) outputs: Vec<OutputDecl>,
@@ -145,7 +147,7 @@ pub(crate) struct Estate {
     pub(crate) warnings: Vec<String>,
     /// True if the values of nodes decided which nodes exist.
     pub(crate) has_answers: bool,
-    /// A protection in text that a destroy can't evaluate.
+    /// A `prevent_destroy` in source that a destroy can't evaluate.
     pub(crate) unread_protection: Option<UnreadProtection>,
     pub(crate) installed: BTreeMap<String, Installed>,
     /// The installed sources with their versions, for messages.
@@ -153,9 +155,9 @@ pub(crate) struct Estate {
     pub(crate) types: Types,
     pub(crate) default_age: Arc<Age>,
     pub(crate) fingerprint: String,
-    /// The secrets of the environment, to keep them out of texts.
+    /// The secrets from the environment, which messages must mask.
     pub(crate) secrets: Vec<String>,
-    /// The places of the nodes whose types have sensitive attributes.
+    /// The indexes of the nodes whose types have sensitive attributes.
     pub(crate) with_secrets: Vec<usize>,
     pub(crate) transients: Transients,
 }
@@ -200,7 +202,7 @@ impl Types {
     }
 }
 
-/// The age of the specification in the form that decisions take.
+/// Converts a refresh age from the specification to the form that the planner uses.
 pub(crate) fn age(age: &pravo_spec::Age) -> Age {
     match age {
         pravo_spec::Age::Always => Age::Always,
@@ -212,10 +214,11 @@ pub(crate) fn age(age: &pravo_spec::Age) -> Age {
 }
 
 impl Estate {
-    /// Takes stock of a specification.
+    /// Builds the graph of a specification.
     ///
     /// # Errors
-    /// A provider that is not installed or does not have a declared type; a dependency cycle.
+    /// Fails if a provider is not installed or lacks a declared type, or if there is a dependency
+    /// cycle.
     pub(crate) fn new(
         spec: &mut dyn Specified,
         installed: BTreeMap<String, Installed>,
@@ -288,8 +291,8 @@ impl Estate {
         })
     }
 
-    /// As [`Estate::new`], after `planned` values, or else the records, have decided the open
-    /// containers. For commands that plan no declared node.
+    /// Like [`Estate::new`], but first decides the open containers with the `planned` values, or
+    /// else the records. This is for commands that plan no declared node.
     pub(crate) fn without_rounds(
         spec: &mut dyn Specified,
         installed: BTreeMap<String, Installed>,
@@ -308,7 +311,7 @@ impl Estate {
         })
     }
 
-    /// Whether a change of these attributes of a node concerns a node below it.
+    /// Returns true if a dependent reads any of these changed attributes of a node.
     pub(crate) fn reads(&self, reader: usize, read: usize, changed: &[String]) -> bool {
         let block = &self.nodes[read].typed.schema.block;
         // A field outside of the schema, such as a hidden one, may be made of anything.
@@ -319,13 +322,13 @@ impl Estate {
         self.reads.any(reader, read, concerns) || self.nodes[reader].decl.mode == Mode::Data
     }
 
-    /// The place of a declared node.
+    /// Returns the index of a declared node.
     pub(crate) fn place(&self, address: &Address) -> Option<usize> {
         self.graph.place(address)
     }
 
-    /// Answers what `$lifecycle` says of a recorded node: in the specification while that
-    /// declares the node, which has a place then, else in its record.
+    /// Returns the lifecycle settings of a recorded node: from the specification if it is declared,
+    /// and else from its record.
     pub(crate) fn promises(&self, place: Option<usize>, record: &Record) -> Promises {
         match place {
             Some(place) => self.nodes[place]
@@ -346,25 +349,26 @@ impl Estate {
         record.extras.moved_from.iter().any(is_named)
     }
 
-    /// The refresh age of a record, declared or not.
+    /// Returns the refresh age of a record, declared or not.
     pub(crate) fn age_of(&self, address: &Address) -> &Arc<Age> {
         self.place(address)
             .map_or(&self.default_age, |place| &self.nodes[place].age)
     }
 
-    /// The installed version of a source; empty where there is none.
+    /// Returns the installed version of a provider, or an empty string.
     pub(crate) fn version(&self, source: &str) -> &str {
         self.installed
             .get(source)
             .map_or("", |plugin| plugin.version.as_str())
     }
 
-    /// A source with its installed version, where it has one: what a person runs has none.
+    /// Returns a source with its installed version, for messages. A reattached provider has no
+    /// version.
     pub(crate) fn named<'a>(&'a self, source: &'a str) -> &'a str {
         self.names.get(source).map_or(source, String::as_str)
     }
 
-    /// The type of a record, as the installed provider has it now.
+    /// Returns the current schema of a record's type.
     pub(crate) fn type_of(&self, record: &Record) -> Option<&Arc<Typed>> {
         self.types
             .get(record.mode, &record.origin.provider, &record.origin.kind)

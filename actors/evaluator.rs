@@ -1,14 +1,13 @@
-//! The evaluator: owns the specification.
+//! The actor that owns the specification.
 //!
-//! Started by the session, asked by the planner and by nodes. It talks to nobody. Its end means
-//! that the run fails before anything more is applied.
+//! The session starts it, and the planner and the nodes send it requests. It sends no messages
+//! itself. If it ends, the run fails before anything more is applied.
 //!
-//! It holds the values that nodes have settled on ([`state::EvalState`]) and answers what follows
-//! from them for the nodes it is asked about. The propagation decides which nodes those are.
+//! It holds the values that nodes have published ([`state::EvalState`]), and evaluates the nodes
+//! that it is asked about with them.
 //!
-//! The evaluator runs on the thread of the other actors, because waking another thread takes
-//! longer than most answers. Its passes over many nodes run on a second thread, so that they hold
-//! up nothing else.
+//! It runs on the same thread as the other actors, because waking another thread takes longer than
+//! most requests. Passes over many nodes run on a second thread, so that they block nothing else.
 
 pub(crate) mod client;
 pub(crate) mod ephemeral;
@@ -28,13 +27,13 @@ use state::{EvalState, NodeDecision, PlanInput, Settled};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Takes the records, with nothing settled.
+/// Loads the records, and clears all published values.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct Load(pub(crate) PlanInput);
 
-/// Takes the records as they are now, and finds the nodes that may have a cause of their own among
-/// these, of which each comes after all that it depends on.
+/// Loads the current records, and finds the nodes that may have changed by themselves. The given
+/// nodes must be in dependency order.
 #[derive(Message)]
 #[rtype(result = "Vec<(usize, DirtyReason)>")]
 pub(crate) struct FindChanged(pub(crate) PlanInput, pub(crate) Vec<usize>);
@@ -46,62 +45,62 @@ pub(crate) struct FindChanged(pub(crate) PlanInput, pub(crate) Vec<usize>);
 #[rtype(result = "Vec<Option<Outcome>>")]
 pub(crate) struct Check(pub(crate) Vec<(usize, bool)>);
 
-/// Compares a node with its record, with the values that are settled now.
+/// Compares a node with its record, using the values published so far.
 #[derive(Message)]
 #[rtype(result = "NodeDecision")]
 pub(crate) struct DiffNode(pub(crate) usize);
 
-/// Takes the values that a node has settled on. Answers what that means to the nodes below it.
+/// Publishes the planned values of a node. Returns the outcome for its dependents.
 #[derive(Message)]
 #[rtype(result = "Outcome")]
 pub(crate) struct PublishPlanned {
     pub(crate) place: usize,
     pub(crate) settled: Settled,
-    /// Something that it reads has changed.
+    /// True if something that it reads has changed.
     pub(crate) reached: bool,
 }
 
-/// Takes the values that a saved plan has for its nodes.
+/// Restores the node values of a saved plan.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct Restore(pub(crate) Vec<(usize, Settled)>);
 
-/// Puts the values of an applied node at its address.
+/// Publishes the values of an applied node.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct PublishValue {
     pub(crate) address: Address,
     pub(crate) object: Arc<Data>,
-    /// When its object last changed, as the record says that the apply wrote.
+    /// The time of the object's last change, from the record that the apply wrote.
     pub(crate) applied_at: Option<pravo_state::Time>,
 }
 
-/// Evaluates the configuration of a node with what is settled now.
+/// Evaluates the configuration of a node, using the values published so far.
 #[derive(Message)]
 #[rtype(result = "Result<Data, SpecErrors>")]
 pub(crate) struct EvaluateConfig(pub(crate) Address);
 
-/// Evaluates what a node is to be replaced for with what is settled now.
+/// Evaluates the `replace_triggered_by` of a node, using the values published so far.
 #[derive(Message)]
 #[rtype(result = "Result<Triggers, SpecErrors>")]
 pub(crate) struct EvaluateTriggers(pub(crate) Address);
 
-/// Evaluates the configuration of a provider instance with what is settled now.
+/// Evaluates the configuration of a provider instance, using the values published so far.
 #[derive(Message)]
 #[rtype(result = "Result<state::ProviderNow, SpecErrors>")]
 pub(crate) struct Configure(pub(crate) String);
 
-/// Evaluates the configuration of a provider instance for objects that are to go.
+/// Evaluates the configuration of a provider instance for destroying recorded objects.
 #[derive(Message)]
 #[rtype(result = "Result<state::ProviderNow, SpecErrors>")]
 pub(crate) struct ConfigureForRecorded(pub(crate) String);
 
-/// Evaluates all outputs with what is settled now, by name; takes the recorded ones.
+/// Evaluates all outputs. It carries the recorded ones, which are reused where nothing changed.
 #[derive(Message)]
 #[rtype(result = "BTreeMap<String, Result<OutputValue, SpecErrors>>")]
 pub(crate) struct EvaluateOutputs(pub(crate) BTreeMap<String, OutputValue>);
 
-/// Checks an object of the node at a place, or its record, against the constraints in its text.
+/// Checks the object of a node, or its record, against the constraints in the specification.
 #[derive(Message)]
 #[rtype(result = "Result<(), SpecErrors>")]
 pub(crate) struct CheckAnswer(pub(crate) usize, pub(crate) Option<Arc<Data>>);
@@ -116,18 +115,18 @@ pub(crate) struct CheckLabels(pub(crate) Vec<Address>);
 #[rtype(result = "state::GivenSecrets")]
 pub(crate) struct FindSecrets(pub(crate) Address, pub(crate) Name);
 
-/// Answers the secrets that the run knows, to keep them out of texts.
+/// Returns the secrets that the run knows, for masking.
 #[derive(Message)]
 #[rtype(result = "Arc<Secrets>")]
 pub(crate) struct KnownSecrets;
 
-/// Answers where an attribute of a node is written.
+/// Returns the source position of a node's attribute.
 #[derive(Message)]
 #[rtype(result = "Option<Position>")]
 pub(crate) struct PositionOf(pub(crate) Address, pub(crate) AttributePath);
 
 pub(crate) struct Evaluator {
-    /// Absent while it is lent to another thread.
+    /// `None` while another thread is using it.
     state: Option<Box<EvalState>>,
     _guard: EndGuard,
 }
@@ -144,7 +143,7 @@ impl Evaluator {
         self.state.as_mut().expect("no other thread has the state")
     }
 
-    /// Does work on another thread. No other message is handled meanwhile.
+    /// Runs work on another thread. No other message is handled in the meantime.
     fn lend<T: Send + 'static>(
         &mut self,
         work: impl FnOnce(&mut EvalState) -> T + Send + 'static,

@@ -1,4 +1,4 @@
-//! What is installed: finds the plugins of a root and learns their schemas.
+//! Finds the installed plugins of a root, and loads their schemas.
 
 mod validate;
 
@@ -16,9 +16,9 @@ use std::sync::Arc;
 /// Finds the plugins of a root.
 #[derive(Clone, Debug)]
 pub struct Installer {
-    /// Where plugins are looked for.
+    /// The locations to search for plugins.
     pub options: Options,
-    /// How they are started.
+    /// The options for starting them.
     pub launch: LaunchOptions,
     /// Constraints on versions, by source with host.
     pub constraints: BTreeMap<String, String>,
@@ -29,9 +29,9 @@ pub struct Installer {
 /// A provider whose plugin was asked for its schema.
 #[derive(Clone, Debug)]
 pub struct Found {
-    /// Where the plugin was found.
+    /// The location of the plugin.
     pub located: Located,
-    /// Its version and what it offers.
+    /// Its version and schema.
     pub installed: Installed,
 }
 
@@ -50,7 +50,7 @@ impl Installer {
     /// Starts the plugin of a provider to ask for its schema.
     ///
     /// # Errors
-    /// A plugin that is not found, does not start, or has no usable schema.
+    /// Fails if the plugin is not found, does not start, or has no usable schema.
     pub fn ask_schema(&self, source: &str) -> Result<Found, RunError> {
         let located = self.locate(source)?;
         let schema = schema_of(&located, &self.launch).map_err(RunError::failed)?;
@@ -61,12 +61,12 @@ impl Installer {
         Ok(Found { located, installed })
     }
 
-    /// What is installed of the providers of these sources, and what starts them. A schema that was
-    /// written below the root for the same version saves starting the plugin. Sources that need not
-    /// be there are left out where they are not.
+    /// Finds the plugins for these sources, and returns their schemas and a launcher. A schema that
+    /// `init` wrote for the same version saves starting the plugin. Optional sources that are
+    /// missing are left out.
     ///
     /// # Errors
-    /// As for [`Installer::ask_schema`], for a source that is needed (`true`).
+    /// Fails like [`Installer::ask_schema`] for a required source.
     pub fn installed(
         &self,
         root: &Path,
@@ -102,7 +102,7 @@ impl Installer {
                     version: located.version.clone(),
                     schema: Arc::new(stored.schema),
                 };
-                // Others may change without a new version.
+                // A plugin that is not a package may change without a new version.
                 located.known = located.package.as_ref().map(|_| installed.schema.clone());
                 Ok(Found { located, installed })
             }

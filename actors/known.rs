@@ -1,4 +1,4 @@
-//! The records as a run knows them: as they were loaded, and what the run wrote since.
+//! A run's view of the records: those that it loaded, plus its own writes.
 
 use crate::estate::Estate;
 use pravo_state::{Address, Record};
@@ -6,8 +6,7 @@ use pravo_store::{Kept, Records};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Records by address, and by the place of their node. Cloning is cheap; a clone does not see
-/// later changes.
+/// Records by address and by node index. Cloning is cheap, and a clone does not see later changes.
 #[derive(Clone)]
 pub(crate) struct Known {
     estate: Arc<Estate>,
@@ -18,7 +17,7 @@ pub(crate) struct Known {
 
 impl Known {
     pub(crate) fn new(estate: &Arc<Estate>, records: Records) -> Self {
-        // In a loop of their own, the searches wait for memory together and not one by one.
+        // A separate loop lets the processor overlap the cache misses of the lookups.
         let places: Vec<_> = records.keys().map(|at| estate.place(at)).collect();
         let mut declared = vec![None; estate.nodes.len()];
         let (mut undeclared, mut with_secrets) = (Records::new(), BTreeSet::new());
@@ -44,7 +43,7 @@ impl Known {
         self.of(self.estate.place(address), address)
     }
 
-    /// The record of an address whose place is known, or known to be none.
+    /// Returns the record at an address, given its node index if it is declared.
     pub(crate) fn of(&self, place: Option<usize>, address: &Address) -> Option<&Kept<Record>> {
         match place {
             Some(place) => self.at(place),
@@ -52,22 +51,22 @@ impl Known {
         }
     }
 
-    /// The record of a declared node.
+    /// Returns the record of a declared node.
     pub(crate) fn at(&self, place: usize) -> Option<&Kept<Record>> {
         self.declared[place].as_deref()
     }
 
-    /// Returns a shared pointer to the record of the node at a place.
+    /// Returns a shared pointer to the record of the node with this index.
     pub(crate) fn shared(&self, place: usize) -> Option<Arc<Kept<Record>>> {
         self.declared[place].clone()
     }
 
-    /// The places of the declared nodes whose records name sensitive attributes, or did.
+    /// Returns the indexes of the declared nodes whose records have, or had, sensitive attributes.
     pub(crate) fn with_secrets(&self) -> impl Iterator<Item = usize> {
         self.with_secrets.iter().copied()
     }
 
-    /// Takes a record as it is now.
+    /// Inserts or replaces a record.
     pub(crate) fn put(&mut self, kept: Arc<Kept<Record>>) {
         match self.estate.place(&kept.addr) {
             Some(place) => {
@@ -80,13 +79,13 @@ impl Known {
         }
     }
 
-    /// The records without a node, by address.
+    /// Returns the records without a node, by address.
     pub(crate) fn undeclared(&self) -> impl Iterator<Item = &Kept<Record>> {
         self.undeclared.values().map(Arc::as_ref)
     }
 
-    /// All records with the places of their nodes: in the order of the specification, then the
-    /// undeclared ones.
+    /// Returns all records with their node indexes: the declared ones in the order of the
+    /// specification, then the others.
     pub(crate) fn placed(&self) -> impl Iterator<Item = (Option<usize>, &Kept<Record>)> {
         let declared =
             (0..self.declared.len()).filter_map(|place| Some((Some(place), self.at(place)?)));
@@ -101,7 +100,7 @@ impl Known {
         all
     }
 
-    /// All records, by address.
+    /// Returns all records, by address.
     pub(crate) fn sorted(&self) -> impl Iterator<Item = &Kept<Record>> {
         let mut all: Vec<_> = self.placed().map(|(_, kept)| kept).collect();
         all.sort_by_key(|kept| &kept.value.addr);

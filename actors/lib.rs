@@ -1,4 +1,5 @@
-//! The actors of a run, and [`Session`], which starts them.
+//! The actors that run a plan or an apply. Start with [`Session`], which starts them, and then read
+//! `planner` and `node`.
 //!
 //! | Actor | How many | Receives messages from | If it ends |
 //! |---|---|---|---|
@@ -49,7 +50,7 @@ pub use session::{Job, Session};
 pub use specified::Specified;
 pub use writes::Writes;
 
-/// Where plugins are looked for and how they are started, for whoever starts a session.
+/// Re-exports the options for finding and starting plugins.
 pub mod plugins {
     pub use pravo_provider::{
         Bundled, ConfigPlaces, LaunchOptions, Located, Options, Origin, Source,

@@ -11,7 +11,7 @@ pub struct Loaded {
     pub records: Records,
     /// The locks and outputs, if they were read together with the records.
     pub rest: Option<LocksAndOutputs>,
-    /// How long that took.
+    /// The time that reading took.
     pub took: Duration,
 }
 

@@ -1,8 +1,8 @@
-//! A lock: keeps one node of an apply for it, and renews itself.
+//! The actor that holds and renews the lock of one node during an apply.
 //!
-//! Started by the planner once the store has given all locks; asked by its node before each call
-//! that changes something. It writes to the store, and sends [`LockLost`] if that fails.
-//! Its loss, or its end, means that the whole apply makes no further change.
+//! The planner starts it once all locks are taken. Its node checks with it before each call that
+//! changes something. If a renewal fails it sends [`LockLost`]. After that, or if the actor ends,
+//! the apply makes no further change.
 
 use crate::run::{Class, RunError};
 use actix::{
@@ -18,35 +18,35 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-/// How many locks are renewed at once.
+/// The number of locks that are renewed concurrently.
 const AT_ONCE: usize = 16;
 
 /// The longest time between the first renewals of two locks.
 const SPACING: Duration = Duration::from_millis(10);
 
-/// Makes sure that the lock is one's own before its node is changed.
+/// Confirms that the lock is still held, before its node is changed.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct Confirm;
 
-/// Notes that the object is being created: of a create that nobody hears of again, the lock is the
-/// only trace. Confirms the lock as well.
+/// Marks the lock before an object is created, and confirms it. If the create never reports back,
+/// the mark is its only trace.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct NoteCreate;
 
-/// The created object is recorded, so its lock need not say any more that it is being created.
-/// Locks that say so wait for the disk when they are renewed.
+/// Clears the create mark once the object is recorded. A marked lock is synced to disk at each
+/// renewal, which is slower.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct NoteRecorded;
 
-/// Ends the actor, which hands over its lock to be given back or left.
+/// Ends the actor, and returns its lock so that it can be released or left behind.
 #[derive(Message)]
 #[rtype(result = "HeldLock")]
 pub(crate) struct HandOver;
 
-/// Tells the planner that a lock is lost, or that the state did not confirm it.
+/// Notifies the planner that a lock is lost, or that the state did not confirm it.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct LockLost(pub(crate) RunError);
@@ -57,7 +57,7 @@ pub(crate) struct Lock {
     renewed: Instant,
 }
 
-/// What the locks of one apply have in common.
+/// The state that the locks of one apply share.
 struct Shared {
     locker: Locker,
     outside: Arc<dyn Outside>,
@@ -97,8 +97,8 @@ impl Lock {
         held.into_iter().zip(0..).map(start).collect()
     }
 
-    /// Renews the lock after a while, and again and again until that fails. The actor answers its
-    /// node while it waits for its turn.
+    /// Renews the lock after a delay, and then periodically until that fails. The actor still
+    /// responds to its node while it waits.
     fn renew_after(delay: Duration, ctx: &mut Context<Self>) {
         ctx.run_later(delay, |lock, ctx| {
             // The mark of a create may have renewed it too.
@@ -118,13 +118,13 @@ impl Lock {
         });
     }
 
-    /// Writes the lock again, so that others see that its holder lives. A failure stops the apply.
+    /// Rewrites the lock as a heartbeat. A failure stops the apply.
     fn renew(&self) -> ResponseActFuture<Self, Result<(), RunError>> {
         let (shared, mut held) = (Rc::clone(&self.shared), self.held.clone());
         self.write(async move { shared.locker.renew(&mut held).await.map(|()| held) })
     }
 
-    /// Takes the lock as a write leaves it.
+    /// Runs a write, and stores the updated lock.
     fn write(
         &self,
         work: impl Future<Output = Result<HeldLock, pravo_store::LockLost>> + 'static,
@@ -148,8 +148,8 @@ impl Lock {
         }))
     }
 
-    /// Whether the last renewal is so long ago that others may have taken the lock. Only the wall
-    /// clock counts the time that the machine slept.
+    /// Returns true if the last renewal is so old that another command may have taken the lock. It
+    /// checks the wall clock too, which counts the time that the machine slept.
     fn is_doubtful(&self) -> bool {
         let written = self.held.lock.renewed_at.unwrap_or(self.held.lock.since);
         self.renewed

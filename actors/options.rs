@@ -12,29 +12,29 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How a session works.
+/// The options of a session.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Operations at once, at least 1.
+    /// The maximum number of concurrent operations, at least 1.
     pub parallelism: usize,
-    /// How long to keep trying for a lock that is held.
+    /// The time to keep trying for a lock that is held.
     pub lock_timeout: Duration,
-    /// Plan the destruction of everything.
+    /// True to plan the destruction of everything.
     pub destroy: bool,
-    /// Which records are read.
+    /// The value of `-refresh`.
     pub refresh: Refresh,
-    /// Look for what changed outside pravo: every record is read, and reservations of others do
-    /// not stand against the plan, as nobody means to apply it.
+    /// True for a drift check. Every record is read, and reservations of others are ignored because
+    /// the plan will not be applied.
     pub drift: bool,
-    /// Every resource goes to its provider.
+    /// True to plan every resource with its provider.
     pub full: bool,
-    /// The resources that are replaced although nothing asks for it.
+    /// The resources that `-replace` names.
     pub replace: Vec<Address>,
     /// The part of the estate that is planned.
     pub selection: Selection,
-    /// The plan lists the nodes that it skipped too, with their reasons.
+    /// True to list the skipped nodes too, with their reasons.
     pub explain: bool,
-    /// The plan is going to be saved, so it says which changes need each other.
+    /// True if the plan will be saved, so that it has to list which changes need each other.
     pub save: bool,
     /// The same command is going to apply the plan. A read that finds nothing new is then recorded
     /// only if its time is of use to later plans.
@@ -48,7 +48,7 @@ pub struct Options {
     pub deciding_values: Option<BTreeMap<Address, DecidingValue>>,
     /// The tags of the specification, for the plan.
     pub tags: Vec<String>,
-    /// Whether system variables were injected, for the plan.
+    /// True if system variables were injected, for the plan.
     pub inject_vars: bool,
     /// Receives the secrets of the session, if there is a log.
     pub log_mask: Option<LogMask>,
@@ -63,23 +63,23 @@ pub struct ApplyOptions {
     pub stored: Option<(String, TransactionId)>,
     /// The approvals, for the log.
     pub approvals: Vec<Approval>,
-    /// The policies that judge values which only the apply makes known.
+    /// The policies, for checking values that only the apply makes known.
     pub judge: Option<Arc<Judge>>,
 }
 
 /// An object that was imported.
 #[derive(Debug)]
 pub struct Adopted {
-    /// What the next plan does with it, nothing if it leaves it as it is; or why nobody can say.
+    /// The change that the next plan will make, if any, or the error that prevented planning it.
     pub next: Result<Option<Box<Change>>, RunError>,
-    /// Its configuration, if that was asked for, with the schema of its type. Secrets are in it.
+    /// The generated configuration, if requested, with its schema. It contains secrets.
     pub written: Option<(Arc<Block>, Data)>,
     /// The transaction that recorded it.
     pub txn: TransactionId,
 }
 
 impl Options {
-    /// Whether the plan also lists the nodes that it leaves alone.
+    /// Returns true if the plan also lists the nodes that it leaves alone.
     pub(crate) fn lists_all(&self) -> bool {
         (self.explain || self.full) && !self.destroy
     }

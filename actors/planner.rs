@@ -34,7 +34,7 @@ use tokio::sync::mpsc;
 #[rtype(result = "Result<Plan, RunError>")]
 pub(crate) struct MakePlan(pub(crate) Options);
 
-/// Finds what changed outside pravo.
+/// Checks for drift.
 #[derive(Message)]
 #[rtype(result = "Result<Drift, RunError>")]
 pub(crate) struct FindDrift {
@@ -49,7 +49,7 @@ pub(crate) struct FindDrift {
 pub(crate) struct AdoptObject {
     pub(crate) address: Address,
     pub(crate) id: String,
-    /// Whether its configuration is to be written after the object.
+    /// True to generate a configuration from the object.
     pub(crate) write: bool,
 }
 
@@ -62,12 +62,12 @@ pub(crate) struct ApplyPlan {
     pub(crate) options: ApplyOptions,
 }
 
-/// The person asked to stop: nothing new starts, what runs is finished and recorded.
+/// Interrupts the run. Nothing new starts, and running work is finished and recorded.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct Interrupt;
 
-/// Ends every provider. Answers when all processes are gone.
+/// Stops every provider. Responds when all processes have exited.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct Close;

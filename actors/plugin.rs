@@ -1,4 +1,5 @@
-//! What a run needs of plugins. The real ones are processes; tests bring scripted ones.
+//! The interface between a run and its plugins. Real plugins are processes, and tests use scripted
+//! ones.
 
 mod masked;
 
@@ -15,15 +16,15 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// An answer of a plugin, when it comes.
+/// The future that a plugin call returns.
 pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, CallError>> + Send + 'a>>;
 
-/// Why something was not done, in words for people.
+/// The reason why a plugin call failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Problem {
-    /// It was refused.
+    /// The plugin returned errors.
     Refused(Vec<Diagnostic>),
-    /// No answer came: nobody knows what the call did.
+    /// There was no response, so the outcome of the call is unknown.
     Lost(Vec<Diagnostic>),
 }
 
@@ -55,7 +56,8 @@ impl From<CallError> for Problem {
     }
 }
 
-/// The first line is the sentence; the rest, such as the end of a plugin's output, is detail.
+/// Converts an error to a diagnostic. Its first line is the summary, and the rest, such as the
+/// plugin's last output, is the detail.
 fn in_words(error: &CallError) -> Diagnostic {
     let text = error.to_string();
     let (summary, detail) = text.split_once('\n').unwrap_or((&text, ""));
@@ -66,11 +68,11 @@ fn in_words(error: &CallError) -> Diagnostic {
 
 /// One running plugin process. Calls may run at the same time.
 pub trait Plugin: Send + Sync + 'static {
-    /// Checks the configuration of the instance and configures it; answers warnings. The first
-    /// call.
+    /// Validates the configuration and configures the instance. Returns the warnings. This is the
+    /// first call.
     fn configure<'a>(&'a self, config: &'a Data) -> Answer<'a, Vec<Diagnostic>>;
 
-    /// Whether a delete is planned with the provider. Known once it is configured.
+    /// Returns true if the provider wants to plan destroys. This is known once it is configured.
     fn plans_destroy(&self) -> bool;
 
     /// Measures the memory of its process, in bytes, if that can be done.
@@ -78,7 +80,7 @@ pub trait Plugin: Send + Sync + 'static {
         None
     }
 
-    /// Checks a configuration; answers warnings.
+    /// Validates a configuration, and returns the warnings.
     fn validate<'a>(
         &'a self,
         mode: Mode,
@@ -86,7 +88,7 @@ pub trait Plugin: Send + Sync + 'static {
         config: &'a Data,
     ) -> Answer<'a, Vec<Diagnostic>>;
 
-    /// Brings a recorded object to the present schema.
+    /// Upgrades a recorded object to the current schema.
     fn upgrade<'a>(
         &'a self,
         kind: &'a str,
@@ -94,7 +96,7 @@ pub trait Plugin: Send + Sync + 'static {
         recorded: &'a Attributes,
     ) -> Answer<'a, Upgraded>;
 
-    /// Finds an object that exists, by the text that its type is named by.
+    /// Imports an existing object by its id.
     fn import<'a>(&'a self, kind: &'a str, key: &'a ImportKey) -> Answer<'a, Imported>;
 
     /// Converts a recorded object of another type or provider.
@@ -119,12 +121,12 @@ pub trait Plugin: Send + Sync + 'static {
         not_offered("ephemeral resource", kind)
     }
 
-    /// Renews an ephemeral resource, with what the plugin keeps of it.
+    /// Renews an ephemeral resource, given the plugin's private data.
     fn renew<'a>(&'a self, kind: &'a str, _private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
         not_offered("ephemeral resource", kind)
     }
 
-    /// Closes an ephemeral resource; answers warnings.
+    /// Closes an ephemeral resource, and returns the warnings.
     fn close_open<'a>(
         &'a self,
         kind: &'a str,
@@ -138,14 +140,14 @@ pub trait Plugin: Send + Sync + 'static {
         not_offered("function", name)
     }
 
-    /// Asks the plugin to cut short what it is doing.
+    /// Asks the plugin to cancel its running calls.
     fn stop(&self) -> Answer<'_, ()>;
 
     /// Ends the process. Returns when it is gone.
     fn close(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 }
 
-/// The answer of a plugin that has nothing of a kind.
+/// Returns the error for a feature that a plugin does not have.
 fn not_offered<'a, T: Send + 'a>(word: &'static str, name: &'a str) -> Answer<'a, T> {
     let error = CallError::NoType {
         plugin: "the provider".to_owned(),
@@ -169,7 +171,7 @@ pub struct Processes {
 }
 
 impl Processes {
-    /// Plugins that will be started with these options, where somebody needs them.
+    /// Creates a launcher that starts these plugins on demand.
     pub fn new(located: BTreeMap<String, Located>, options: LaunchOptions) -> Self {
         Self { located, options }
     }
@@ -199,11 +201,10 @@ impl Plugins for Processes {
     }
 }
 
-/// Starts a plugin only to ask what it offers, and ends it. Waits for the answer; for callers
-/// without a runtime.
+/// Starts a plugin, reads its schema and stops it. It blocks, for callers without a runtime.
 ///
 /// # Errors
-/// Why it does not start or does not tell, in a sentence.
+/// Returns a sentence if the plugin does not start or gives no schema.
 pub fn schema_of(located: &Located, options: &LaunchOptions) -> Result<ProviderSchema, String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

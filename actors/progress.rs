@@ -52,8 +52,7 @@ impl Progress {
         }
     }
 
-    /// Waits for a call that is part of an operation. It counts as running, and says so when it
-    /// takes long.
+    /// Awaits a call, counting it as running, and emits progress events if it takes long.
     pub(crate) async fn with_heartbeat<T>(
         &self,
         addr: &Address,
@@ -77,7 +76,7 @@ impl Progress {
         }
     }
 
-    /// Runs one call that people see: reports its start, its progress and its end.
+    /// Runs a call that users see, and emits its start, progress and end.
     pub(crate) async fn observed<T, E>(
         &self,
         addr: &Address,
@@ -115,7 +114,8 @@ impl Progress {
     }
 }
 
-/// 10, 30 and 60 seconds after the start, then each minute.
+/// Returns the time of the next progress event: 10, 30 and 60 seconds after the start, then every
+/// minute.
 fn next_beat(beat: Duration) -> Duration {
     match beat.as_secs() {
         10 => Duration::from_secs(30),

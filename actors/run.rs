@@ -1,10 +1,10 @@
-//! What a run is asked and what it answers.
+//! The errors and results of a run.
 
 use pravo_state::{Address, Diagnostic, Outputs, Revision, Severity, TransactionId};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
-/// Why a run failed, as the class of its exit code.
+/// The kind of failure, which determines the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
     /// Provider, store or anything else: exit code 1.
@@ -20,7 +20,7 @@ pub enum Class {
 }
 
 impl Class {
-    /// The exit code.
+    /// Returns the exit code.
     pub fn code(self) -> u8 {
         match self {
             Self::Failed => 1,
@@ -32,27 +32,27 @@ impl Class {
     }
 }
 
-/// A run that failed: what a person is told, and the class of the exit code.
+/// The error of a run: its diagnostics, and the kind that determines the exit code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunError {
-    /// The class.
+    /// The kind of failure.
     pub class: Class,
-    /// What happened, errors and the warnings that belong to them; not empty.
+    /// The errors, with their related warnings. Never empty.
     pub diagnostics: Vec<Diagnostic>,
 }
 
 impl RunError {
-    /// A failure of one sentence.
+    /// Creates a general failure with only a summary.
     pub fn failed(summary: impl Into<String>) -> Self {
         Self::of(Class::Failed, Diagnostic::error(summary))
     }
 
-    /// A wrong specification, in one sentence.
+    /// Creates a specification error with only a summary.
     pub fn specification(summary: impl Into<String>) -> Self {
         Self::of(Class::Specification, Diagnostic::error(summary))
     }
 
-    /// A plan that no longer holds, with a line for each reason.
+    /// Creates the error for a stale plan, with a line for each reason.
     pub fn stale(is_saved: bool, reasons: &[impl fmt::Display]) -> Self {
         let mut diagnostic = Diagnostic::error(match is_saved {
             true => "saved plan is stale; run \"pravo plan\" again:",
@@ -63,7 +63,8 @@ impl RunError {
         Self::of(Class::Stale, diagnostic)
     }
 
-    /// A run that a lock stands against; `what` is its command, such as `apply`.
+    /// Creates the error for a run that could not get its locks. `what` is the command, such as
+    /// `apply`.
     pub fn rejected(what: &str, refusal: &pravo_store::Refusal) -> Self {
         match refusal {
             pravo_store::Refusal::State(error) => Self::failed(error.to_string()),
@@ -74,7 +75,7 @@ impl RunError {
         }
     }
 
-    /// A failure of one diagnostic.
+    /// Creates an error from one diagnostic.
     pub fn of(class: Class, diagnostic: Diagnostic) -> Self {
         Self {
             class,
@@ -82,7 +83,7 @@ impl RunError {
         }
     }
 
-    /// One error of many; each diagnostic once, and the class of the first.
+    /// Combines errors, dropping duplicate diagnostics. The first one determines the kind.
     pub(crate) fn all(errors: Vec<Self>) -> Option<Self> {
         let class = errors.first()?.class;
         let mut seen = HashSet::new();
@@ -107,7 +108,7 @@ impl RunError {
         self
     }
 
-    /// Adds the way out for a resource whose object can't be destroyed.
+    /// Adds advice on how to forget a resource whose object can't be destroyed.
     pub(crate) fn with_way_to_forget(self, address: &Address) -> Self {
         self.with_advice(&format!(
             "if the object is gone or is to stay, forget it with \"pravo state rm {}\"",
@@ -115,7 +116,7 @@ impl RunError {
         ))
     }
 
-    /// Adds another one; the class of the first stays.
+    /// Appends another error, and keeps the kind of this one.
     pub(crate) fn join(&mut self, other: Self) {
         for diagnostic in other.diagnostics {
             if !self.diagnostics.contains(&diagnostic) {
@@ -173,10 +174,10 @@ pub struct Drift {
     pub error: Option<RunError>,
 }
 
-/// What an apply did.
+/// The result of an apply.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Applied {
-    /// Objects made, also in place of others.
+    /// Objects created, including replacements.
     pub added: usize,
     /// Objects changed in place.
     pub changed: usize,
@@ -188,21 +189,21 @@ pub struct Applied {
     pub failed: usize,
     /// Nodes that were not started.
     pub not_started: usize,
-    /// The transaction; nothing when there was nothing to write.
+    /// The transaction; `None` if there was nothing to write.
     pub txn: Option<TransactionId>,
     /// The outputs as they are recorded now.
     pub outputs: Outputs,
-    /// Of a saved plan: the nodes whose changes are made, each with the record that it has now.
+    /// For a saved plan, the nodes whose changes were applied, each with its new revision.
     pub done: BTreeMap<Address, Revision>,
     /// The names of what is left for the next apply, if anything is.
     pub left: Option<String>,
-    /// What went wrong, in the order of the plan; nothing after a success.
+    /// The errors, in the order of the plan. `None` after a success.
     pub error: Option<RunError>,
 }
 
 impl Applied {
-    /// `N added, N changed, N destroyed`, and what was forgotten: the summary a transaction
-    /// records.
+    /// Returns the summary for the transaction: `N added, N changed, N destroyed`, and what was
+    /// forgotten.
     pub fn summary(&self) -> String {
         let mut text = format!(
             "{} added, {} changed, {} destroyed",

@@ -20,11 +20,11 @@ use rustc_hash::FxHashSet;
 use std::collections::BTreeSet;
 use std::ops::Bound::{Included, Unbounded};
 
-/// What stands in the place of a secret.
+/// The text that replaces a secret.
 const MASK: &str = "(sensitive)";
 
-/// A text of this length or more is masked wherever it occurs, a shorter one where it stands alone:
-/// the password `a` must not blacken every word with an `a`.
+/// A secret of at least this length is masked wherever it occurs, and a shorter one only as a whole
+/// word. Otherwise the password `a` would mask every `a`.
 const LONG: usize = 6;
 
 /// Known secrets, in the forms in which a text may repeat them.
@@ -118,7 +118,7 @@ impl Secrets {
         self.starts.extend(others.starts.iter().cloned());
     }
 
-    /// A text without the secrets; of two that overlap the longer one counts.
+    /// Masks the secrets in a text. If two overlap, the longer one wins.
     pub(crate) fn mask(&self, text: &str) -> String {
         let mut masked = String::with_capacity(text.len());
         let mut from = 0;
@@ -131,7 +131,7 @@ impl Secrets {
         masked
     }
 
-    /// Errors of the specification without the secrets. The places of fields stay as they are.
+    /// Masks the secrets in specification errors, but not in their source positions.
     pub fn mask_errors(&self, mut errors: SpecErrors) -> SpecErrors {
         for error in &mut errors.0 {
             error.summary = self.mask(&error.summary);
@@ -251,8 +251,8 @@ fn in_attributes(attributes: &[Attribute]) -> bool {
     })
 }
 
-/// Whether a line of a message is the place of something, as in `./web.cue:12:3`: its numbers are
-/// no secrets.
+/// Returns true if a line is a source position such as `./web.cue:12:3`, whose numbers must not be
+/// masked.
 fn is_place(line: &str) -> bool {
     let mut parts = line.rsplit(':');
     let numbers = parts.by_ref().take(2);
@@ -260,7 +260,7 @@ fn is_place(line: &str) -> bool {
         && parts.next().is_some_and(|file| file.ends_with(".cue"))
 }
 
-/// A text as the addresses of services hold it: all but letters, digits and `-._~` as `%XX`.
+/// Percent-encodes everything except letters, digits and `-._~`.
 fn in_address(text: &str) -> String {
     let mut address = String::new();
     for byte in text.bytes() {
@@ -273,7 +273,7 @@ fn in_address(text: &str) -> String {
     address
 }
 
-/// The objects of a nested block or attribute.
+/// Returns the objects of a nested block or attribute.
 fn each(nesting: Nesting, value: &Data) -> Vec<&Data> {
     match (nesting, value) {
         (Nesting::Single | Nesting::Group, value) => vec![value],

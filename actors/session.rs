@@ -1,4 +1,4 @@
-//! A session: the actors of one command, on a thread of their own, asked from outside.
+//! A session runs the actors of one command on their own thread, behind a blocking API.
 
 use crate::cancellation::Cancellation;
 use crate::ephemeral::Ephemerals;
@@ -40,25 +40,25 @@ pub struct Job {
     pub specification: Box<dyn Specified>,
     /// The locks of this command, and through them the state and who acts.
     pub locker: Locker,
-    /// The records, as whoever starts the session has read them to find what has to be installed.
+    /// The records, which the caller has already read to find the providers that are needed.
     pub loaded: Loaded,
     /// Starts plugins.
     pub plugins: Arc<dyn Plugins>,
-    /// What is installed, by source with host: of every declared provider, and of those that only
-    /// records name as far as they are there.
+    /// The installed plugins by source: those of all declared providers, and those that only
+    /// records name if they are available.
     pub installed: BTreeMap<String, Installed>,
     /// Clock and randomness.
     pub outside: Arc<dyn Outside>,
     /// The root, where a recovery file goes.
     pub root: PathBuf,
-    /// Where events go.
+    /// The channel for events.
     pub events: Sender<Event>,
-    /// How it is done.
+    /// The options.
     pub options: Options,
 }
 
-/// The actors of one command. Its methods wait for their answer; it can be shared with a thread
-/// that listens for the wish to stop.
+/// The actors of one command. Its methods block. It can be shared with a thread that handles
+/// interrupts.
 pub struct Session {
     planner: Addr<Planner>,
     estate: CurrentEstate,
@@ -71,8 +71,8 @@ impl Session {
     /// Starts the actors. No plugin is started before a node needs it.
     ///
     /// # Errors
-    /// A provider or type that is not installed, a dependency cycle, or a system that gives no
-    /// thread.
+    /// Fails if a provider or type is not installed, there is a dependency cycle, or no thread can
+    /// be started.
     pub fn start(mut job: Job) -> Result<Self, RunError> {
         let (spec, installed) = (job.specification.as_mut(), job.installed.clone());
         let (values, records) = (job.options.deciding_values.take(), &job.loaded.records);
@@ -121,7 +121,7 @@ impl Session {
         let (answer, answered) = bounded(1);
         let planner = self.planner.clone();
         let spawned = self.arbiter.spawn(async move {
-            // The asker is gone only when the whole command is.
+            // The caller is gone only if the whole command has ended.
             let _ = answer.send(planner.send(message).await);
         });
         let gone = || RunError::failed("the engine ended");
@@ -134,7 +134,7 @@ impl Session {
     /// Makes a plan.
     ///
     /// # Errors
-    /// What stands against it, with the class of the exit code; what was read is recorded.
+    /// Returns the errors that prevent the plan. Refreshes are recorded anyway.
     pub fn plan(&self) -> Result<Plan, RunError> {
         let mut options = self.options.clone();
         if options.drift {
@@ -178,12 +178,11 @@ impl Session {
         self.ask(FindDrift { options, limit })?
     }
 
-    /// Imports the object with this ID as the one of a declared resource. `write` asks for the
-    /// configuration that the object may have been made with; that of the specification is left
-    /// out of account then.
+    /// Imports the object with this ID into a declared resource. With `write`, it generates a
+    /// configuration from the object, and ignores the one in the specification.
     ///
     /// # Errors
-    /// Why nothing was imported.
+    /// Fails if nothing was imported.
     pub fn import(&self, address: Address, id: String, write: bool) -> Result<Adopted, RunError> {
         self.ask(AdoptObject { address, id, write })?
     }
@@ -191,13 +190,12 @@ impl Session {
     /// Applies a plan that this session made.
     ///
     /// # Errors
-    /// What stands against it before anything is changed. What goes wrong later is part of the
-    /// answer.
+    /// Fails if the apply can't start. Later errors are part of the result.
     pub fn apply(&self, plan: Plan) -> Result<Applied, RunError> {
         self.apply_under(ApplyOptions::default(), plan)
     }
 
-    /// Applies a plan that may be saved, stored or judged.
+    /// Applies a plan that may be saved, stored or subject to policies.
     ///
     /// # Errors
     /// As for [`Session::apply`].
@@ -209,18 +207,18 @@ impl Session {
         })?
     }
 
-    /// The rules that the specification declares.
+    /// Returns the rules that the specification declares.
     pub fn rules(&self) -> &Rules {
         &self.estate.rules
     }
 
-    /// Prepares the judgement of a plan by rules, each with its name for messages.
+    /// Creates a policy checker for a plan, given rules and their names for messages.
     pub fn judge(&self, plan: &Plan, rules: Vec<(String, Rule)>) -> Judge {
         Judge::new(&self.estate, plan, rules)
     }
 
-    /// Lets nothing new start; what runs is finished and recorded. The plan or apply that is
-    /// being waited for returns then.
+    /// Interrupts the run. Nothing new starts, running work is finished and recorded, and then the
+    /// plan or apply returns.
     pub fn interrupt(&self) {
         let planner = self.planner.clone();
         self.arbiter.spawn(async move {

@@ -1,4 +1,5 @@
-//! What a run needs of a specification. The real one is `pravo_spec`; tests bring a small one.
+//! The interface between a run and its specification. `pravo_spec` implements it, and tests use a
+//! small fake.
 
 use pravo_spec::saved::{Configured, Proof, Remembered, Subject, UnreadProtection};
 use pravo_spec::{
@@ -13,23 +14,23 @@ use std::sync::Arc;
 
 /// A loaded specification, which the evaluator owns.
 pub trait Specified: Send + 'static {
-    /// The settings of the root.
+    /// Returns the settings of the root.
     fn settings(&self) -> Settings;
 
-    /// The provider instances, in the order of the specification.
+    /// Returns the provider instances, in the order of the specification.
     fn providers(&self) -> Vec<ProviderDecl>;
 
     /// Resources and data sources, in the order of the specification.
     fn nodes(&self) -> Vec<Arc<NodeDecl>>;
 
-    /// The outputs, in the order of the specification.
+    /// Returns the outputs, in the order of the specification.
     fn outputs(&self) -> Vec<OutputDecl>;
 
     /// Decides the open containers without a plan. `recorded` returns the schema and the values of
     /// a node that has any.
     ///
     /// # Errors
-    /// What is wrong with the specification once that is decided.
+    /// Fails if the specification is wrong with these values.
     fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors>;
 
     /// Finds the nodes again, with all values that were filled in.
@@ -68,11 +69,11 @@ pub trait Specified: Send + 'static {
         None
     }
 
-    /// Evaluates the text of the specification on its own, for a second opinion. Returns `None` if
-    /// there is no text.
+    /// Evaluates the source independently, for a second opinion. Returns `None` if there is no
+    /// source.
     ///
     /// # Errors
-    /// Fails if the text does not load.
+    /// Fails if it does not load.
     fn plain_evaluation(
         &self,
         _answers: Vec<Answer>,
@@ -80,21 +81,21 @@ pub trait Specified: Send + 'static {
         Ok(None)
     }
 
-    /// The places whose nodes depend on values that are not filled in.
+    /// Returns the containers whose nodes depend on values that are not filled in.
     fn open_containers(&self) -> Vec<OpenContainer>;
 
-    /// The rules of its policies.
+    /// Returns the rules of its policies.
     fn rules(&self) -> Rules {
         Rules::new()
     }
 
-    /// What identifies the text of the specification.
+    /// Returns the fingerprint of the specification's files.
     fn fingerprint(&self) -> String;
 
-    /// The nodes that a node, or a provider instance, depends on directly, sorted.
+    /// Returns the nodes that a node, or a provider instance, depends on directly, sorted.
     fn dependencies(&self, address: &Address) -> Vec<Address>;
 
-    /// The dependencies of each node, in the order of the specification.
+    /// Returns the dependencies of each node, in the order of the specification.
     fn all_dependencies(&self) -> Vec<Vec<Address>> {
         self.nodes()
             .iter()
@@ -102,45 +103,44 @@ pub trait Specified: Send + 'static {
             .collect()
     }
 
-    /// Which attributes the edges read.
+    /// Returns the attributes that each edge reads.
     fn attribute_reads(&self) -> AttributeReads;
 
-    /// The configuration object of a node, with the values filled so far of all other nodes.
+    /// Returns the configuration of a node, using the values filled in so far.
     ///
     /// # Errors
-    /// What does not fit the schema, is missing or is not concrete.
+    /// Fails if a value does not fit the schema, is missing or is not concrete.
     fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors>;
 
-    /// The values for which a node is to be replaced, in the order of their names
-    /// ([`pravo_spec::Lifecycle::triggers`]); nothing for a name that is a node or holds nodes.
+    /// Returns the values of a node's `replace_triggered_by`, in the order of
+    /// [`pravo_spec::Lifecycle::triggers`]. An entry that is or contains nodes gives `None`.
     ///
     /// # Errors
     /// As for [`Specified::desired`].
     fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors>;
 
-    /// The identifier of the existing object that a node says it is (`$import`), unknown while it
-    /// is not known yet.
+    /// Returns the `$import` of a node, which may be unknown.
     ///
     /// # Errors
-    /// What is no identifier.
+    /// Fails if it is not a valid id.
     fn import(&mut self, address: &Address) -> Result<Data, SpecErrors>;
 
-    /// The configuration object of a provider instance.
+    /// Returns the configuration object of a provider instance.
     ///
     /// # Errors
     /// As for [`Specified::desired`].
     fn provider_config(&mut self, key: &str, schema: &Schema) -> Result<Data, SpecErrors>;
 
-    /// The value of an output.
+    /// Returns the value of an output.
     ///
     /// # Errors
-    /// What is not concrete for another reason than an unknown value.
+    /// Fails if it is not concrete for any reason other than an unknown value.
     fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors>;
 
-    /// Puts the known values of a node at its address; an earlier fill of it is replaced.
+    /// Fills in the known values of a node, replacing any earlier ones.
     ///
     /// # Errors
-    /// Constraints of the specification that the values do not meet.
+    /// Fails if the values violate a constraint of the specification.
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors>;
 
     /// Returns true if a node constrains a value that it leaves to the provider.
@@ -148,16 +148,16 @@ pub trait Specified: Send + 'static {
         false
     }
 
-    /// Takes away the values that were filled in, except those that decided which nodes exist.
+    /// Removes the values that were filled in, except those that decided which nodes exist.
     fn forget_values(&mut self) {}
 
-    /// Tells the schema of a node, so that what is sensitive is known.
+    /// Sets the schema of a node, which says what is sensitive.
     fn know(&mut self, _address: &Address, _schema: &Schema) {}
 
     /// Returns the parts of a node's or transient's configuration that are made from secrets.
     ///
     /// # Errors
-    /// The errors of the specification that keep a value from being evaluated.
+    /// Fails if a value can't be evaluated.
     fn sensitive_inputs(
         &mut self,
         _address: &Address,
@@ -190,33 +190,33 @@ pub trait Specified: Send + 'static {
         Ok(false)
     }
 
-    /// Refuses labels that are made from sensitive values, in the addresses of these nodes and
-    /// where it is not known yet which nodes there are.
+    /// Checks that no label is made from a sensitive value, in the addresses of these nodes and in
+    /// the open containers.
     ///
     /// # Errors
-    /// The place of such a label.
+    /// Returns the position of such a label.
     fn check_labels(&mut self, _nodes: &[Address]) -> Result<(), SpecErrors> {
         Ok(())
     }
 
-    /// What has a value only while a command runs, and who reads it.
+    /// Returns the ephemeral values, and their readers.
     fn transients(&self) -> (Vec<TransientDecl>, Needs) {
         (Vec::new(), Needs::default())
     }
 
-    /// Puts the secrets of the environment in place, for providers and write-only attributes.
-    /// Answers them, so that they can be kept out of texts.
+    /// Fills in the secrets from the environment, for providers and write-only attributes. Returns
+    /// them for masking.
     ///
     /// # Errors
-    /// A variable that is not set.
+    /// Fails if a variable is not set.
     fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
         Ok(Vec::new())
     }
 
-    /// Finds the parts of a provider's configuration that are made of what no record may hold.
+    /// Returns the paths in a provider's configuration whose values must never be recorded.
     ///
     /// # Errors
-    /// The errors of the specification that keep a value from being evaluated.
+    /// Fails if a value can't be evaluated.
     fn provider_secrets(&mut self, _key: &str) -> Result<Vec<AttributePath>, SpecErrors> {
         Ok(Vec::new())
     }
@@ -226,26 +226,26 @@ pub trait Specified: Send + 'static {
         None
     }
 
-    /// What an earlier run proved of a subject. One that remembers nothing proves nothing.
+    /// Returns the cached input digest of a subject, if there is one.
     fn proof(&self, _subject: Subject<'_>) -> Option<Proof> {
         None
     }
 
-    /// Takes a proof for later runs.
+    /// Caches an input digest for later runs.
     fn prove(&mut self, _subject: Subject<'_>, _proof: Proof) {}
 
-    /// What an instance of a provider was configured with in an earlier run.
+    /// Returns the cached configuration of a provider instance.
     fn configured(&self, _key: &str) -> Option<Configured> {
         None
     }
 
-    /// Takes what an instance of a provider is configured with, for later runs.
+    /// Caches the configuration of a provider instance for later runs.
     fn configure(&mut self, _key: &str, _configured: Configured) {}
 
-    /// Saves what was proved.
+    /// Saves the evaluation cache.
     ///
     /// # Errors
-    /// What the system said.
+    /// Fails if it can't be written.
     fn save(&mut self) -> io::Result<()> {
         Ok(())
     }
@@ -363,7 +363,7 @@ impl Specified for Remembered {
     }
 
     fn know(&mut self, address: &Address, schema: &Schema) {
-        // One that cannot be evaluated says so when it is asked.
+        // If it can't be evaluated, the error is reported when it is used.
         if let Ok(specification) = self.specification() {
             specification.know(address, schema);
         }

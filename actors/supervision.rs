@@ -1,8 +1,7 @@
-//! Each kind of actor, and how its end is noticed.
+//! Detects the end of an actor.
 //!
-//! Nothing is restarted silently: an actor that ends tells the planner through its [`EndGuard`],
-//! also when it ends by a panic, and the planner decides what the end means (see the table in
-//! [`crate`]).
+//! Nothing is restarted. An actor that ends, even by a panic, notifies the planner through its
+//! [`EndGuard`], and the planner decides what that means (see the table in [`crate`]).
 
 use actix::{Actor, Addr, Context, Handler, Message, Recipient};
 use pravo_state::Address;
@@ -21,7 +20,7 @@ where
     actor.do_send(message);
 }
 
-/// Who ended.
+/// The actor that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Who {
     Evaluator,
@@ -53,7 +52,7 @@ impl EndGuard {
         Self { who, reply_to }
     }
 
-    /// Says nothing of the end of an actor that has sent its report.
+    /// Suppresses the notification, for an actor that has sent its report.
     pub(crate) fn dismiss(&mut self) {
         self.reply_to = None;
     }
@@ -68,7 +67,7 @@ impl Drop for EndGuard {
             who: self.who.clone(),
             panicked: std::thread::panicking(),
         };
-        // Also into a full mailbox: whoever waits for the actor would wait for ever.
+        // This ignores the mailbox limit, because otherwise the planner could wait forever.
         reply_to.do_send(ended);
     }
 }

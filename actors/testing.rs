@@ -1,5 +1,5 @@
-//! A small world for tests: a specification in memory, a cloud behind a scripted plugin, a state in
-//! memory, and a switch that kills the whole process at a chosen step.
+//! Fakes for tests: a specification, a cloud behind a scripted plugin, an in-memory state, and a
+//! switch that kills the process at a chosen step.
 
 pub(crate) mod cloud;
 pub(crate) mod estate;
@@ -69,14 +69,14 @@ impl Processes for Present {
     }
 }
 
-/// What outlives a process: the cloud, the state, the clock.
+/// The things that outlive a process: the cloud, the state and the clock.
 pub(crate) struct World {
     pub(crate) cloud: Arc<Cloud>,
     pub(crate) objects: Arc<MemoryObjects>,
     pub(crate) clock: Arc<Clock>,
     sessions: AtomicU64,
     pub(crate) parallelism: usize,
-    /// How long an apply waits for locks.
+    /// The lock timeout of an apply.
     pub(crate) patience: std::time::Duration,
     pub(crate) actor: Option<String>,
     pub(crate) refresh: Refresh,
@@ -84,13 +84,13 @@ pub(crate) struct World {
     pub(crate) full: bool,
     pub(crate) writes: Writes,
     pub(crate) replace: Vec<pravo_state::Address>,
-    /// How the keys of objects begin that the state does not take.
+    /// The prefix of the keys that the state refuses to write.
     pub(crate) refuses: Option<String>,
     /// The root, where a recovery file goes.
     pub(crate) root: PathBuf,
 }
 
-/// A session and what it told.
+/// A session and its events.
 pub(crate) struct Running {
     pub(crate) session: Session,
     pub(crate) events: Receiver<Event>,

@@ -1,4 +1,4 @@
-//! Whole runs in the small world.
+//! Tests of whole runs against the fakes.
 
 mod crash;
 mod failures;

@@ -1,7 +1,7 @@
-//! A transaction: the log of one run, and the door through which its records are written.
+//! The actor that writes the records and the log entry of one run.
 //!
-//! Started by the planner, asked by nodes and the planner. It talks to the store only. Its end
-//! means that nothing more is applied; the next run reads what is uncertain.
+//! The planner starts it, and the planner and the nodes send it requests. It talks only to the
+//! store. If it ends, nothing more is applied, and the next run refreshes whatever is uncertain.
 
 mod progress;
 
@@ -25,8 +25,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Writes the record of a node that a plan read, under its lock for that instant, if it is still
-/// the one that was read.
+/// Writes a refreshed record under a brief lock, unless another command has changed it.
 #[derive(Message)]
 #[rtype(result = "Result<Back, Error>")]
 pub(crate) struct WriteBack {
@@ -35,7 +34,7 @@ pub(crate) struct WriteBack {
     pub(crate) touched: Touched,
 }
 
-/// Writes the record of an object that was imported, under the lock of its node for that instant.
+/// Writes the record of an imported object under a brief lock.
 #[derive(Message)]
 #[rtype(result = "Result<Kept<Record>, RunError>")]
 pub(crate) struct Adopt(pub(crate) Record);
@@ -53,10 +52,10 @@ pub(crate) struct Move {
     pub(crate) lock_timeout: Duration,
 }
 
-/// What became of a record that was read.
+/// The result of writing back a refreshed record.
 #[derive(Clone, Debug)]
 pub(crate) enum Back {
-    /// It is written.
+    /// The record was written.
     Written(Box<Kept<Record>>),
     /// Another command holds it; it is left alone.
     Held,
@@ -64,8 +63,8 @@ pub(crate) enum Back {
     Moved,
 }
 
-/// Removes the lock that a stopped apply left on a node, which is found to be in order. Where
-/// that was found by reading the lock, one that was written since stays.
+/// Removes the lock that a stopped apply left on a node that has been verified. If the lock is
+/// given, a newer one is left alone.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct ClearLock(pub(crate) Address, pub(crate) Option<Lock>);
@@ -80,27 +79,27 @@ pub(crate) struct Note(pub(crate) Touched);
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct Begin;
 
-/// How a record changes.
+/// A write to a record.
 #[derive(Clone, Debug)]
 pub(crate) enum Write {
-    /// It is written; over the one of that version, if there is one.
+    /// Writes the record, replacing the given version if there is one.
     Put(Box<Record>, Option<Version>),
-    /// The one of that version is removed.
+    /// Removes the record with this version.
     Remove(Address, Version),
 }
 
-/// Keeps what was done to a node. Answered when it is kept.
+/// Records the result for a node. It responds once the write is durable.
 #[derive(Message)]
 #[rtype(result = "Result<Option<Version>, RunError>")]
 pub(crate) struct Append {
     pub(crate) write: Write,
-    /// What the state holds before the write.
+    /// The revision before the write.
     pub(crate) expects: Revision,
-    /// What the log says; nothing between the halves of a replacement.
+    /// The entry for the log. `None` between the halves of a replacement.
     pub(crate) touched: Option<Touched>,
 }
 
-/// An [`Append`] with the answer of the state.
+/// An [`Append`] with the result of its write.
 #[derive(Message)]
 #[rtype(result = "Result<Option<Version>, RunError>")]
 struct Appended(Append, Result<Option<Version>, Error>);
@@ -173,7 +172,7 @@ impl Transaction {
         }
     }
 
-    /// Writes to a file what the state did not take, and says how to go on.
+    /// Saves the failed writes to a recovery file, and returns an error that says how to continue.
     fn recover(&mut self, refused: Refused, error: &Error) -> RunError {
         let address = refused.addr.clone();
         self.refused.push(refused);
@@ -184,7 +183,7 @@ impl Transaction {
             writes: self.refused.clone(),
         };
         let mut failure = match error {
-            // Whoever holds the lock of a node alone writes its record.
+            // Only the holder of a node's lock may write its record.
             Error::Conflict { .. } => {
                 let text = format!("lock lost: {error}");
                 RunError::of(Class::Locked, Diagnostic::error(text))

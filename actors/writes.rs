@@ -1,4 +1,5 @@
-//! What a plan may write to the state, and the moves and imports that it makes only in memory.
+//! Controls what a plan may write to the state, and tracks the moves and imports that it makes only
+//! in memory.
 
 use pravo_state::record::Moves;
 use pravo_state::{Address, Record};
@@ -10,12 +11,12 @@ use std::sync::Arc;
 /// Selects which changes a plan may write to the state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Writes {
-    /// What it reads, moves and imports.
+    /// Refreshes, moves and imports.
     #[default]
     All,
     /// The same, or nothing if the state refuses to be written.
     AllIfAllowed,
-    /// Only what it reads.
+    /// Only refreshes.
     Reads,
     /// Nothing.
     Nothing,
@@ -25,7 +26,7 @@ pub enum Writes {
 #[derive(Default)]
 pub(crate) struct Unwritten {
     mode: Cell<Writes>,
-    /// Why the state refused to be written.
+    /// The reason why the state can't be written.
     refusal: RefCell<Option<String>>,
     /// By its address in the plan: each record that is stored otherwise, or not at all.
     stored: RefCell<HashMap<Address, Option<Record>>>,
@@ -100,7 +101,7 @@ impl Unwritten {
         Some(next)
     }
 
-    /// Returns what a person has to know about a plan that was not written.
+    /// Returns the warnings for a plan whose changes to the state were not written.
     pub(crate) fn warnings(&self, is_saved: bool) -> Vec<String> {
         let refused = self.refusal.take().map(|refusal| {
             format!("the state cannot be written, so this plan is read-only: {refusal}")

@@ -1,4 +1,4 @@
-//! Diagnostics and attribute paths, both ways.
+//! Converts diagnostics and attribute paths to and from the wire format.
 
 use crate::tfplugin6 as wire;
 use pravo_state::{AttributePath, Diagnostic, PathStep, Severity};

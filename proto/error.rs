@@ -1,4 +1,4 @@
-//! What is wrong with a value, and where in it.
+//! The error for an invalid value, with its path.
 
 use pravo_state::{AttributePath, PathStep};
 use std::fmt;
@@ -9,9 +9,9 @@ pub(crate) const MAX_DEPTH: usize = 200;
 /// A value that does not fit its type, or bytes that are no value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ValueError {
-    /// The steps to the place, the innermost first.
+    /// The path of the error, innermost step first.
     reversed: Vec<PathStep>,
-    /// What was found and what was expected. It never holds the value itself, which may be secret.
+    /// The problem. It never contains the value itself, which may be secret.
     pub problem: String,
 }
 
@@ -23,13 +23,13 @@ impl ValueError {
         }
     }
 
-    /// The same error, seen from one level further out.
+    /// Prepends a step to the path of the error.
     pub(crate) fn inside(mut self, step: PathStep) -> Self {
         self.reversed.push(step);
         self
     }
 
-    /// The place inside the value.
+    /// Returns the path of the error.
     pub fn path(&self) -> AttributePath {
         AttributePath(self.reversed.iter().rev().cloned().collect())
     }

@@ -7,10 +7,10 @@ use pravo_state::{Data, Entries, PathStep, Type};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-/// A value as JSON. Attributes that an object lacks are written as null.
+/// Converts a value to JSON. Missing attributes are written as null.
 ///
 /// # Errors
-/// When the value does not fit the type or holds an unknown value, which has no JSON form.
+/// Fails if the value does not fit the type, or contains an unknown value.
 pub fn to_json(value: &Data, kind: &Type) -> Result<Value, ValueError> {
     write(value, kind, 0)
 }
@@ -99,18 +99,18 @@ fn write_object(
 /// Reads the JSON text of a value.
 ///
 /// # Errors
-/// When the text is no JSON, or no value of the type.
+/// Fails if the text is not JSON, or does not fit the type.
 pub fn from_bytes(bytes: &[u8], kind: &Type) -> Result<Data, ValueError> {
     let json = serde_json::from_slice(bytes)
         .map_err(|error| ValueError::new(format!("the value is no JSON: {error}")))?;
     from_json(&json, kind)
 }
 
-/// Reads a value from JSON. It is lenient as plugins are: a number in quotes is a number, a number
-/// or bool may stand for text, and an attribute that an object lacks is null.
+/// Converts JSON to a value. Like plugins, it converts between strings, numbers and bools, and
+/// treats a missing attribute as null.
 ///
 /// # Errors
-/// When the JSON is no value of the type.
+/// Fails if the JSON does not fit the type.
 pub fn from_json(json: &Value, kind: &Type) -> Result<Data, ValueError> {
     read(json, kind, 0)
 }

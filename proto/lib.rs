@@ -1,15 +1,13 @@
-//! WIRE: the protocol of provider plugins, versions 5 and 6, and what stands between its messages
-//! and the nouns of `pravo-state`. The client (`pravo-provider`) and the bundled plugins
-//! (`pravo-bundled`) share it.
+//! The provider plugin protocol, versions 5 and 6, and the conversions between its messages and the
+//! types of `pravo-state`. The client (`pravo-provider`) and the bundled plugins share it. Start
+//! with [`value`].
 //!
-//! - [`tfplugin6`], [`tfplugin5`], [`plugin`], [`health`]: messages, clients and servers,
-//!   generated from the `.proto` files beside this one. `tests/generated.rs` compares them. The
-//!   messages of version 5 that have the same bytes in version 6 are the same Rust types.
-//! - [`value`]: a [`pravo_state::Data`] as a `DynamicValue`; the bytes are made in [`msgpack`].
-//! - [`json`]: the JSON form of a value, which records hold.
-//! - [`types`]: type constraints as JSON.
-//! - [`schema`]: schemas, both ways and in both versions.
-//! - [`diagnostic`]: diagnostics and paths, both ways.
+//! - [`tfplugin6`], [`tfplugin5`], [`plugin`] and [`health`] are generated from the `.proto` files,
+//!   which `tests/generated.rs` checks. Messages that are the same in both versions share a Rust
+//!   type.
+//! - [`value`] converts a [`pravo_state::Data`] to a `DynamicValue`, using [`msgpack`].
+//! - [`json`] is the JSON form of a value, which records use.
+//! - [`types`], [`schema`] and [`diagnostic`] convert type constraints, schemas and diagnostics.
 
 pub mod diagnostic;
 pub mod error;

@@ -1,12 +1,11 @@
-//! The one form of values that are equal: text in Unicode's composed form, sets in one order and
-//! without equal elements.
+//! The canonical form of values: strings in Unicode NFC, and sets sorted without duplicates.
 
 use pravo_state::{Data, Name, Type};
 use std::borrow::Cow;
 use std::cmp::Ordering;
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
-/// Text in Unicode's composed form (NFC). Every text and name of a value is held in it.
+/// Normalises a string to NFC, as all strings and names in values are.
 pub fn text(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc_quick(text.chars()) == IsNormalized::Yes {
         Cow::Borrowed(text)
@@ -36,8 +35,7 @@ pub fn sort_set(items: &mut Vec<Data>) {
     items.dedup_by(|a, b| a == b && a.is_wholly_known());
 }
 
-/// Puts a value into its one form under a type: text composed, sets sorted and without equal
-/// elements. What does not fit the type stays as it is.
+/// Brings a value into canonical form. Parts that do not fit the type are unchanged.
 pub fn value(value: Data, kind: &Type) -> Data {
     match (value, kind) {
         (Data::String(inner), _) => Data::String(match text(&inner) {

@@ -1,17 +1,17 @@
-//! Numbers on the wire: which form they have there, and how exact they are.
+//! The wire encodings of numbers, and their precision.
 
 use crate::ValueError;
 use num_bigint::BigUint;
 use pravo_state::Number;
 use std::cmp::Ordering;
 
-/// How many binary digits of a number plugins keep.
+/// The precision of numbers in plugins, in bits.
 const PRECISION: u64 = 512;
 
-/// Decimals of so many digits are all different when they are rounded to [`PRECISION`].
+/// Decimals with up to this many digits stay distinct when they are rounded to [`PRECISION`].
 const DISTINCT_DIGITS: usize = 153;
 
-/// So many decimal digits tell every rounded number from its neighbours.
+/// This many decimal digits identify every rounded number.
 const ENOUGH_DIGITS: usize = 156;
 
 /// The form of a number in msgpack.
@@ -40,8 +40,8 @@ pub(crate) fn form(number: &Number) -> Form<'_> {
     }
 }
 
-/// The double that is exactly the decimal of that text, which has so many fraction digits and
-/// ends in none that is zero. A double with `n` binary fraction digits has exactly `n` decimal
+/// Returns the double that is exactly the decimal of that text, which has so many fraction digits
+/// and ends in none that is zero. A double with `n` binary fraction digits has exactly `n` decimal
 /// ones, so its text to that many digits is exact.
 fn exact_double(text: &str, fraction_digits: usize) -> Option<f64> {
     let double: f64 = text.parse().ok()?;
@@ -65,8 +65,8 @@ fn binary_fraction_digits(double: f64) -> usize {
     usize::try_from(digits).unwrap_or(0)
 }
 
-/// The number that a double on the wire is: as exact as plugins hold it where it is whole, its
-/// shortest decimal text where it is not. Nothing for an infinity or not-a-number.
+/// Converts a double from the wire. A whole number keeps all its digits, and a fraction gets its
+/// shortest decimal form. Returns `None` for infinity and NaN.
 pub(crate) fn from_double(double: f64) -> Option<Number> {
     if double.is_finite() && double.fract() == 0.0 {
         return Number::parse(&format!("{double:.0}")).map(rounded);
@@ -74,10 +74,10 @@ pub(crate) fn from_double(double: f64) -> Option<Number> {
     Number::from_f64(double)
 }
 
-/// The number of a decimal text, as exact as plugins hold it: rounded to 512 binary digits.
+/// Parses a decimal, rounded to 512 bits as plugins do.
 ///
 /// # Errors
-/// When the text is no decimal, or too long.
+/// Fails if the text is not a decimal, or is too long.
 pub(crate) fn from_text(text: &str) -> Result<Number, ValueError> {
     let number = Number::parse(text)
         .ok_or_else(|| ValueError::new("expected a decimal number of at most 5000 digits"))?;
@@ -130,7 +130,8 @@ impl Binary {
         }
     }
 
-    /// The decimal text with the fewest digits that no other number of this precision is nearer to.
+    /// Returns the decimal text with the fewest digits that no other number of this precision is
+    /// nearer to.
     fn decimal(&self) -> String {
         let shift = self.places.unsigned_abs();
         let (digits, places) = match self.places > 0 {

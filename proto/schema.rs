@@ -1,5 +1,5 @@
-//! Schemas, both ways. Those of version 5 travel through the form of version 6, which holds all
-//! that they can say.
+//! Converts schemas to and from the wire format. Those of protocol 5 go through the messages of
+//! protocol 6, which can express everything in them.
 
 mod check;
 mod read;
@@ -9,36 +9,36 @@ mod write;
 use pravo_state::{ProviderSchema, Schema};
 use std::sync::Arc;
 
-/// What a plugin answers about itself, beside the diagnostics.
+/// A plugin's response to the schema request, without its diagnostics.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Offer {
     /// Its types and functions.
     pub schema: Arc<ProviderSchema>,
-    /// The schema of the value that each call carries besides; rarely used.
+    /// The schema of `provider_meta`, which each call carries. It is rarely used.
     pub meta: Option<Schema>,
-    /// What it can do besides the basic calls.
+    /// Its optional capabilities.
     pub capabilities: Capabilities,
 }
 
-/// What a plugin can do besides the basic calls.
+/// The optional capabilities of a plugin.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Capabilities {
-    /// It wants to plan the end of an object too.
+    /// True if it wants to plan destroys too.
     pub plan_destroy: bool,
-    /// It works without being asked for its schema first.
+    /// True if it works without being asked for its schema first.
     pub schema_optional: bool,
-    /// It can take over an object of another type or provider.
+    /// True if it can convert an object of another type or provider.
     pub move_state: bool,
-    /// It can write the configuration of an imported object.
+    /// True if it can generate the configuration of an imported object.
     pub generate_config: bool,
 }
 
 /// A schema that breaks the rules of the protocol; a bug of the plugin.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SchemaError {
-    /// What has the schema, such as `resource random_integer`.
+    /// The owner of the schema, such as `resource random_integer`.
     pub of: String,
-    /// What is wrong, with the name of the attribute or block.
+    /// The problem, with the name of the attribute or block.
     pub problem: String,
 }
 

@@ -5,7 +5,8 @@ use crate::ValueError;
 use pravo_state::{Data, Name, Type};
 use serde_json::{Map, Value};
 
-/// A type as JSON. Attribute names are sorted; optional attributes are named in a third element.
+/// Converts a type to JSON. Attribute names are sorted, and optional ones are listed in a third
+/// element.
 pub fn to_json(kind: &Type) -> Value {
     let pair = |name: &str, inner: Value| Value::Array(vec![name.into(), inner]);
     match kind {
@@ -36,7 +37,7 @@ pub fn to_bytes(kind: &Type) -> Vec<u8> {
 /// Reads the JSON text of a type.
 ///
 /// # Errors
-/// When the text is no JSON, or names a kind of type that does not exist.
+/// Fails if the text is not JSON, or not a valid type.
 pub fn from_bytes(bytes: &[u8]) -> Result<Type, ValueError> {
     let json: Value = serde_json::from_slice(bytes)
         .map_err(|error| ValueError::new(format!("its type is no JSON: {error}")))?;
@@ -46,7 +47,7 @@ pub fn from_bytes(bytes: &[u8]) -> Result<Type, ValueError> {
 /// Reads a type from its JSON.
 ///
 /// # Errors
-/// When the JSON names a kind of type that does not exist.
+/// Fails if the JSON is not a valid type.
 pub fn from_json(json: &Value) -> Result<Type, ValueError> {
     let unknown = || ValueError::new(format!("{json} is no type"));
     if let Value::String(name) = json {
@@ -99,11 +100,11 @@ fn object(attributes: &Map<String, Value>, optional: Option<&Value>) -> Result<T
     Ok(Type::Object(attributes, optional))
 }
 
-/// The type that a value has by itself: a list is a tuple, a map an object; null, and an unknown
-/// value, may be of any type.
+/// Infers the type of a value: a list is a tuple, a map is an object, and null or unknown is
+/// dynamic.
 ///
 /// # Errors
-/// When the value is nested too deep.
+/// Fails if the value is nested too deeply.
 pub fn of_value(value: &Data) -> Result<Type, ValueError> {
     infer(value, 0)
 }
@@ -132,8 +133,8 @@ fn infer(value: &Data, depth: usize) -> Result<Type, ValueError> {
     })
 }
 
-/// A value where any type may stand, with its own type beside it. An open part of that type is
-/// replaced by the type of what stands there, so that equal values have equal types.
+/// Wraps a value with its type for a dynamic attribute. Dynamic parts of that type are replaced by
+/// the actual types, so that equal values have equal types.
 pub(crate) fn with_own_type(kind: &Type, value: Data) -> Data {
     match exact(kind, value) {
         (Type::Dynamic, value) => value,
@@ -178,8 +179,8 @@ fn exact(kind: &Type, value: Data) -> (Type, Data) {
     }
 }
 
-/// The elements of a collection have one type. Where those of a plugin have not, each keeps its
-/// own beside it.
+/// Returns the common type of a collection's elements. If they have none, each is wrapped with its
+/// own.
 fn exact_items(kind: &Type, items: Vec<Data>) -> (Type, Vec<Data>) {
     let exact = items.iter().map(|item| exact(kind, item.clone()));
     let (kinds, found): (Vec<Type>, Vec<Data>) = exact.unzip();
@@ -192,7 +193,7 @@ fn exact_items(kind: &Type, items: Vec<Data>) -> (Type, Vec<Data>) {
     }
 }
 
-/// The type of a value: objects in it have no optional attributes.
+/// Returns the type of a value: objects in it have no optional attributes.
 pub(crate) fn without_optional(kind: &Type) -> Type {
     let strip = |inner: &Type| Box::new(without_optional(inner));
     match kind {
@@ -211,7 +212,7 @@ pub(crate) fn without_optional(kind: &Type) -> Type {
     }
 }
 
-/// A word for a type, for errors.
+/// Returns the name of a type, for errors.
 pub(crate) fn name(kind: &Type) -> &'static str {
     match kind {
         Type::Bool => "a bool",
@@ -226,7 +227,7 @@ pub(crate) fn name(kind: &Type) -> &'static str {
     }
 }
 
-/// A word for a value, for errors; it does not show the value.
+/// Returns the name of a value's type, for errors. It does not show the value.
 pub(crate) fn word(value: &Data) -> &'static str {
     match value {
         Data::Null => "null",

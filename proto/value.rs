@@ -5,10 +5,10 @@ use crate::{ValueError, json, msgpack};
 use pravo_state::{Data, Type};
 use std::borrow::Cow;
 
-/// A value in msgpack, the form every plugin reads.
+/// Encodes a value as msgpack, which every plugin reads.
 ///
 /// # Errors
-/// When the value does not fit the type.
+/// Fails if the value does not fit the type.
 pub fn to_wire(value: &Data, kind: &Type) -> Result<DynamicValue, ValueError> {
     Ok(DynamicValue {
         msgpack: msgpack::encode(value, kind)?,
@@ -19,7 +19,7 @@ pub fn to_wire(value: &Data, kind: &Type) -> Result<DynamicValue, ValueError> {
 /// Reads a value in either form; an absent or empty one is null.
 ///
 /// # Errors
-/// When the bytes are no value of the type.
+/// Fails if the bytes do not fit the type.
 pub fn from_wire(value: Option<&DynamicValue>, kind: &Type) -> Result<Data, ValueError> {
     match value {
         Some(value) if !value.msgpack.is_empty() => msgpack::decode(&value.msgpack, kind),
@@ -36,12 +36,11 @@ pub fn raw_state(json: Vec<u8>) -> RawState {
     }
 }
 
-/// The one form of a value under a type: as it comes back from the wire. Equal values have equal
-/// forms: attributes that an object lacks are null, values of any type carry their type, text is
-/// composed, sets are sorted.
+/// Returns the canonical form of a value, which is how it comes back from the wire. Missing
+/// attributes are null, dynamic values carry their type, strings are in NFC, and sets are sorted.
 ///
 /// # Errors
-/// When the value does not fit the type.
+/// Fails if the value does not fit the type.
 pub fn canonical<'a>(value: &'a Data, kind: &Type) -> Result<Cow<'a, Data>, ValueError> {
     if is_plain(value, kind, PLAIN_DEPTH) {
         return Ok(Cow::Borrowed(value));
@@ -49,10 +48,10 @@ pub fn canonical<'a>(value: &'a Data, kind: &Type) -> Result<Cow<'a, Data>, Valu
     msgpack::decode(&msgpack::encode(value, kind)?, kind).map(Cow::Owned)
 }
 
-/// How deep [`is_plain`] looks.
+/// The depth to which [`is_plain`] checks.
 const PLAIN_DEPTH: usize = 16;
 
-/// Whether a value is so simple that it is known to come back from the wire as it is.
+/// Returns true if a value is simple enough to be certain that it is already canonical.
 fn is_plain(value: &Data, kind: &Type, levels: usize) -> bool {
     let inside = |value, kind| levels > 0 && is_plain(value, kind, levels - 1);
     match (value, kind) {

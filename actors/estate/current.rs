@@ -1,10 +1,10 @@
-//! The estate of a session, which each round of a plan replaces.
+//! The current resource graph of a session, which each round of a plan replaces.
 
 use super::Estate;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-/// A shared handle that always leads to the newest estate. Earlier ones are kept, so a reference to
+/// A shared handle that always points to the newest graph. Earlier ones are kept, so a reference to
 /// one stays valid.
 #[derive(Clone)]
 pub(crate) struct CurrentEstate(Arc<Version>);
@@ -20,7 +20,7 @@ impl CurrentEstate {
         Self(Arc::new(Version { estate, next }))
     }
 
-    /// Replaces the estate. No node may be at work, because its place changes.
+    /// Replaces the graph. No node may be running, because indexes change.
     pub(crate) fn replace(&self, estate: Arc<Estate>) {
         self.newest().next.get_or_init(|| Self::new(estate));
     }

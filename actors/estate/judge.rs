@@ -1,4 +1,5 @@
-//! Judges a plan by the policies: as a whole, and again when an apply has learnt unknown values.
+//! Checks a plan against the policies: once as a whole, and again when the apply learns values that
+//! were unknown.
 
 use crate::estate::Estate;
 use crate::run::{Class, RunError};
@@ -13,13 +14,13 @@ use serde_json::Value;
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// How many conflicts a refusal lists.
+/// The maximum number of conflicts in a refusal.
 const MOST_LINES: usize = 10;
 
-/// How many characters of each it shows.
+/// The maximum number of characters shown of each.
 const MOST_CHARACTERS: usize = 300;
 
-/// The rules and the plan that they judge.
+/// Checks one plan against a set of rules.
 #[derive(Debug)]
 pub struct Judge {
     /// The approvals that the apply has.
@@ -27,7 +28,7 @@ pub struct Judge {
     rules: Vec<(String, Rule)>,
     /// The document without its changes.
     frame: Value,
-    /// The place of each change, by address.
+    /// The index of each change, by address.
     places: HashMap<String, usize>,
     known: Mutex<Known>,
 }
@@ -59,7 +60,7 @@ impl Judge {
         Self::of_nodes(nodes.collect(), plan, rules)
     }
 
-    /// Prepares a judgement without a specification. The records stand in for the declared nodes.
+    /// Creates a checker without a specification. The records stand in for the declared nodes.
     pub fn of_records(records: &Records, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
         let records = records.values();
         let nodes = records.map(|record| skipped(&record.addr, record.mode, &record.origin.kind));
@@ -94,12 +95,12 @@ impl Judge {
         }
     }
 
-    /// Judges the plan by every rule.
+    /// Checks the plan against every rule.
     pub fn verdict(&self) -> Verdict {
         self.verdict_of(self.rules.iter(), &self.known())
     }
 
-    /// Judges the plan again with the object that a change is about to make.
+    /// Checks the plan again with the object that a change is about to create or update.
     pub(crate) fn admit(&self, change: &Change, after: &Data) -> Result<(), RunError> {
         let (mut known, value) = (self.known(), document::value(after));
         let entry = &mut known.changes[self.places[change.address.as_str()]];
@@ -109,8 +110,8 @@ impl Judge {
         entry["after"] = value;
         let alone = self.documents(vec![entry.clone()].into());
         known.secrets.join(&secrets_in(change, Some(after)));
-        // The whole plan for each change costs the square of its size. It is spent on rules that
-        // let unknown values pass by name, and on those that object to this change alone.
+        // Checking the whole plan for each change is quadratic. So that is done only for rules that
+        // explicitly let unknown values pass, and for those that reject this change alone.
         let concerned = self.rules.iter().filter(|(_, rule)| {
             let is_content =
                 || judge_all(rule, &alone).is_ok_and(|found| self.lack(found.demand).is_none());
@@ -196,7 +197,7 @@ impl Judge {
     }
 }
 
-/// Judges the first document and the others, and returns the strongest demand.
+/// Checks each document against a rule, and returns the strongest demand for approvals.
 fn judge_all(rule: &Rule, documents: &[Value]) -> Result<Judgement, Vec<String>> {
     let mut found = pravo_spec::judge(&rule.source, &documents[0])?;
     for document in &documents[1..] {
@@ -206,7 +207,8 @@ fn judge_all(rule: &Rule, documents: &[Value]) -> Result<Judgement, Vec<String>>
     Ok(found)
 }
 
-/// The plan with an entry for each declared node, and the counts of the changes that are left.
+/// Returns the plan as rules see it: with an entry for each declared node, and the counts of the
+/// remaining changes.
 fn as_judged(nodes: Vec<LeftAlone>, plan: &Plan) -> Plan {
     let mut summary = Summary {
         add: 0,

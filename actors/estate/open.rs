@@ -1,4 +1,4 @@
-//! The open containers of a specification: places that are not decided yet, such as the body of a
+//! Open containers: parts of a specification that are not decided yet, such as the body of a
 //! condition on an `id`. No record in one is deleted.
 
 use super::Types;
@@ -18,7 +18,7 @@ pub(crate) struct Open {
     /// The containers that wait for nodes.
     pub(crate) containers: Vec<OpenContainer>,
     paths: Deciders,
-    /// The containers that no plan or apply decides.
+    /// The containers that neither a plan nor an apply can decide.
     pub(crate) stuck: Vec<OpenContainer>,
     stuck_paths: Deciders,
     /// For each node, true if it reads an open container, directly or through other nodes.
@@ -186,8 +186,8 @@ impl Open {
         all.cloned().collect()
     }
 
-    /// Returns true if a place that looks like plain data is waiting, so that an apply may bring
-    /// nodes that the plan does not know.
+    /// Returns true if a container that looks like plain data is waiting, so that an apply may
+    /// bring nodes that the plan does not know.
     pub(crate) fn has_waiting_data(&self) -> bool {
         let mut all = self.containers.iter();
         all.any(|container| container.undecided == Undecided::Data)
@@ -262,7 +262,7 @@ pub(crate) fn name_of(container: &OpenContainer) -> String {
     }
 }
 
-/// Says where a container is and what it waits for.
+/// Describes the position of a container and what it waits for.
 pub(crate) fn describe(container: &OpenContainer) -> String {
     let what = match &container.undecided {
         Undecided::Field(field) => format!("its {field}"),

@@ -1,4 +1,4 @@
-//! Ephemeral resources and function calls, with what their providers say of them.
+//! Ephemeral resources and function calls, together with their schemas.
 
 use super::{Installed, Typed};
 use crate::run::RunError;
@@ -8,22 +8,22 @@ use pravo_state::{Address, Function};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// All that are declared. One is meant by its place.
+/// All declared ephemeral values, which are identified by their index.
 #[derive(Debug)]
 pub(crate) struct Transients {
     pub(crate) list: Vec<Passing>,
-    /// The keys of provider instances that read some, variables too.
+    /// The keys of the provider instances that read an ephemeral value or a secret variable.
     secretive: Vec<String>,
-    /// Which are read by the nodes, and by the outputs, in their order.
+    /// For each node, the ephemeral values that it reads.
     nodes: Vec<Vec<usize>>,
     outputs: Vec<Vec<usize>>,
-    /// The places of the nodes, and of the outputs, that read a sensitive variable.
+    /// The indexes of the nodes, and of the outputs, that read a sensitive variable.
     sensitive: [BTreeSet<usize>; 2],
-    /// Which are read by the instances of providers, by key.
+    /// For each provider instance, the ephemeral values that it reads.
     instances: BTreeMap<String, Vec<usize>>,
 }
 
-/// Something that has a value only while a command runs.
+/// A value that exists only while a command runs.
 #[derive(Debug)]
 pub(crate) struct Passing {
     pub(crate) decl: TransientDecl,
@@ -32,7 +32,7 @@ pub(crate) struct Passing {
 
 #[derive(Debug)]
 pub(crate) enum What {
-    /// A variable of the environment: it is in place from the start.
+    /// An environment variable, which is available from the start.
     Variable,
     Ephemeral(Offered, Arc<Typed>),
     Call(Offered, Arc<Typed>, Function),
@@ -48,14 +48,14 @@ impl Passing {
     }
 }
 
-/// Who reads transients.
+/// Something that reads ephemeral values.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Reader<'a> {
-    /// A declared node, by its place.
+    /// A declared node, by its index.
     Node(usize),
     /// An instance of a provider, by its key.
     Instance(&'a str),
-    /// An output, by its place.
+    /// An output, by its index.
     Output(usize),
 }
 
@@ -70,7 +70,7 @@ impl Transients {
             let what = what(&decl, installed)?;
             list.push(Passing { decl, what });
         }
-        // Who reads a variable need not wait for it.
+        // Variables are available from the start, so nothing waits for them.
         let lasting = |mut all: Vec<Vec<usize>>| {
             for places in &mut all {
                 places.retain(|place| !matches!(list[*place].what, What::Variable));
@@ -105,7 +105,7 @@ impl Transients {
         })
     }
 
-    /// The places of what somebody reads, each after those that it reads itself.
+    /// Returns the indexes of the values that a reader needs, in dependency order.
     pub(crate) fn of(&self, reader: Reader<'_>) -> &[usize] {
         let found = match reader {
             Reader::Node(place) => self.nodes.get(place),
@@ -115,18 +115,20 @@ impl Transients {
         found.map_or(&[], Vec::as_slice)
     }
 
-    /// Returns true if the configuration of some provider instance reads the transient.
+    /// Returns true if the configuration of some provider instance reads this ephemeral value.
     pub(crate) fn configures_provider(&self, place: usize) -> bool {
         self.instances.values().any(|read| read.contains(&place))
     }
 
-    /// Whether the configuration of a provider instance reads any, variables too.
+    /// Returns true if the configuration of a provider instance reads any ephemeral value or secret
+    /// variable.
     pub(crate) fn configure(&self, key: &str) -> bool {
         self.secretive.iter().any(|reader| reader == key)
     }
 
-    /// Whether somebody reads what no saved evaluation can vouch for: the answer of a function,
-    /// which may change with its provider, or a sensitive variable, of which no digest is kept.
+    /// Returns true if a reader uses something that the evaluation cache can't cover: the result of
+    /// a function, which may change with its provider, or a sensitive variable, which is never
+    /// hashed.
     pub(crate) fn is_volatile(&self, reader: Reader<'_>) -> bool {
         let [nodes, outputs] = &self.sensitive;
         let reads_variable = match reader {
@@ -142,7 +144,7 @@ impl Transients {
     }
 }
 
-/// What a provider says of a transient.
+/// Looks up the schema of an ephemeral resource or a function.
 fn what(decl: &TransientDecl, installed: &BTreeMap<String, Installed>) -> Result<What, RunError> {
     let (offered, word) = match &decl.what {
         Transient::Variable(_) | Transient::Sensitive(_) | Transient::Unread => {

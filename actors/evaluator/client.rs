@@ -1,4 +1,4 @@
-//! Asks the evaluator, for the planner and the nodes.
+//! The client through which the planner and the nodes call the evaluator.
 
 use super::{Evaluator, FindSecrets, KnownSecrets, PositionOf};
 use crate::estate::current::CurrentEstate;
@@ -8,7 +8,7 @@ use actix::{Addr, Handler, Message};
 use pravo_spec::Position;
 use pravo_state::{Address, AttributePath, Record};
 
-/// The address of the evaluator, with the questions that take more than one message.
+/// The address of the evaluator, with helpers for requests that take several messages.
 #[derive(Clone)]
 pub(crate) struct EvaluatorClient {
     evaluator: Addr<Evaluator>,
@@ -42,7 +42,7 @@ impl EvaluatorClient {
         asked.ok().flatten()
     }
 
-    /// Adds to each error about an attribute where the specification sets it.
+    /// Adds the source position to each error about an attribute.
     pub(crate) async fn add_positions(&self, address: &Address, error: &mut RunError) {
         for diagnostic in &mut error.diagnostics {
             let path = diagnostic.attribute.as_deref();
@@ -108,7 +108,8 @@ impl EvaluatorClient {
             (Some(secrets), None) => {
                 secrets.mark(&given.provider, &typed.block, &object, &mut paths)
             }
-            // The configuration may have changed since the apply, so the record says what is plain.
+            // The configuration may have changed since the apply, so the record decides what is not
+            // sensitive.
             (configured, old) => {
                 let old = old.and_then(|old| Some((old, typed.object(old).ok()?)));
                 let (old, before) = old.as_ref().map_or((&*record, &object), |(r, o)| (*r, o));

@@ -1,4 +1,4 @@
-//! What the evaluator is asked about ephemeral resources and functions.
+//! The evaluator's messages for ephemeral resources and functions.
 
 use super::Evaluator;
 use super::state::Next;
@@ -6,16 +6,16 @@ use actix::{Handler, Message};
 use pravo_spec::SpecErrors;
 use pravo_state::Data;
 
-/// Returns what has to be done for the value of a transient, by its place.
+/// Returns the next step for getting an ephemeral value, given its index.
 #[derive(Message)]
 #[rtype(result = "Result<Next, SpecErrors>")]
 pub(crate) struct PrepareCall {
     pub(crate) place: usize,
-    /// The value is needed to destroy an object.
+    /// True if the value is needed to destroy an object.
     pub(crate) for_delete: bool,
 }
 
-/// Puts the value of a transient in place.
+/// Publishes an ephemeral value.
 #[derive(Message)]
 #[rtype(result = "Result<(), SpecErrors>")]
 pub(crate) struct Give {
@@ -23,7 +23,7 @@ pub(crate) struct Give {
     pub(crate) value: Data,
 }
 
-/// Takes the values of all transients away.
+/// Drops all ephemeral values.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct Forget;

@@ -1,4 +1,4 @@
-//! The messages that have the evaluator work on the specification as a whole.
+//! The evaluator's messages that concern the whole specification.
 
 use super::Evaluator;
 use super::state::{Claims, Discovered, Opinion};

@@ -1,4 +1,4 @@
-//! The specification with the values that its nodes have in a run.
+//! The state of the evaluator: the specification, and the values of its nodes in this run.
 
 mod changed;
 mod constraints;
@@ -47,20 +47,22 @@ pub(crate) struct PlanInput {
     pub(crate) read: Arc<HashSet<Address>>,
     /// Records that a read of this plan found to differ.
     pub(crate) drifted: Arc<HashSet<Address>>,
-    /// Answers that data sources gave to this plan: the hash of the configuration, and the answer.
+    /// The results of the data sources that this plan has read, each with the hash of its
+    /// configuration.
     pub(crate) answers: Arc<HashMap<Address, (String, Arc<Data>)>>,
-    /// Which records are to be read.
+    /// The value of `-refresh`.
     pub(crate) refresh: Refresh,
-    /// The present moment, the same for the whole plan.
+    /// The current time, which is fixed for the whole plan.
     pub(crate) now: Time,
-    /// Causes that neither text nor record shows: requested replacements and moves.
+    /// Reasons that neither the specification nor the record shows: requested replacements and
+    /// moves.
     pub(crate) requests: Arc<FxHashMap<Address, Vec<Reason>>>,
-    /// Every resource goes to its provider.
+    /// True if `-full` plans every resource.
     pub(crate) full: bool,
 }
 
 impl PlanInput {
-    /// The records, and nothing asked for.
+    /// Creates an input with only the records.
     pub(crate) fn of(records: Known, now: Time) -> Self {
         Self {
             records,
@@ -81,9 +83,9 @@ impl PlanInput {
 pub(crate) struct ProviderNow {
     pub(crate) key: String,
     pub(crate) config: Arc<Data>,
-    /// Where it points; nothing when it points nowhere, or is not wholly known.
+    /// The digest of the configuration, or `None` if that is empty or not fully known.
     pub(crate) digest: Option<String>,
-    /// All of the configuration is known but what ephemeral resources give that are not open yet.
+    /// True if the only unknown values come from ephemeral resources that are not open yet.
     pub(crate) asleep: bool,
 }
 
@@ -92,7 +94,7 @@ impl ProviderNow {
         self.config.is_wholly_known()
     }
 
-    /// Whether nothing has to be applied before it can be used.
+    /// Returns true if it can be used without applying anything first.
     pub(crate) fn is_settled(&self) -> bool {
         self.asleep || self.is_known()
     }
@@ -105,83 +107,82 @@ pub(crate) struct Task {
     pub(crate) config: Data,
     /// Its hash, when it is wholly known.
     pub(crate) hash: Option<String>,
-    /// Why the node is planned; nothing when only its record is read.
+    /// The reasons to plan the node. Empty if only its record is refreshed.
     pub(crate) causes: Vec<Reason>,
-    /// Why its record is read.
+    /// The reason to refresh its record.
     pub(crate) read: Option<ReadCause>,
-    /// The existing object that the node says it is, where that is not recorded yet.
+    /// The object to import, if the node has `$import` and no record.
     pub(crate) import: Option<ImportKey>,
     /// True if `pravo import` asks for the import.
     pub(crate) is_by_hand: bool,
-    /// Whether the configuration is to be written after the imported object.
+    /// True to generate a configuration from the imported object.
     pub(crate) write: bool,
-    /// The instance that does it.
+    /// The provider instance.
     pub(crate) provider: ProviderNow,
 }
 
-/// What follows for a node, now that everything it depends on is settled.
+/// The decision for a node, once all its dependencies are planned.
 #[derive(Debug)]
 pub(crate) enum NodeDecision {
-    /// Its record stands for it.
+    /// Its record is up to date.
     Skipped,
-    /// Its object is as recorded, but other edges or promises have to be written, for these
-    /// reasons.
+    /// Its object is unchanged, but its dependencies or lifecycle settings have to be recorded.
     Rewrite(Vec<Reason>),
-    /// A data source whose answer of this plan is known from an earlier pass.
+    /// A data source that an earlier pass of this plan has read.
     Answered { hash: String, answer: Arc<Data> },
-    /// Its provider has to be asked.
+    /// Its provider has to be called.
     Reach(Box<Task>),
-    /// A data source that can't be asked before the apply.
+    /// A data source that can't be read before the apply.
     Deferred {
         planned: Arc<Data>,
         causes: Vec<Reason>,
     },
-    /// It reads ephemeral resources or functions that have to be asked first. It is judged again
-    /// then.
+    /// It needs ephemeral resources or functions first, and is then compared again.
     Needs,
     /// Its configuration is wrong.
     Failed(SpecErrors),
 
-    /// Only an apply decides whether it is there, or what it reads.
+    /// Its existence or its inputs are known only after an apply.
     Held,
 }
 
-/// The values that a node has for those who read it.
+/// The values that a node publishes to its dependents.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Settled {
-    /// Those of its record.
+    /// The values of its record.
     #[default]
     Same,
-    /// These; `pending` when an apply has to make them so.
+    /// These values. `pending` is true if an apply has to produce them.
     Planned { object: Arc<Data>, pending: bool },
-    /// None: it failed.
+    /// No values, because the node failed.
     Failed,
-    /// Those of its record, if it has one: the next plan decides about it.
+    /// The values of its record, if it has one. The node is left for the next plan.
     Held,
 }
 
 #[derive(Clone, Default)]
 struct NodeEvalState {
     settled: Settled,
-    /// Its configuration has the hash that its record holds.
+    /// True if its configuration has the recorded hash.
     as_recorded: bool,
-    /// An ignored part of its configuration waits for an apply, and so do those who read it.
+    /// True if an ignored part of its configuration waits for an apply, so that its dependents wait
+    /// too.
     waits: bool,
     /// Its configuration constrains a value that it leaves to the provider.
     has_open_constraints: bool,
-    /// When its object last changed, if this apply has written its record.
+    /// The time of the object's last change, if this apply has written its record.
     applied_at: Option<Time>,
-    /// The value stands in the specification.
+    /// True if its values have been filled into the specification.
     filled: bool,
 
-    /// The values of everything above it stand in the specification.
+    /// True if the values of all its dependencies have been filled in.
     above: bool,
-    /// The digest of all it is made of; nothing while a part of it has to be applied first.
+    /// The digest of all its inputs, or `None` while one of them waits for an apply.
     inputs: Option<Proof>,
 }
 
 impl NodeEvalState {
-    /// Whether an apply has a change to make here.
+    /// Returns true if an apply has to change the node.
     fn is_pending(&self) -> bool {
         matches!(self.settled, Settled::Planned { pending: true, .. })
     }
@@ -191,7 +192,7 @@ impl NodeEvalState {
     }
 }
 
-/// The specification, and what is known of each node.
+/// The specification, and the evaluation state of each node.
 pub(crate) struct EvalState {
     /// Receives every secret, if there is a log.
     log_mask: Option<LogMask>,
@@ -237,7 +238,7 @@ impl EvalState {
         state
     }
 
-    /// Takes an estate, and resets everything that is indexed by its places.
+    /// Switches to another graph, and resets everything that is indexed by node.
     fn use_estate(&mut self, estate: Arc<Estate>) {
         self.ranks = vec![0; estate.sorted.len()];
         for (rank, place) in estate.sorted.iter().enumerate() {
@@ -259,14 +260,14 @@ impl EvalState {
         self.spec.place_of(address, path)
     }
 
-    /// Takes the records, with nothing settled.
+    /// Loads the records, and clears all published values.
     pub(crate) fn load(&mut self, input: PlanInput) {
         self.take_input(input);
         self.spec.forget_values();
         self.nodes.fill(NodeEvalState::default());
     }
 
-    /// Takes the values that a saved plan has for its nodes.
+    /// Restores the node values of a saved plan.
     pub(crate) fn restore(&mut self, nodes: Vec<(usize, Settled)>) {
         for (place, settled) in nodes {
             self.enter(place, settled);
@@ -280,7 +281,7 @@ impl EvalState {
         self.forget_transients();
     }
 
-    /// Takes the values that an apply gave a node.
+    /// Publishes the values that an apply gave a node.
     pub(crate) fn keep(&mut self, address: &Address, object: Arc<Data>, applied_at: Option<Time>) {
         let Some(place) = self.estate.place(address) else {
             return;
@@ -302,8 +303,8 @@ impl EvalState {
         self.providers.retain(|_, provider| provider.is_known());
     }
 
-    /// Takes the values of the plan out of the specification at once. Some providers apply other
-    /// values than they planned, and to replace each of those costs a whole evaluation.
+    /// Removes all planned values from the specification at once. Some providers apply other values
+    /// than they planned, and replacing each of those would cost a whole evaluation.
     fn forget_planned_values(&mut self) {
         self.spec.forget_values();
         for node in &mut self.nodes {
@@ -311,7 +312,7 @@ impl EvalState {
         }
     }
 
-    /// Takes the values of a node. They are filled in when somebody reads them.
+    /// Stores the values of a node. They are filled in when a dependent needs them.
     pub(crate) fn enter(&mut self, place: usize, settled: Settled) {
         if let Settled::Planned { object, .. } = &settled {
             self.learn(place, object);
@@ -320,7 +321,7 @@ impl EvalState {
         if !std::mem::take(&mut self.nodes[place].filled) {
             return;
         }
-        // The values that stand in the specification are outdated for everything below.
+        // The values that were filled in for its dependents are now outdated.
         let mut open = self.estate.graph.downstream(place).to_vec();
         while let Some(below) = open.pop() {
             if self.nodes[below].waits {
@@ -336,7 +337,7 @@ impl EvalState {
         self.input.records.at(place).map(|kept| &kept.value)
     }
 
-    /// The values of a node as its readers see them; nothing while there are none.
+    /// Returns the values of a node as its dependents see them, or `None` if it has none yet.
     fn value(&self, place: usize) -> Result<Option<Arc<Data>>, SpecErrors> {
         match &self.nodes[place].settled {
             Settled::Planned { object, .. } => Ok(Some(Arc::clone(object))),
@@ -345,7 +346,7 @@ impl EvalState {
         }
     }
 
-    /// The values that the record of a node holds.
+    /// Returns the values that the record of a node holds.
     fn recorded(&self, place: usize) -> Result<Option<Data>, SpecErrors> {
         let node = &self.estate.nodes[place];
         let fits = |r: &&Record| {
@@ -360,8 +361,7 @@ impl EvalState {
             .map_err(|problem| SpecErrors::one(format!("the record of {}: {problem}", record.addr)))
     }
 
-    /// Makes sure that the values of these nodes, and of those above them, stand in the
-    /// specification.
+    /// Fills the values of these nodes and their dependencies into the specification.
     fn fill(&mut self, places: &[usize]) -> Result<(), SpecErrors> {
         for place in self.not_filled_above(places) {
             self.fill_one(place)?;
@@ -388,7 +388,8 @@ impl EvalState {
         Ok(())
     }
 
-    /// An object with unknown values where ignored parts of its configuration wait for an apply.
+    /// Returns the object with unknown values wherever an ignored part of its configuration waits
+    /// for an apply.
     fn for_readers(&mut self, place: usize, object: Arc<Data>) -> Result<Arc<Data>, SpecErrors> {
         let estate = Arc::clone(&self.estate);
         let node = &estate.nodes[place];
@@ -402,8 +403,8 @@ impl EvalState {
         Ok(Arc::new(seen))
     }
 
-    /// What lies above these nodes and was not filled for them yet, in an order that follows the
-    /// edges: a node that was judged without its configuration has left it out.
+    /// Returns the dependencies of these nodes that are not filled in yet, in topological order. A
+    /// node that was skipped without evaluation has not filled in its own.
     fn not_filled_above(&mut self, places: &[usize]) -> Vec<usize> {
         let mut found = Vec::new();
         let mut open: Vec<usize> = places.to_vec();
@@ -427,7 +428,7 @@ impl EvalState {
         self.fill(&places)
     }
 
-    /// The configuration of a node.
+    /// Returns the configuration of a node.
     pub(crate) fn config(&mut self, address: &Address) -> Result<Data, SpecErrors> {
         self.config_at(self.place(address)?)
     }
@@ -451,7 +452,7 @@ impl EvalState {
         ))
     }
 
-    /// What a node is to be replaced for.
+    /// Evaluates the `replace_triggered_by` of a node.
     pub(crate) fn triggers(&mut self, address: &Address) -> Result<Triggers, SpecErrors> {
         self.triggers_at(self.place(address)?)
     }
@@ -475,11 +476,10 @@ impl EvalState {
         Ok(Triggers::new(values))
     }
 
-    /// Names the existing object that a node without a record says it is.
+    /// Returns the `$import` of a node that has no record.
     ///
     /// # Errors
-    /// A name that is not known yet, or another one than the object was imported under that no
-    /// apply has seen.
+    /// Fails if the id is not known yet, or differs from that of an unconfirmed import.
     fn import(&mut self, place: usize) -> Result<Option<ImportKey>, SpecErrors> {
         let estate = Arc::clone(&self.estate);
         let decl = &estate.nodes[place].decl;
@@ -540,7 +540,7 @@ impl EvalState {
         }
     }
 
-    /// A provider instance as it is configured by what is settled.
+    /// Returns a provider instance, configured with the values published so far.
     pub(crate) fn provider(&mut self, key: &str) -> Result<ProviderNow, SpecErrors> {
         if let Some(provider) = self.providers.get(key) {
             return Ok(provider.clone());
@@ -558,8 +558,8 @@ impl EvalState {
         Ok(provider)
     }
 
-    /// A provider instance for objects that are to go: as it is configured now, else, where that
-    /// waits for an apply, as the records have it. There the objects are until then.
+    /// Returns a provider instance for destroying objects. If its configuration waits for an apply,
+    /// the recorded values are used, because that is where the objects still are.
     pub(crate) fn provider_of_recorded(&mut self, key: &str) -> Result<ProviderNow, SpecErrors> {
         let now = self.provider(key)?;
         if now.is_known() {
@@ -586,7 +586,7 @@ impl EvalState {
         recorded
     }
 
-    /// A provider instance with the values that stand in the specification.
+    /// Returns a provider instance, configured with the values that are filled in now.
     fn configured(&mut self, instance: &Instance) -> Result<ProviderNow, SpecErrors> {
         let key = &instance.decl.key;
         let schema = &instance.config.schema;
@@ -613,8 +613,8 @@ impl EvalState {
         })
     }
 
-    /// All outputs, and saves what was proved. The recorded ones stand where nothing they are made
-    /// of changed.
+    /// Evaluates all outputs, and saves the evaluation cache. Outputs whose inputs are unchanged
+    /// keep their recorded values.
     pub(crate) fn outputs(
         &mut self,
         recorded: &BTreeMap<String, OutputValue>,

@@ -12,7 +12,7 @@ use pravo_state::{Address, AttributePath, Data, Diagnostic, Mode, ProviderSchema
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// What a configuration belongs to.
+/// The owner of a configuration.
 #[derive(Clone, Copy)]
 enum Subject {
     Provider,
@@ -36,7 +36,7 @@ impl Installer {
     /// providers that these use. One plugin runs at a time. Returns their errors and warnings.
     ///
     /// # Errors
-    /// A configuration that can't be evaluated, or a plugin that is missing or does not answer.
+    /// Fails if a configuration can't be evaluated, or a plugin is missing or does not respond.
     pub fn validate(
         &self,
         root: &Path,
@@ -84,7 +84,7 @@ impl Installer {
     }
 }
 
-/// Something that is built from a type of a provider.
+/// A resource, data source or ephemeral resource that uses a provider.
 struct User {
     subject: Subject,
     address: Address,

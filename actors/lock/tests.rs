@@ -1,4 +1,4 @@
-//! Locks while an apply takes its time. The clock stands but for what a test waits.
+//! Tests for renewing locks during a long apply, with a paused clock.
 
 use super::{Confirm, Lock, LockLost, NoteCreate};
 use crate::Class;
@@ -50,7 +50,7 @@ async fn take(
     )
 }
 
-/// How many locks were written since.
+/// Returns the number of locks that were written since `before`.
 fn renewed(world: &World, before: &BTreeMap<String, Vec<u8>>) -> usize {
     let now = world.objects.contents();
     let locks = now.iter().filter(|(key, _)| key.starts_with("locks/"));

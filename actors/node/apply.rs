@@ -1,5 +1,5 @@
-//! What a node does in the apply: plans its change again with known values, compares, makes
-//! it, and keeps the result before anything downstream starts.
+//! Applies a node: plans its change again with known values, compares that with the approved plan,
+//! makes the change, and records the result before any dependent starts.
 
 mod change;
 mod clear;
@@ -20,7 +20,7 @@ use pravo_store::Kept;
 use std::sync::Arc;
 use tokio::sync::SemaphorePermit;
 
-/// What an apply knows of a node before it works on it.
+/// The planned change and the record of a node.
 #[derive(Clone)]
 pub(crate) struct Subject {
     pub(crate) change: Arc<Change>,
@@ -34,7 +34,8 @@ impl Subject {
         self.change.action == Action::Replace
     }
 
-    /// Whether the old object goes before the new one is made. Until then the node has no record.
+    /// Returns true if the old object is destroyed before the new one is created. In between, the
+    /// node has no record.
     pub(crate) fn ends_first(&self) -> bool {
         self.is_replaced() && self.change.order == Order::DeleteFirst
     }
@@ -55,12 +56,13 @@ impl Subject {
     }
 }
 
-/// Which part of the work on a node a step is. Most nodes have one part, replaced ones both.
+/// The part of a node's change that a step applies. Most changes have one part, and replacements
+/// have both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
-    /// The object is destroyed, or the record goes; or only objects that others took the place of.
+    /// Destroys the object or its deposed objects, or removes the record.
     End,
-    /// The object is made or changed.
+    /// Creates or updates the object.
     Make,
 }
 
@@ -68,7 +70,7 @@ pub(crate) enum Part {
 #[derive(Clone)]
 pub(crate) struct ApplyWork {
     pub(crate) subject: Subject,
-    /// Whether the plan comes from a file.
+    /// True if the plan comes from a file.
     pub(crate) is_saved: bool,
     /// The policies, if there are any.
     pub(crate) judge: Option<Arc<crate::estate::judge::Judge>>,
@@ -77,12 +79,12 @@ pub(crate) struct ApplyWork {
     pub(crate) txn: TransactionId,
 }
 
-/// What became of a step.
+/// The result of a step.
 #[derive(Clone, Debug)]
 pub(crate) enum Ended {
-    /// It is done and kept.
+    /// It succeeded, and the result is recorded.
     Done,
-    /// It failed; what is known of it is kept.
+    /// It failed, and whatever is known is recorded.
     Failed(RunError),
     /// It was not started.
     NotStarted,
@@ -90,29 +92,30 @@ pub(crate) enum Ended {
     Postponed,
 }
 
-/// What a step reports.
+/// The report of a step.
 pub(crate) struct Report {
     pub(crate) ended: Ended,
-    /// What happened to objects, for the counts.
+    /// True if an object was created.
     pub(crate) added: bool,
     pub(crate) changed: bool,
     pub(crate) destroyed: bool,
     pub(crate) forgotten: bool,
-    /// How many objects were destroyed that others had taken the place of.
+    /// The number of deposed objects that were destroyed.
     pub(crate) cleared: usize,
     /// Something was done to the node, so its lock has served its purpose.
     pub(crate) touched: bool,
-    /// Nobody knows what exists; the lock stays as the only trace.
+    /// True if the outcome is unknown, so that the lock has to stay as its only trace.
     pub(crate) keep_lock: bool,
-    /// The first part of a replacement found that nothing is left to do, so there is no second.
+    /// True if the first part of a replacement found that nothing needs to change, so that there is
+    /// no second.
     pub(crate) settled: bool,
     /// The revision of an object that was destroyed to be replaced.
     pub(crate) ended_at: Option<u64>,
-    /// The revision that the last write left; nothing if there was none.
+    /// The revision after the last write, or `None` if nothing was written.
     pub(crate) written: Option<Revision>,
     /// The hash of the configuration in the record that was written last.
     pub(crate) config_hash: Option<String>,
-    /// The log says what was done.
+    /// True if the change has been added to the log.
     pub(crate) logged: bool,
     pub(crate) warnings: Vec<Diagnostic>,
 }
@@ -141,7 +144,7 @@ impl Report {
         matches!(self.ended, Ended::Done)
     }
 
-    /// Adds what the second part of the work on a node did.
+    /// Merges the report of the second part into this one.
     pub(crate) fn join(&mut self, second: Self) {
         if !matches!(self.ended, Ended::Failed(_) | Ended::Postponed) {
             self.ended = second.ended;
@@ -155,11 +158,11 @@ impl Report {
     }
 }
 
-/// Why a step did not come to its end.
+/// The reason why a step did not finish.
 pub(crate) enum Stopped {
-    /// It failed; others go on.
+    /// The step failed. Other steps continue.
     Failed(RunError),
-    /// The provider plans something else than was agreed to, which stops the whole apply.
+    /// The provider's new plan differs from the approved one, which stops the whole apply.
     Differs(String),
     /// The whole apply has to stop.
     Whole(RunError),
@@ -177,9 +180,9 @@ struct Run<'a> {
     part: Part,
     /// The record that this step wrote, if the next step of the node needs it.
     kept: Option<Box<Kept<Record>>>,
-    /// What the node is to be replaced for, with the values of now.
+    /// The current values of `replace_triggered_by`.
     triggers: Triggers,
-    /// When the object last changed, by the record that this step wrote.
+    /// The time of the object's last change, from the record that this step wrote.
     applied_at: Option<Time>,
     report: Report,
     /// The permit to call the provider. Except in a create, it is released as soon as there is only
@@ -234,7 +237,8 @@ pub(super) async fn run(
 }
 
 impl Run<'_> {
-    /// Lets the policies judge the object that is about to be made. A refusal stops the apply.
+    /// Checks the object that is about to be created or updated against the policies. A refusal
+    /// stops the apply.
     async fn admit(&self, planned: &pravo_state::Data) -> Result<(), Stopped> {
         let Some(judge) = self.work.judge.clone() else {
             return Ok(());
@@ -300,8 +304,8 @@ impl Run<'_> {
         &self.context.cancellation
     }
 
-    /// Makes sure that the lock is one's own and that nothing else ended the run: the last thing
-    /// before an object is changed.
+    /// Confirms that the lock is still held and the run has not been stopped. This is the last
+    /// check before an object is changed.
     async fn confirm(&self) -> Result<(), Stopped> {
         self.still_held(self.work.lock.send(Confirm).await)?;
         match self.cancellation().is_set() {
@@ -310,7 +314,7 @@ impl Run<'_> {
         }
     }
 
-    /// Leaves a trace in the lock before an object is created.
+    /// Marks the lock before an object is created.
     async fn note_create(&self) -> Result<(), Stopped> {
         if self.work.subject.change.action == Action::Update {
             return Ok(());
@@ -331,7 +335,7 @@ impl Run<'_> {
         answer.unwrap_or_else(ended).map_err(Stopped::Whole)
     }
 
-    /// The error about a provider that plans something else than was agreed to.
+    /// Builds the error for a provider whose new plan differs from the approved one.
     async fn difference(&self, what: &str) -> RunError {
         let reason = format!(
             "{}: {}",

@@ -1,5 +1,4 @@
-//! The conversations with a provider about one object, call by call. Source: plugin protocol, as
-//! the reference client speaks it.
+//! The sequences of provider calls for one object, in the order that Terraform uses.
 
 use crate::estate::{Typed, Wanted};
 use crate::plugin::Problem;
@@ -14,7 +13,7 @@ use pravo_provider::contract::check_plan;
 use pravo_provider::{Identity, ImportKey, PlanRequest, Planned, ReadRequest};
 use pravo_state::{Attributes, Data, Diagnostic, Mode, Record, json};
 
-/// An object as it is known, with what its provider keeps beside it.
+/// An object with its provider's private data and identity.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Object {
     /// The values; null when there is none.
@@ -23,7 +22,7 @@ pub(crate) struct Object {
     pub(crate) identity: Option<Identity>,
 }
 
-/// What a provider plans for an object.
+/// A provider's plan for an object.
 #[derive(Clone, Debug)]
 pub(crate) struct Proposal {
     pub(crate) action: Action,
@@ -34,7 +33,7 @@ pub(crate) struct Proposal {
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
-/// Who is asked about which type.
+/// A provider, and the resource type that it is called for.
 #[derive(Clone, Copy)]
 pub(crate) struct Asked<'a> {
     pub(crate) plugin: &'a ProviderHandle,
@@ -44,7 +43,7 @@ pub(crate) struct Asked<'a> {
     pub(crate) named: &'a str,
 }
 
-/// The identity of a recorded object.
+/// Returns the identity of a recorded object.
 pub(crate) fn identity_of(record: &Record) -> Option<Identity> {
     let data = json::from_plain(&record.extras.identity.as_ref()?.value()).ok()?;
     Some(Identity {
@@ -53,13 +52,13 @@ pub(crate) fn identity_of(record: &Record) -> Option<Identity> {
     })
 }
 
-/// The identity in the form that a record keeps.
+/// Converts an identity to the form in which it is recorded.
 pub(crate) fn kept_identity(identity: Option<&Identity>) -> Option<(Attributes, i64)> {
     let identity = identity?;
     Some((kept(&identity.data)?, identity.version))
 }
 
-/// An object without a schema in the form that a record keeps.
+/// Converts an object without a schema to the form in which it is recorded.
 pub(crate) fn kept(object: &Data) -> Option<Attributes> {
     let kind = json::infer_type(object).ok()?;
     Attributes::from_data(object, &kind).ok()
@@ -89,7 +88,7 @@ impl Asked<'_> {
         Ok(self.plugin.call(validate).await?)
     }
 
-    /// The recorded object under the present schema.
+    /// Returns the recorded object, upgraded to the current schema.
     pub(crate) async fn stored(&self, record: &Record) -> Result<Object, Problem> {
         let upgrade = Upgrade {
             type_name: self.kind.to_owned(),
@@ -107,7 +106,7 @@ impl Asked<'_> {
         })
     }
 
-    /// The object as it is now; with null values when it is gone.
+    /// Reads the current object. It is null if the object is gone.
     pub(crate) async fn refresh(
         &self,
         object: &Object,
@@ -131,7 +130,7 @@ impl Asked<'_> {
         ))
     }
 
-    /// The existing object that a key names, read as a whole; with null values when there is none.
+    /// Imports and reads the object with this key. It is null if there is none.
     pub(crate) async fn import(
         &self,
         key: &ImportKey,
@@ -151,8 +150,8 @@ impl Asked<'_> {
         Ok((object, warnings.collect()))
     }
 
-    /// What the provider would do to make the object as configured. `tainted`: an earlier create
-    /// of it failed, so it is replaced.
+    /// Asks the provider for its plan. If `tainted` is true, an earlier create failed, and the
+    /// object is replaced.
     pub(crate) async fn propose(
         &self,
         prior: &Object,
@@ -193,7 +192,7 @@ impl Asked<'_> {
         })
     }
 
-    /// Asks for a plan. What is ignored about an existing object is taken for wanted.
+    /// Calls `PlanResourceChange`, with the ignored attributes taken from the existing object.
     async fn plan(&self, prior: &Object, wanted: Wanted<'_>) -> Result<Planned, Problem> {
         let block = &self.typed.schema.block;
         let config = keep_ignored(block, &prior.data, wanted.config, wanted.ignored);
@@ -229,7 +228,7 @@ impl Asked<'_> {
         Err(Problem::Refused(vec![wrong]))
     }
 
-    /// The provider's consent to a delete, and the private data for it.
+    /// Asks the provider to plan a destroy, and returns the private data for it.
     pub(crate) async fn propose_delete(&self, prior: &Object) -> Result<Proposal, Problem> {
         let mut proposal = Proposal {
             action: Action::Delete,
@@ -264,7 +263,7 @@ impl Asked<'_> {
         Ok(proposal)
     }
 
-    /// What a data source answers.
+    /// Reads a data source.
     pub(crate) async fn look_up(&self, config: &Data) -> Result<(Data, Vec<Diagnostic>), Problem> {
         let mut warnings = self.validate(Mode::Data, config).await?;
         let read = ReadDataSource {

@@ -13,8 +13,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
-/// What a node may use. It gets its lock and its transaction with its work, and knows the planner
-/// only as the recipient of its report.
+/// The services that a node may use. It gets its lock and transaction with its work, and knows the
+/// planner only as the recipient of its report.
 pub(crate) struct NodeContext {
     pub(crate) estate: CurrentEstate,
     pub(crate) evaluator: EvaluatorClient,

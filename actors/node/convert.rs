@@ -47,7 +47,7 @@ impl Asked<'_> {
 /// Asks the provider of a node to take over the object of a foreign record.
 ///
 /// # Errors
-/// One error that says why that is not possible, and how to keep the object.
+/// Returns one error that says why that is not possible, and how to keep the object.
 pub(crate) async fn convert(
     plugin: &ProviderHandle,
     record: &Record,
@@ -88,7 +88,7 @@ pub(crate) async fn convert(
     }
 }
 
-/// The error about a record that does not fit. None of its advice destroys the object.
+/// Builds the error for a record that can't be converted. None of its advice destroys the object.
 pub(crate) fn refusal(record: &Record, decl: &NodeDecl, why: &str) -> Diagnostic {
     let (old, new) = (&record.origin, &decl.offered);
     let (from, to) = (

@@ -117,7 +117,8 @@ async fn declared(
     Ok(Some(configured?))
 }
 
-/// Makes up an instance that is no longer declared, if it is known to have had no configuration.
+/// Returns an empty configuration for an instance that is no longer declared, if it is known to
+/// have had none.
 fn unconfigured(estate: &Estate, record: &Record) -> Option<ProviderNow> {
     let key = record.origin.provider_key.as_str();
     let plugin = estate.installed.get(record.origin.provider.as_str())?;
@@ -142,7 +143,7 @@ fn is_configurable(estate: &Estate, record: &Record) -> bool {
     block.is_none_or(|block| !block.attributes.is_empty() || !block.blocks.is_empty())
 }
 
-/// The error about records whose instance is gone.
+/// Builds the error for records whose provider instance is no longer declared.
 pub(crate) fn missing(estate: &Estate, key: &str, source: &str, addresses: &[Address]) -> RunError {
     let names: Vec<&str> = addresses.iter().map(Address::as_str).collect();
     let mut diagnostic = Diagnostic::error(format!(

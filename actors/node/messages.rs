@@ -32,7 +32,7 @@ pub(crate) struct PlanRecord(pub(crate) Box<PlanWork>);
 #[rtype(result = "()")]
 pub(crate) struct ApplyStep(pub(crate) apply::Part);
 
-/// Tells the planner the result of a node's work.
+/// Reports the result of a node's work to the planner.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) enum NodeReport {

@@ -1,5 +1,5 @@
-//! What a node does in the plan: reads its record where that is due, asks its provider for a
-//! plan, decides.
+//! Plans one node with its provider: refreshes the record if that is due, asks for a plan, and
+//! chooses the action.
 
 mod adopt;
 mod look_up;
@@ -30,13 +30,13 @@ use pravo_store::Kept;
 use read::Prior;
 use std::sync::Arc;
 
-/// What the reading of a record brought.
+/// The result of refreshing a record.
 #[derive(Default)]
 struct Refreshed {
     found: Option<Found>,
     /// The object, where it was imported.
     imported: Option<Object>,
-    /// The configuration that was written after it.
+    /// The configuration that was generated from it.
     written: Option<Data>,
     kept: Option<Arc<Kept<Record>>>,
     /// The entry for the log, while `kept` is still to be written.
@@ -90,7 +90,8 @@ async fn work_on(
         Ok(plugin) => plugin,
         Err(problem) => return without_plugin(work, problem, refreshed),
     };
-    // Rare work is boxed here and below, as every node carries the room for the largest.
+    // Rare paths are boxed here and below, because the future of every node is as large as its
+    // largest path.
     if matches!(&work.aim, Aim::Declared(task) if task.import.is_some()) {
         Box::pin(adopt::adopt(context, work, &plugin, refreshed)).await?;
     }
@@ -170,8 +171,8 @@ async fn read_only(
     })
 }
 
-/// What follows where a provider can't be used. One whose configuration is not wholly known yet may
-/// refuse it; then a new resource is planned from the schema alone.
+/// Handles a provider that can't be used. It may have rejected a configuration that is not fully
+/// known; a new resource is then planned from the schema alone.
 fn without_plugin(
     work: &PlanWork,
     problem: Problem,
@@ -208,7 +209,7 @@ fn without_plugin(
     Ok(Planned::Entry(Box::new(entry)))
 }
 
-/// The errors of a provider, each naming the node; its warnings are told at once.
+/// Adds the node's address to a provider's errors. Warnings are emitted at once.
 fn told(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
     let (errors, warnings): (Vec<_>, Vec<_>) = problem
         .diagnostics()
@@ -225,7 +226,7 @@ fn told(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
     }
 }
 
-/// Warns of references that are written as Terraform writes them, each with its place.
+/// Warns of references in Terraform's syntax, with their source positions.
 async fn tell_foreign(context: &NodeContext, address: &Address, config: &Data) {
     let is_node = |address: &Address| context.estate.place(address).is_some();
     let mut warnings = foreign_references(config, &is_node);
@@ -242,7 +243,7 @@ async fn tell_foreign(context: &NodeContext, address: &Address, config: &Data) {
     context.progress.warn(address, warnings);
 }
 
-/// The `id` of an object, where it is a text that may be shown.
+/// Returns the `id` of an object, if it is a string that may be shown.
 pub(crate) fn shown_id(typed: &Typed, object: &Data) -> Option<String> {
     let attribute = typed.schema.block.attribute("id")?;
     if attribute.sensitive {
@@ -251,7 +252,7 @@ pub(crate) fn shown_id(typed: &Typed, object: &Data) -> Option<String> {
     object.get("id")?.as_str().map(str::to_owned)
 }
 
-/// The parts of the node that may change on their own.
+/// Returns the paths in the node's `ignore_changes`.
 fn ignored<'a>(context: &'a NodeContext, work: &PlanWork) -> &'a [Path] {
     let node = work.place.map(|place| &context.estate.nodes[place]);
     node.map_or(&[], |node| &node.ignored)

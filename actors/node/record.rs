@@ -8,16 +8,16 @@ use pravo_state::record::{Attributes, Mode};
 use pravo_state::{AttributePath, Opaque, Record, Time, TransactionId, json, sensitive};
 use std::collections::BTreeSet;
 
-/// What becomes of the count and the generation.
+/// Says how a write affects the generation of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Succession {
-    /// A new object where there was none, or an old one's record goes on.
+    /// The record continues, or is created where there was none.
     Goes,
-    /// A new object in place of another: the count goes on, the generation is new.
+    /// A new object replaces the old one. The revision count continues, and the generation is new.
     Replaces,
 }
 
-/// Which run writes a record, and when.
+/// The transaction that writes a record, and the time of the write.
 #[derive(Clone, Copy)]
 pub(crate) struct Writer<'a> {
     pub(crate) estate: &'a Estate,
@@ -31,8 +31,8 @@ pub(crate) struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// The record of an object that an apply made, changed or looked at. `hash` is empty when the
-    /// apply did not finish it; `old` is the record before, also of a replaced object.
+    /// Builds the record of an object that an apply created, updated or read. `hash` is empty if
+    /// the apply did not finish it. `old` is the previous record, even for a replaced object.
     pub(crate) fn record(
         &self,
         node: &Declared,

@@ -1,6 +1,6 @@
-//! Attributes of which a provider stored another value than the configured one. Old plugins may do
-//! so, and say nothing of it: the apply tells both values and records the configured one, and the
-//! plan that changes such an attribute says where that comes from.
+//! Handles attributes for which a provider stored another value than the configured one. Legacy
+//! plugins may do that silently. The apply reports both values and records the configured one, so
+//! that a later plan can explain its change.
 
 use super::ask::kept;
 use crate::secrets::Secrets;
@@ -11,7 +11,7 @@ use pravo_state::{AttributePath, Attributes, Block, Data, Record, json};
 /// Attributes in which a provider stored another value than the configured one.
 #[derive(Default)]
 pub(crate) struct Stored {
-    /// Both values of each attribute, a line for people.
+    /// One line for each attribute, with both values.
     pub(crate) lines: Vec<String>,
     /// The configured values by path, for the record. Secrets are not among them.
     pub(crate) configured: Option<Attributes>,
@@ -51,7 +51,7 @@ impl Stored {
     }
 }
 
-/// The values of two objects at a path as they may be shown; nothing unless both are simple.
+/// Formats the values of two objects at a path. Returns `None` unless both are scalars.
 pub(crate) fn shown_pair(
     block: &Block,
     objects: [&Data; 2],
@@ -68,7 +68,8 @@ pub(crate) fn shown_pair(
     one.zip(other)
 }
 
-/// Why a plan changes attributes of which the configuration is the same as at the last apply.
+/// Returns the reasons why a plan changes attributes whose configuration is the same as at the last
+/// apply.
 pub(crate) fn reasons(record: &Record, config: &Data, prior: &Data, planned: &Data) -> Vec<Reason> {
     let configured = record.extras.configured.as_ref().map(Attributes::value);
     let configured = configured.as_ref().and_then(|value| value.as_object());
@@ -83,7 +84,7 @@ pub(crate) fn reasons(record: &Record, config: &Data, prior: &Data, planned: &Da
     normalised.collect()
 }
 
-/// A simple value, and how a person writes it.
+/// Returns the scalar at a path, and its text.
 fn simple<'a>(object: &'a Data, path: &Path) -> Option<(&'a Data, String)> {
     let mut value = value_at(object, path)?;
     while let Data::Dynamic(_, inner) = value {

@@ -10,17 +10,17 @@ use crate::run::RunError;
 use pravo_plan::propagation::Outcome;
 use std::sync::Arc;
 
-/// What a node found out about itself.
+/// The result of visiting a node.
 pub(crate) enum Finding {
     /// Its provider was not needed.
     Decided(NodeDecision),
     /// Its provider was asked.
     Asked(Box<plan::Report>),
-    /// It did not get that far.
+    /// It failed before its provider was called.
     Failed(RunError),
 }
 
-/// What a node reports.
+/// The report of a node.
 pub(crate) struct Report {
     pub(crate) finding: Finding,
     /// The outcome for its dependents.
@@ -103,7 +103,7 @@ async fn diff(context: &NodeContext, place: usize) -> Result<NodeDecision, RunEr
 }
 
 impl Finding {
-    /// The values that the node has for its readers.
+    /// Returns the values that the node publishes to its dependents.
     fn settled(&self) -> Settled {
         let (object, pending) = match self {
             Self::Failed(_) => return Settled::Failed,

@@ -1,4 +1,5 @@
-//! Runs an apply: takes the locks, checks that the plan still holds, lets the nodes carry it out.
+//! Runs an apply: takes the locks, checks that the plan still holds, and runs the steps of the
+//! nodes.
 
 mod guard;
 mod locks;
@@ -34,7 +35,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Carries out a plan.
+/// Applies a plan.
 pub(super) async fn apply_plan(
     context: &RunContext,
     inbox: Inbox,
@@ -126,12 +127,12 @@ struct ApplyRun<'a> {
     first_actor: ActorId,
     /// The plan without its changes: those are in the jobs.
     plan: Plan,
-    /// Whether it comes from a file.
+    /// True if it comes from a file.
     is_saved: bool,
     /// The nodes whose changes wait for a later apply.
     later: Vec<Address>,
     jobs: Vec<Job>,
-    /// How many of the jobs have come to their end.
+    /// The number of finished jobs.
     finished: usize,
     txn: TransactionId,
     transaction: Addr<Transaction>,
@@ -140,7 +141,7 @@ struct ApplyRun<'a> {
     judge: Option<Arc<Judge>>,
 }
 
-/// What an apply has to do with one node, and what became of it.
+/// The work and the result for one node of an apply.
 struct Job {
     address: Address,
     /// The change and the record, until the node's actor takes them.
@@ -157,7 +158,7 @@ impl Job {
         self.report.as_ref().is_some_and(Report::is_done)
     }
 
-    /// Whether the first part of a replacement found that nothing is left to do.
+    /// Returns true if the first part of a replacement found that nothing is left to do.
     fn is_settled(&self) -> bool {
         self.report.as_ref().is_some_and(|report| report.settled)
     }
@@ -262,7 +263,7 @@ impl ApplyRun<'_> {
         Ok(applied)
     }
 
-    /// Begins the transaction and checks that every record is as the plan expects it. Answers the
+    /// Begins the transaction, and checks that every record is as the plan expects. Returns the
     /// steps.
     async fn begin(&mut self) -> Result<Steps, RunError> {
         let begin = self.transaction.send(Begin);
@@ -280,7 +281,7 @@ impl ApplyRun<'_> {
     }
 
     async fn check(&mut self) -> Result<(), RunError> {
-        // First the locks: an apply that ends in between shows in the records.
+        // The locks are checked first, so that an apply which ends in between shows in the records.
         self.check_other_applies().await?;
         let named = self.plan.expects.keys().chain(self.plan.reads.keys());
         let named: Vec<Address> = named.cloned().collect();
@@ -311,7 +312,7 @@ impl ApplyRun<'_> {
         Ok(())
     }
 
-    /// The steps, and who waits for whom.
+    /// Returns the steps with their order.
     fn order(&self) -> Result<Steps, RunError> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
         let deposed = subjects.clone().map(|subject| {
@@ -345,7 +346,7 @@ impl ApplyRun<'_> {
 
     /// Runs each step as soon as the steps before it are done.
     async fn run_steps(&mut self, order: &Steps) {
-        // Updates and deletes give their permit back before their record is written.
+        // Updates and deletes release their permit before their record is written.
         let at_once = self.context.parallelism.saturating_mul(2);
         let mut propagation = Propagation::of_steps(order);
         let mut step_of_job = HashMap::new();
@@ -474,7 +475,7 @@ impl ApplyRun<'_> {
             return;
         };
         first.join(report);
-        // The log tells a replacement in one line. Without its second half it was a deletion.
+        // The log has one line for a replacement. Without its second half it is logged as a delete.
         if let (Some(revision), false) = (first.ended_at, logged) {
             let touched = Touched::new(job.address.clone(), Did::Delete, revision, 0);
             if self.transaction.send(Note(touched)).await.is_err() {
@@ -483,7 +484,7 @@ impl ApplyRun<'_> {
         }
     }
 
-    /// Counts what was done; errors in the order of the plan.
+    /// Counts the results, and collects the errors in the order of the plan.
     fn count(&self) -> Applied {
         let mut applied = Applied {
             txn: Some(self.txn.clone()),
@@ -507,7 +508,7 @@ impl ApplyRun<'_> {
         }
         let stopped = self.context.cancellation.error();
         let class = stopped.as_ref().map(|stopped| stopped.class);
-        // What stopped the whole apply comes last, where nobody misses it.
+        // The error that stopped the whole apply comes last, where it is seen.
         errors.retain(|error| Some(error) != stopped.as_ref());
         errors.extend(stopped);
         let only_waits = has_postponed && !self.context.cancellation.is_set();
@@ -556,7 +557,7 @@ impl ApplyRun<'_> {
         Ok(())
     }
 
-    /// The nodes whose changes are made, with their records.
+    /// Returns the nodes whose changes were applied, with their revisions.
     fn done(&self) -> BTreeMap<Address, Revision> {
         let done = |job: &Job| {
             let report = job.report.as_ref().filter(|report| report.is_done())?;
@@ -569,8 +570,7 @@ impl ApplyRun<'_> {
         self.jobs.iter().filter_map(done).collect()
     }
 
-    /// The nodes whose changes did not come to a good end, wait for a later apply, or were not
-    /// planned.
+    /// Returns the nodes whose changes failed, wait for a later apply, or were not planned.
     fn unfinished(&self) -> impl Iterator<Item = &Address> {
         let jobs = self.jobs.iter();
         jobs.filter(|job| !job.is_done())
@@ -580,7 +580,7 @@ impl ApplyRun<'_> {
     }
 }
 
-/// The report of a node that ended without one: nobody knows what it did.
+/// Returns the report for a node that ended without one, so that its outcome is unknown.
 fn lost(address: &Address) -> Report {
     let text = format!("{address}: its work ended without a result; this is a bug");
     let mut report = Report::new(Was::Failed(RunError::failed(text)));

@@ -1,4 +1,4 @@
-//! What the plans and applies of a session work with.
+//! The context that the plans and applies of a session share.
 
 use crate::cancellation::Cancellation;
 use crate::estate::current::CurrentEstate;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 /// The planner's own part of a session. Only the planner has it.
 pub(crate) struct RunContext {
-    /// What it shares with the nodes that it starts.
+    /// The part that it shares with the nodes.
     pub(crate) nodes: Rc<NodeContext>,
     pub(crate) estate: CurrentEstate,
     pub(crate) evaluator: EvaluatorClient,

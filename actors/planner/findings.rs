@@ -1,4 +1,4 @@
-//! What a plan finds, as it goes along.
+//! Collects the results of a plan while it runs.
 
 mod by_place;
 
@@ -16,26 +16,26 @@ use pravo_store::Kept;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-/// What is known when a plan has ended.
+/// The results of a plan.
 pub(super) struct Findings {
     pub(super) now: Time,
     pub(super) records: Known,
     pub(super) locks: Vec<Kept<Lock>>,
     pub(super) outputs: Option<Outputs>,
-    /// Which records were read in this plan, why, and what that said.
+    /// The records that this plan refreshed, each with the reason and the result.
     pub(super) reads: HashMap<Address, (ReadCause, Found)>,
     /// The nodes whose objects were imported in this plan.
     pub(super) imported: BTreeSet<Address>,
-    /// Entries of declared nodes, by place.
+    /// The entries of declared nodes, by index.
     pub(super) entries: ByPlace,
-    /// Entries of nodes that go, by address.
+    /// The entries of removed nodes, by address.
     pub(super) gone: BTreeMap<Address, Entry>,
-    /// Nodes at which a provider looked and that stay as they are, with the reasons.
+    /// The nodes that their provider planned as unchanged, with the reasons.
     pub(super) same: HashMap<usize, Vec<Reason>>,
     pub(super) warnings: BTreeMap<Address, Vec<String>>,
-    /// How many records could not be written after they were read, and why the first could not.
+    /// The number of refreshed records that could not be written, and the first error.
     pub(super) unrecorded: Option<(usize, String)>,
-    /// Nodes and records of which only an apply decides whether they are wanted.
+    /// The nodes and records whose existence is decided only after an apply.
     pub(super) held: BTreeSet<Address>,
     /// The records that the held records depend on.
     pub(super) used_by_held: BTreeSet<Address>,
@@ -51,10 +51,10 @@ pub(super) struct Findings {
     pub(super) spared: HashMap<Address, Spared>,
 }
 
-/// The objects that a record lets go of without destroying them.
+/// The objects that are removed from a record without being destroyed.
 #[derive(Default)]
 pub(super) struct Spared {
-    /// The one that is replaced.
+    /// True if the replaced object is kept.
     pub(super) object: bool,
     /// The keys of deposed ones.
     pub(super) deposed: Vec<String>,
@@ -89,7 +89,7 @@ impl Findings {
         }
     }
 
-    /// Forgets what the next pass finds out anew about these nodes. What was read stays read.
+    /// Clears the results for these nodes, which the next pass plans again. Refreshes are kept.
     pub(super) fn forget(&mut self, estate: &Estate, places: &[usize]) {
         for place in places {
             self.entries.remove(*place);
@@ -98,8 +98,8 @@ impl Findings {
         }
     }
 
-    /// Moves the findings to the places of the next round. `planned` has the old place of each node
-    /// whose findings stay. What was read stays read.
+    /// Moves the results to the indexes of the next round. `planned` has the old index of each node
+    /// whose results stay. Refreshes are kept.
     pub(super) fn renumber(&mut self, estate: &Arc<Estate>, planned: &[Option<usize>]) {
         let mut entries: HashMap<_, _> = self.entries.take().collect();
         let mut same = std::mem::take(&mut self.same);
@@ -152,7 +152,7 @@ impl Findings {
         self.reads.contains_key(address)
     }
 
-    /// Takes what a node read, whatever else became of it.
+    /// Records the refresh in a node's report, even if the node failed.
     pub(super) fn note_read(&mut self, report: &Report) {
         if let Some(read) = &report.read
             && self.records.get(&report.address).is_some()
@@ -181,7 +181,7 @@ impl Findings {
         }
     }
 
-    /// A node whose object is as recorded: its record is written for these reasons.
+    /// Adds an entry for a node whose object is unchanged, but whose record has to be rewritten.
     pub(super) fn rewrite(
         &mut self,
         estate: &Estate,
@@ -224,7 +224,7 @@ impl Findings {
         Ok(())
     }
 
-    /// A data source whose answer an earlier pass has.
+    /// Adds an entry for a data source that an earlier pass has read.
     pub(super) fn answered(
         &mut self,
         estate: &Estate,
@@ -272,7 +272,7 @@ impl Findings {
         self.entries.insert(place, Box::new(entry));
     }
 
-    /// A data source that can't be asked before the apply.
+    /// Adds an entry for a data source that is deferred to the apply.
     pub(super) fn deferred(
         &mut self,
         estate: &Estate,
@@ -299,7 +299,7 @@ impl Findings {
     }
 }
 
-/// An entry without objects.
+/// Builds an entry without objects.
 fn bare(action: Action, reasons: Vec<Reason>, frozen: Frozen) -> Entry {
     Entry {
         action,

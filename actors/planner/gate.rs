@@ -1,4 +1,4 @@
-//! Collects what speaks against destroying an object, and asks [`decide`].
+//! Collects the facts that may prevent destroying an object, and passes them to [`decide`].
 
 use crate::estate::Estate;
 use crate::known::Known;
@@ -10,7 +10,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-/// The specification and the records, as far as they bear on deletes.
+/// The parts of the specification and the records that matter for deletes.
 pub(super) struct Gate {
     estate: Arc<Estate>,
     records: Known,
@@ -201,7 +201,7 @@ impl Gate {
     }
 }
 
-/// Returns what a person can do about an objection.
+/// Returns advice on how to resolve an objection.
 pub(super) fn advice(address: &Address, objection: &Objection) -> String {
     match objection {
         Objection::Protected => "set $lifecycle: prevent_destroy: false first, if it may go".into(),

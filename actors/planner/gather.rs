@@ -1,4 +1,4 @@
-//! Puts together what a plan found.
+//! Assembles the plan from its findings.
 
 mod announce;
 mod expected;
@@ -162,7 +162,7 @@ async fn clear_left_locks(
 #[derive(Default)]
 struct Entries {
     changes: Vec<Change>,
-    /// The places of their nodes, where these are declared. They spare a search by address.
+    /// The index of each node, if it is declared. This saves a search by address.
     places: Vec<Option<usize>>,
     #[expect(clippy::vec_box, reason = "the plan takes the boxes")]
     frozen: Vec<Box<Frozen>>,
@@ -181,7 +181,7 @@ impl Entries {
         self.frozen.push(frozen);
     }
 
-    /// Each change with the place of its node.
+    /// Returns each change with the index of its node.
     fn placed(&self) -> impl Iterator<Item = (Option<usize>, &Change)> {
         self.places.iter().copied().zip(&self.changes)
     }
@@ -248,7 +248,7 @@ fn header(context: &RunContext, findings: &Findings, input: &Options) -> Header 
     }
 }
 
-/// The instances that were started or that a change needs, declared or not.
+/// Returns the instances that were started or that a change needs, declared or not.
 fn providers(context: &RunContext, findings: &Findings, changes: &[Change]) -> Vec<PlanProvider> {
     let (estate, started) = (&context.estate, context.nodes.providers.used_instances());
     let removed = changes
@@ -321,7 +321,7 @@ async fn outputs(
     Ok(output_changes(&recorded, &wanted))
 }
 
-/// The recorded outputs as plain data.
+/// Returns the recorded outputs as plain data.
 pub(super) fn recorded_outputs(
     outputs: Option<&Outputs>,
 ) -> Result<BTreeMap<String, OutputValue>, RunError> {
@@ -479,7 +479,7 @@ fn gone_change(
     (change, entry.frozen)
 }
 
-/// Another actor's reservation stands against a plan that changes its node.
+/// Fails if the plan changes a node that another actor has reserved.
 fn refuse_reserved(
     context: &RunContext,
     findings: &Findings,

@@ -1,4 +1,4 @@
-//! One plan while it is made: moves, the passes over the declared nodes, then the removed ones.
+//! Runs one plan: first the moves, then the passes over the declared nodes, then the removed nodes.
 
 mod active;
 mod adopt;
@@ -41,7 +41,7 @@ use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-/// The rank of errors that belong to no declared node: they are told last.
+/// The rank of errors that belong to no declared node, which are reported last.
 const LAST: usize = usize::MAX;
 
 /// The most nodes that are named with the same error of a broken plugin.
@@ -70,7 +70,7 @@ pub(super) async fn make_plan(
     Ok(Plan { is_trial, ..plan? })
 }
 
-/// One plan while it is made.
+/// The state of a running plan.
 struct PlanRun<'a> {
     context: &'a RunContext,
     options: Options,
@@ -79,15 +79,15 @@ struct PlanRun<'a> {
     txn: TransactionId,
     /// Requested replacements, and moves.
     requests: FxHashMap<Address, Vec<Reason>>,
-    /// Data sources' answers: hash of the configuration and answer.
+    /// The results of data sources, each with the hash of its configuration.
     answers: HashMap<Address, (String, Arc<Data>)>,
     /// For each node, true if an earlier round has planned it.
     answered: Vec<bool>,
-    /// Each with the place of its node.
+    /// The errors, each with the index of its node.
     errors: Vec<(usize, RunError)>,
     /// The number of nodes that got each error of a broken plugin.
     losses: HashMap<String, usize>,
-    /// How many messages went along edges.
+    /// The number of messages that were sent along edges.
     messages: u64,
     findings: Findings,
 }
@@ -205,8 +205,8 @@ impl<'a> PlanRun<'a> {
         Ok(plan)
     }
 
-    /// Closes the transaction. Answers a warning if that fails: the result is as good without its
-    /// entry in the log.
+    /// Closes the transaction. A failure only returns a warning, because the plan is valid without
+    /// its log entry.
     async fn log(&self, summary: Result<String, &RunError>) -> Option<String> {
         let close = match summary {
             Ok(summary) => Close {
@@ -231,7 +231,7 @@ impl<'a> PlanRun<'a> {
         Some(format!("the plan is not in the log of the state: {why}"))
     }
 
-    /// Locks that stopped applies left.
+    /// Returns the locks that stopped applies left.
     fn left_locks(&self) -> HashMap<Address, Lock> {
         let locks = self.findings.locks.iter();
         let left = locks.filter(|lock| self.context.locker.trace(lock).is_some());
@@ -323,7 +323,7 @@ impl<'a> PlanRun<'a> {
         }
     }
 
-    /// Plans the end of what is recorded and not declared, or of everything.
+    /// Plans the destruction of undeclared records, or of everything in a destroy.
     async fn removed(&mut self) -> Result<(), RunError> {
         let (all, records) = (self.options.destroy, self.findings.records.clone());
         let mut gone: Vec<Address> = match all {
@@ -373,7 +373,7 @@ impl<'a> PlanRun<'a> {
         Ok(())
     }
 
-    /// Takes the reports of nodes that work on records alone, until a condition holds.
+    /// Receives the reports of nodes that work only on records, until a condition holds.
     async fn hear_records(&mut self, until: fn(&ActiveNodes<'a>) -> bool) -> Result<(), RunError> {
         while !until(&self.active) {
             let (_, report) = self.active.next_report().await?;
@@ -384,7 +384,7 @@ impl<'a> PlanRun<'a> {
         Ok(())
     }
 
-    /// Notes what a node read and how it failed. Answers what its provider planned.
+    /// Records a node's refresh and errors. Returns what its provider planned.
     fn take_answer(&mut self, rank: usize, finding: Finding) -> Option<(Address, Planned)> {
         let error = match finding {
             Finding::Decided(_) => return None,
@@ -402,8 +402,8 @@ impl<'a> PlanRun<'a> {
         None
     }
 
-    /// Takes the node out of an error that a broken plugin gave many others, so that all further
-    /// ones are shown as one.
+    /// Removes the node's address from an error that a broken plugin has given many others, so that
+    /// the rest are shown as one.
     fn fold(&mut self, address: &Address, mut error: RunError) -> RunError {
         for diagnostic in &mut error.diagnostics {
             let Some(text) = diagnostic.summary.strip_prefix(&format!("{address}: ")) else {

@@ -1,4 +1,4 @@
-//! What is recorded and no longer wanted.
+//! Plans the records that are no longer declared.
 
 use super::gate::Gate;
 use crate::estate::Typed;
@@ -16,21 +16,21 @@ use pravo_state::{Lock, Mode, Rare, Record, Time, TransactionId};
 use pravo_store::Kept;
 use std::sync::Arc;
 
-/// What follows for a record that is to go.
+/// The decision for a record that is to be removed.
 pub(super) enum Follows {
-    /// Its provider has to be asked.
+    /// Its provider has to be called.
     Work(Box<PlanWork>),
-    /// Nothing is asked: this is the entry.
+    /// No call is needed, and this is the entry.
     Entry(Box<Entry>),
-    /// The record goes and its object stays, for this reason.
+    /// The record is removed and its object is kept, for this reason.
     Left(Box<Entry>, Objection),
     /// No instance of its provider can be used.
     Missing,
-    /// It must not go, or can't.
+    /// It must not be removed, or can't be.
     Failed(RunError),
 }
 
-/// Decides what follows for a record that is not declared, or that a destroy takes.
+/// Decides what to do with a record that is undeclared, or is part of a destroy.
 pub(super) async fn plan(
     context: &RunContext,
     gate: &Gate,
@@ -72,7 +72,7 @@ pub(super) async fn plan(
     )))
 }
 
-/// The type of a record, if its provider can be asked about it now.
+/// Returns the schema of a record's type, if its provider can be called now.
 pub(super) fn usable_type(
     context: &RunContext,
     record: &Record,

@@ -1,4 +1,4 @@
-//! Plugins whose texts repeat no secret that the run knows.
+//! Wraps plugins so that their diagnostics contain no known secret.
 
 use super::{Answer, Plugin, Plugins};
 use crate::estate::Installed;
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
 
-/// Starts plugins behind a mask.
+/// Starts plugins whose diagnostics are masked.
 pub(crate) struct Masking {
     pub(crate) plugins: Arc<dyn Plugins>,
     pub(crate) installed: BTreeMap<String, Installed>,
@@ -42,11 +42,11 @@ struct Masked {
     evaluator: Addr<Evaluator>,
 }
 
-/// Where an answer has its warnings.
+/// Selects the warnings of a response.
 type Told<T> = fn(&mut T) -> &mut Vec<Diagnostic>;
 
 impl Masked {
-    /// The answer without secrets: those of what was sent, and all that the run knows.
+    /// Masks the secrets of the request, and all others that the run knows, in a response.
     async fn mask<T>(
         &self,
         schema: Option<&Schema>,
@@ -75,7 +75,7 @@ impl Masked {
     }
 }
 
-/// The texts of an answer that the plugin wrote.
+/// Returns the strings that the plugin wrote in a response.
 fn texts<T>(answer: &mut Result<T, CallError>, told: Told<T>) -> Vec<&mut String> {
     let all = match answer {
         Ok(answer) => told(answer),
@@ -229,7 +229,7 @@ impl Plugin for Masked {
         Box::pin(async move {
             match self.plugin.call(name, arguments).await {
                 Ok(answer) => Ok(answer),
-                // Only a failure has words of the plugin.
+                // Only a failure contains text from the plugin.
                 Err(failure) => {
                     let failed = self.mask(None, &[], Err(failure), |told| told).await;
                     failed.map(|_: Vec<Diagnostic>| Data::Null)

@@ -1,4 +1,4 @@
-//! When people hear of a call that takes its time.
+//! Tests for the timing of progress events.
 
 use super::next_beat;
 use std::time::Duration;

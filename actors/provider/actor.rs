@@ -50,7 +50,7 @@ impl<R: Request> Message for Call<R> {
     type Result = Result<R::Response, CallError>;
 }
 
-/// Asks the processes to cut short what they are doing. Sent once, at an interrupt.
+/// Asks the processes to cancel their running calls. It is sent once, on an interrupt.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(super) struct Interrupt;
@@ -218,7 +218,7 @@ impl Provider {
         let (plugin, warnings) = match started {
             Ok(started) => started,
             Err(problem) if is_replacement => {
-                // The old process goes on.
+                // The old process stays in use.
                 tracing::warn!(
                     provider = self.source,
                     ?problem,
@@ -305,7 +305,7 @@ impl Provider {
     }
 
     fn emit(&self, event: Event) {
-        // Without a listener nobody wants to know.
+        // It is fine if nobody receives the event.
         let _ = self.events.send(event);
     }
 }
@@ -392,7 +392,7 @@ impl Handler<Stop> for Provider {
         let starting = self.is_starting.then(|| self.wait());
         let started = async move {
             if let Some(starting) = starting {
-                // Whatever comes of the start is stopped.
+                // The process is stopped whether or not it started successfully.
                 let _ = starting.await;
             }
         };

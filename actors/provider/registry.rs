@@ -1,4 +1,5 @@
-//! The provider actors of a session: which instances and functions share one, and when they stop.
+//! Manages the provider actors of a session: which instances and functions share one, and when they
+//! stop.
 
 use super::actor::{Instance, Interrupt, Provider, ProviderHandle, ProviderRef, Stop};
 use super::calls::CallFunction;
@@ -173,7 +174,7 @@ impl Providers {
         exclusive.downgrade()
     }
 
-    /// Asks every process to cut short what it is doing.
+    /// Asks every process to cancel its running calls.
     pub(crate) fn interrupt(&self) {
         for one in self.running.borrow().iter() {
             post(&one.provider.addr, Interrupt);

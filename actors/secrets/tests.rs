@@ -1,4 +1,4 @@
-//! What is masked.
+//! Tests for masking.
 
 use super::{Secrets, is_place};
 use crate::testing::estate::attribute;

@@ -1,5 +1,5 @@
-//! A cloud and the plugin in front of it. Things have a name; changing `force` needs a new thing;
-//! `echo` is the input in brackets, known once the thing is made.
+//! A fake cloud and its plugin. Each thing has a name. Changing `force` replaces it, and `echo` is
+//! the input in brackets, known after the apply.
 
 use super::estate::attribute;
 use super::mortal::Life;
@@ -18,24 +18,24 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-/// What goes wrong at a change of the thing of a name.
+/// A fault to inject into the change of a thing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mishap {
-    /// Nothing is done; an error.
+    /// The call fails without doing anything.
     Refused,
-    /// It can't be deleted.
+    /// The thing can't be deleted.
     InUse,
     /// Nothing is done; the error repeats the input.
     Babbles,
-    /// It is done, and there is an error beside the object.
+    /// The change is made, and the object is returned with an error.
     HalfDone,
-    /// It is done with the input `C`, whatever it should be. Old plugins may do so.
+    /// The input `C` is stored instead of the configured one, as legacy plugins may do.
     StoresOther,
-    /// It waits until it is asked to stop. Then it is done, and the answer is an error alone.
+    /// The call waits for a stop request, makes the change, and returns only an error.
     GivesUp,
     /// Waits for the request to stop, then makes the change without an error.
     Lingers,
-    /// It is done, and the answer is lost.
+    /// The change is made, and the response is lost.
     AnswerLost,
     /// The plugin plans another value than before, from its second plan on.
     PlansOtherwise,
@@ -51,23 +51,23 @@ pub(crate) enum Mishap {
 pub(crate) struct Inner {
     /// Things by id.
     pub(crate) things: BTreeMap<String, Data>,
-    /// What a lookup answers besides its key.
+    /// The suffix that a lookup appends to its key.
     pub(crate) suffix: String,
     /// Every call: `plan a`, `create a`, `read a`, …
     pub(crate) calls: Vec<String>,
     pub(crate) launched: usize,
     pub(crate) closed: usize,
-    /// The bytes that a plugin keeps of each thing; nothing if its memory can't be measured.
+    /// The bytes that a plugin keeps of each thing; `None` if its memory can't be measured.
     pub(crate) leak: Option<u64>,
     pub(crate) at_work: usize,
     pub(crate) most_at_work: usize,
     /// The plugin was asked to stop.
     stopped: bool,
-    /// Where the plugins pointed that deleted things, by the name of the thing.
+    /// The endpoint through which each thing was deleted, by its name.
     pub(crate) deleted_at: BTreeMap<String, Data>,
-    /// Whether the plugin refuses a configuration that is not wholly known.
+    /// True if the plugin refuses a configuration that is not wholly known.
     pub(crate) strict: bool,
-    /// Whether a new thing gets its `id` from its name, whoever came before it.
+    /// True if a new thing gets its `id` from its name, whoever came before it.
     pub(crate) named_ids: bool,
     mishaps: BTreeMap<String, Mishap>,
     plans: BTreeMap<String, usize>,
@@ -93,12 +93,12 @@ impl Cloud {
         self.lock().mishaps.clear();
     }
 
-    /// The calls since the last time, in order.
+    /// Returns the calls since the last time, in order.
     pub(crate) fn calls(&self) -> Vec<String> {
         std::mem::take(&mut self.lock().calls)
     }
 
-    /// The names of all things, sorted.
+    /// Returns the names of all things, sorted.
     pub(crate) fn names(&self) -> Vec<String> {
         let inner = self.lock();
         let mut names: Vec<String> = inner.things.values().map(name_of).collect();
@@ -115,7 +115,7 @@ fn name_of(thing: &Data) -> String {
         .to_owned()
 }
 
-/// What the plugin offers.
+/// Returns the schema of the plugin.
 pub(crate) fn schema() -> ProviderSchema {
     let block = |attributes: Vec<pravo_state::Attribute>| Schema {
         version: 0,

@@ -34,7 +34,7 @@ pub(crate) struct Sketched {
     pub(crate) lifecycle: Lifecycle,
     /// Its former addresses.
     pub(crate) from: Vec<Address>,
-    /// What it is replaced for.
+    /// Its `replace_triggered_by`.
     triggers: Vec<Vec<Piece>>,
     /// The existing object that it is.
     import: Option<Vec<Piece>>,
@@ -44,7 +44,7 @@ pub(crate) struct Sketched {
 /// Nodes that are there only if an attribute of another node contains `yes`.
 #[derive(Clone, Debug)]
 pub(crate) struct Maybe {
-    /// The container they stand in; nothing for the package.
+    /// The container they stand in; `None` for the package.
     pub(crate) path: Option<&'static str>,
     /// The node and the attribute.
     pub(crate) on: (&'static str, &'static str),
@@ -65,13 +65,13 @@ pub(crate) struct Sketch {
     pub(crate) endpoint: Vec<Piece>,
     /// The key of the first instance of the provider.
     key: &'static str,
-    /// Where the second instance of the provider points; there is none without it.
+    /// The endpoint of the second provider instance, if there is one.
     pub(crate) west: Option<Vec<Piece>>,
     filled: HashMap<Address, Data>,
     memory: Option<Arc<Mutex<Memory>>>,
 }
 
-/// What was proved of a specification, and how often it was asked.
+/// The evaluation cache, and a count of the evaluations.
 #[derive(Debug, Default)]
 struct Memory {
     proofs: HashMap<String, Proof>,
@@ -201,7 +201,7 @@ impl Sketch {
         self
     }
 
-    /// How often a configuration was asked for since the last time.
+    /// Returns the number of configurations evaluated since the last call.
     pub(crate) fn asked(&self) -> usize {
         let memory = self.memory.as_ref().unwrap();
         std::mem::take(&mut memory.lock().unwrap().asked)

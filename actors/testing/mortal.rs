@@ -1,4 +1,5 @@
-//! A process that dies at a chosen step: of then on neither store nor provider hears of it.
+//! A process that dies at a chosen step. After that, none of its requests reach the store or the
+//! provider.
 
 use pravo_store::{Answer, Error, Lasting, MemoryObjects, Object, Objects, Version, Written};
 use std::sync::Arc;
@@ -28,19 +29,19 @@ impl Life {
         self.until_failure.store(requests + 1, Ordering::SeqCst);
     }
 
-    /// Whether no request is still to fail.
+    /// Returns true if no request is still to fail.
     pub(crate) fn has_failed(&self) -> bool {
         self.until_failure.load(Ordering::SeqCst) == 0
     }
 
-    /// Counts a request; whether it is the one to fail.
+    /// Counts a request. Returns true if it is the one to fail.
     fn fails(&self, key: &str) -> bool {
         let (count, order) = (&self.until_failure, Ordering::SeqCst);
         !key.starts_with("locks/")
             && count.fetch_update(order, order, |n| n.checked_sub(1)) == Ok(1)
     }
 
-    /// Takes one step; whether the process still lives.
+    /// Takes one step. Returns true if the process is still alive.
     pub(crate) fn step(&self) -> bool {
         let step = self.steps.fetch_add(1, Ordering::SeqCst);
         if self.dies_at == Some(step) {
@@ -62,7 +63,7 @@ impl Life {
 pub(crate) struct Mortal {
     objects: Arc<MemoryObjects>,
     life: Arc<Life>,
-    /// How the keys of objects begin that can't be written.
+    /// The prefix of the keys that can't be written.
     refuses: Option<String>,
 }
 

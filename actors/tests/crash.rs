@@ -1,4 +1,4 @@
-//! A process that dies at every step of an apply, and what the next one makes of it.
+//! Tests that kill a process at every step of an apply, and check how the next one recovers.
 
 use super::chain;
 use crate::testing::World;

@@ -140,7 +140,7 @@ fn the_second_half_of_a_replacement_may_fail() {
     world.apply(&sketch("1")).unwrap();
     let running = world.start(&sketch("2"), None).unwrap();
     let plan = running.session.plan().unwrap();
-    // only the create is refused: the delete is of a thing whose name is the same
+    // Only the create is refused: the delete is of a thing whose name is the same.
     world.cloud.mishap("p", Mishap::Refused);
     let applied = running.session.apply(plan).unwrap();
     assert_eq!((applied.failed, applied.not_started), (1, 1));
@@ -387,7 +387,7 @@ fn a_create_over_a_gone_object_starts_without_its_private_data() {
     let plan = running.session.plan().unwrap();
     let frozen = &plan.frozen[&address("a")];
     assert!(frozen.private.is_empty() && frozen.prior.is_null());
-    // the mark stays until the apply, which then needs no read
+    // The mark stays until the apply, which then needs no read.
     let plan = world.plan(&sketch).unwrap();
     assert!(plan.frozen[&address("a")].private.is_empty());
     assert_eq!(plan.changes[0].action, pravo_plan::Action::Create);
@@ -426,7 +426,7 @@ fn a_secret_that_a_provider_repeats_is_masked() {
     let told = |sketch: &Sketch| world.apply(sketch).unwrap().error.unwrap().to_string();
     let masked = "Error: user: no Some(\"login (sensitive)\")";
     assert_eq!(told(&sketch("login ")), masked);
-    // of a node that this run does not look at the record tells
+    // Of a node that this run does not look at the record tells.
     assert_eq!(told(&sketch("login ")), masked);
     let log = &world.transactions()[0];
     assert_eq!(log.error.as_deref(), Some(&masked[7..]));

@@ -1,4 +1,4 @@
-//! Parts of a resource that may change on their own.
+//! Tests for `ignore_changes`.
 
 use super::actions;
 use crate::testing::World;
@@ -61,7 +61,7 @@ fn what_is_ignored_stays_as_it_is_when_something_else_changes() {
         (&object["input"], &object["secret"]),
         (&"one".into(), &"new".into())
     );
-    // a new object has nothing that could be kept
+    // A new object has nothing that could be kept.
     world.apply(&pair("two", "2", input())).unwrap();
     let object = world.records()[&address("a")].attributes.value();
     assert_eq!(object["input"], "two");

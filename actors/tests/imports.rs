@@ -1,4 +1,4 @@
-//! Objects that existed before pravo knew of them.
+//! Tests for importing existing objects.
 
 use super::actions;
 use crate::run::Class;

@@ -124,7 +124,7 @@ fn a_replacement_makes_its_readers_wait() {
     );
     let applied = world.apply(&sketch("2")).unwrap();
     assert_eq!(applied.error, None);
-    // `b` reads what turned out the same, so nothing is left to do there
+    // `b` reads what turned out the same, so nothing is left to do there.
     assert_eq!(
         (applied.added, applied.changed, applied.destroyed),
         (1, 1, 1)
@@ -280,7 +280,7 @@ fn reached_nodes_and_their_inputs_are_read_when_old_and_others_are_not() {
     let log = &world.transactions()[0];
     assert_eq!(log.status, Status::Planned);
     assert_eq!(log.changes.len(), 4);
-    // what was read a moment ago is not read again
+    // What was read a moment ago is not read again.
     world.plan(&sketch("2")).unwrap();
     assert_eq!(world.cloud.calls(), ["plan c", "plan c"]);
 }

@@ -1,5 +1,4 @@
-//! Parts of a specification that only an apply decides: what stands there is neither planned nor
-//! taken for removed.
+//! Tests that nodes in an open container are neither planned nor deleted.
 
 use super::actions;
 use crate::testing::World;

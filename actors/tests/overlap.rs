@@ -30,7 +30,7 @@ fn an_apply_leaves_the_outputs_alone_that_its_plan_does_not_change() {
     let waiting = world.start(&pair("2", "1"), None).unwrap();
     let plan = waiting.session.plan().unwrap();
     assert_eq!(plan.outputs.keys().collect::<Vec<_>>(), ["oa"]);
-    // while the first one waits for a yes, another one comes through
+    // While the first one waits for a yes, another one comes through.
     world.apply(&pair("1", "2")).unwrap();
     let applied = waiting.session.apply(plan).unwrap();
     assert_eq!(applied.error, None);

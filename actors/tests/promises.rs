@@ -1,4 +1,5 @@
-//! What `$lifecycle` promises, and that the record keeps it when the text is gone.
+//! Tests for `$lifecycle`, whose settings stay in the record when the resource is removed from the
+//! specification.
 
 use super::actions;
 use crate::testing::World;
@@ -44,7 +45,7 @@ fn a_protected_object_is_neither_destroyed_nor_replaced_until_that_is_lifted() {
         let told = "a: would be replaced, as force cannot change in place, but prevent_destroy";
         assert!(text.contains(told), "{text}");
     }
-    // neither the line nor the whole resource can be deleted to lift it
+    // Neither the line nor the whole resource can be deleted to lift it.
     assert!(world.plan(&thing("1", silent.clone())).unwrap().is_empty());
     let told = "a: would be destroyed, but prevent_destroy is set";
     let text = refusal(&world, &nothing);
@@ -57,7 +58,7 @@ fn a_protected_object_is_neither_destroyed_nor_replaced_until_that_is_lifted() {
     assert!(text.contains(told), "{text}");
     assert_eq!(world.cloud.names(), ["a"]);
     world.cloud.calls();
-    // a change of the promise alone asks nobody
+    // A change of the promise alone asks nobody.
     let plan = world.plan(&thing("1", protected(false))).unwrap();
     assert_eq!(actions(&plan), ["no-op a"]);
     assert_eq!(
@@ -112,7 +113,7 @@ fn a_replacement_leaves_an_object_that_is_not_to_be_destroyed() {
         "{:?}",
         plan.warnings
     );
-    // as long as there is no new one, the old one is kept
+    // As long as there is no new one, the old one is kept.
     world.cloud.mishap("a", Mishap::Refused);
     let old = world.records()[&address("a")].value.clone();
     assert_eq!(world.apply(&thing("2", forgotten())).unwrap().failed, 1);

@@ -1,4 +1,4 @@
-//! What holds for every estate.
+//! Properties that hold for every estate.
 
 use crate::testing::World;
 use crate::testing::estate::{Piece, Sketch, Sketched, of, text};

@@ -1,4 +1,4 @@
-//! Which records are read under each value of `-refresh`, and what a look for drift reports.
+//! Tests for each value of `-refresh`, and for drift checks.
 
 use super::{actions, chain};
 use crate::testing::World;
@@ -7,7 +7,7 @@ use pravo_plan::drift::Report;
 use pravo_plan::{Action, Reason, Refresh};
 use pravo_state::Data;
 
-/// What was read and looked up since the last time, sorted.
+/// Returns the reads and lookups since the last call, sorted.
 fn reads(world: &World) -> Vec<String> {
     let mut calls = world.cloud.calls();
     calls.retain(|call| call.starts_with("read") || call.starts_with("look up"));

@@ -1,4 +1,4 @@
-//! Replacements whose new object is made before the old one goes.
+//! Tests for `create_before_destroy`.
 
 use super::actions;
 use super::crash::at_every_step;
@@ -41,7 +41,7 @@ fn the_old_object_goes_when_everything_uses_the_new_one() {
         ["replace net", "replace host", "update name"]
     );
     let orders: Vec<Order> = plan.changes.iter().map(|change| change.order).collect();
-    // what it stands on follows it
+    // What it stands on follows it.
     assert_eq!(orders[..2], [Order::CreateFirst; 2]);
     let applied = world.apply(&hosting("2")).unwrap();
     assert_eq!(

@@ -1,4 +1,4 @@
-//! How far the messages of a plan travel, and who gets an actor or an evaluation for them.
+//! Tests for how far the messages of a plan travel, and which nodes are started or evaluated.
 
 use super::actions;
 use crate::testing::World;

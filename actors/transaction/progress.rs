@@ -13,7 +13,7 @@ pub(super) const TICK: Duration = Duration::from_secs(2);
 /// Each write holds all changes so far, so the pause grows by this much for each of them.
 const PAUSE_PER_CHANGE: Duration = Duration::from_millis(2);
 
-/// Tells that the work on a node has begun or ended.
+/// Reports that the work on a node has begun or ended.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) enum Advance {

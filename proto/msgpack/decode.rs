@@ -1,4 +1,4 @@
-//! From bytes to a value.
+//! Decodes a value from msgpack.
 
 use crate::error::check_depth;
 use crate::{ValueError, normal, number, types};
@@ -6,11 +6,11 @@ use pravo_state::{Data, Entries, Number, PathStep, Type};
 use rmp::Marker;
 use std::collections::BTreeMap;
 
-/// Reads a value from msgpack. Text is composed, sets are sorted and lose equal elements; what is
-/// known about an unknown value is dropped.
+/// Decodes a value. Strings are normalised to NFC, sets are sorted and deduplicated, and
+/// refinements of unknown values are dropped.
 ///
 /// # Errors
-/// When the bytes are no value of the type, or more than one value.
+/// Fails unless the bytes are exactly one value of the type.
 pub fn decode(bytes: &[u8], kind: &Type) -> Result<Data, ValueError> {
     let mut reader = Reader { rest: bytes };
     let value = reader.value(kind, 0)?;
@@ -80,7 +80,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A value of any type: its type, as JSON, and itself.
+    /// Decodes a dynamic value: its type as JSON, and then the value.
     fn any(&mut self, marker: Marker, depth: usize) -> Result<Data, ValueError> {
         let wrapped = || ValueError::new("expected a type and a value of it");
         if self.array(marker)? != Some(2) {
@@ -170,7 +170,7 @@ impl<'a> Reader<'a> {
         Ok(number)
     }
 
-    /// The text behind a marker; nothing when it is no text.
+    /// Reads the string after a marker. Returns `None` if the marker is not a string's.
     fn text(&mut self, marker: Marker) -> Result<Option<String>, ValueError> {
         let Some(length) = self.text_length(marker)? else {
             return Ok(None);
@@ -207,8 +207,8 @@ impl<'a> Reader<'a> {
         }))
     }
 
-    /// The length of the code and body of an extension, which stands for an unknown value; nothing
-    /// when the marker is none.
+    /// Returns the length of an extension, which stands for an unknown value. Returns `None` for
+    /// any other marker.
     fn extension(&mut self, marker: Marker) -> Result<Option<usize>, ValueError> {
         let body = match marker {
             Marker::FixExt1 => 1,

@@ -1,4 +1,4 @@
-//! From a value to bytes.
+//! Encodes a value as msgpack.
 
 use crate::error::check_depth;
 use crate::number::{Form, form};
@@ -6,11 +6,11 @@ use crate::{ValueError, normal, types};
 use pravo_state::{Data, Entries, Number, PathStep, Type};
 use std::collections::BTreeMap;
 
-/// A value as msgpack. Text is written composed, sets sorted and without equal elements,
-/// attributes that an object lacks as null.
+/// Encodes a value. Strings are normalised to NFC, sets are sorted and deduplicated, and missing
+/// attributes are null.
 ///
 /// # Errors
-/// When the value does not fit the type.
+/// Fails if the value does not fit the type.
 pub fn encode(value: &Data, kind: &Type) -> Result<Vec<u8>, ValueError> {
     let mut out = Vec::with_capacity(128);
     write(&mut out, value, kind, 0)?;
@@ -53,7 +53,7 @@ fn write(out: &mut Vec<u8>, value: &Data, kind: &Type, depth: usize) -> Result<(
     Ok(())
 }
 
-/// A value of any type: its type and itself.
+/// Encodes a dynamic value: its type, and then the value.
 fn write_any(out: &mut Vec<u8>, value: &Data, own: &Type, depth: usize) -> Result<(), ValueError> {
     if *own == Type::Dynamic {
         return write(out, value, own, depth);

@@ -1,5 +1,4 @@
-//! The rules that a schema keeps. Source: the internal checks that other clients make before they
-//! use a plugin.
+//! Validates schemas with the same checks that Terraform makes before it uses a plugin.
 
 use pravo_state::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Schema};
 use std::collections::HashSet;

@@ -1,4 +1,4 @@
-//! From the wire to the nouns.
+//! Reads schemas from the wire format.
 
 use super::{Capabilities, Offer, SchemaError, check};
 use crate::tfplugin6 as wire;
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, HashMap};
 /// Reads the answer of `GetProviderSchema`, without its diagnostics.
 ///
 /// # Errors
-/// When the answer has no schema for the provider itself, or a schema breaks the protocol's rules.
+/// Fails if the provider's own schema is missing, or a schema breaks the protocol's rules.
 pub fn read(answer: wire::get_provider_schema::Response) -> Result<Offer, SchemaError> {
     let provider = answer.provider.ok_or_else(|| SchemaError {
         of: "the provider".into(),
@@ -159,7 +159,7 @@ fn read_nested(nested: wire::schema::NestedBlock) -> Result<NestedBlock, String>
 /// Reads functions, by name.
 ///
 /// # Errors
-/// When a function has a type that is none.
+/// Fails if a function has an invalid type.
 pub fn read_functions(
     functions: HashMap<String, wire::Function>,
 ) -> Result<BTreeMap<String, Function>, SchemaError> {

@@ -5,7 +5,7 @@ use super::SchemaError;
 use crate::{tfplugin5 as v5, tfplugin6 as v6};
 use std::collections::HashMap;
 
-/// The answer of `GetSchema` as that of version 6.
+/// Converts the response of `GetSchema` to that of version 6.
 pub fn from_v5(answer: v5::get_provider_schema::Response) -> v6::get_provider_schema::Response {
     let all = |schemas: HashMap<String, v5::Schema>| -> HashMap<String, v6::Schema> {
         let schemas = schemas.into_iter();
@@ -71,10 +71,10 @@ fn nested_up(nested: v5::schema::NestedBlock) -> v6::schema::NestedBlock {
     }
 }
 
-/// The answer of `GetProviderSchema` as that of version 5's `GetSchema`.
+/// Converts the response of `GetProviderSchema` to that of version 5.
 ///
 /// # Errors
-/// When an attribute has nested attributes, which version 5 does not have.
+/// Fails if an attribute has nested attributes, which version 5 lacks.
 pub fn to_v5(
     answer: v6::get_provider_schema::Response,
 ) -> Result<v5::get_provider_schema::Response, SchemaError> {

@@ -1,4 +1,4 @@
-//! From the nouns to the wire.
+//! Writes schemas in the wire format.
 
 use super::Offer;
 use crate::tfplugin6 as wire;

@@ -33,8 +33,8 @@ use std::time::Duration;
 /// the time limit of a request.
 const CREDENTIALS_TIMEOUT: Duration = Duration::from_secs(29);
 
-/// Makes a client, or says what is wrong with the configuration of AWS. Returns its endpoint too,
-/// which may come from the environment.
+/// Creates a client, or returns what is wrong with the AWS configuration. Also returns its
+/// endpoint, which may come from the environment.
 pub(crate) async fn connect(
     location: &BucketLocation,
     has_proxy: bool,
@@ -67,7 +67,7 @@ pub(crate) async fn connect(
                 .build(),
         )
         .force_path_style(location.path_style)
-        // A repeat by the SDK would report a write whose answer was lost as a lost race.
+        // A retry by the SDK would report a write whose response was lost as a lost race.
         .retry_config(RetryConfig::disabled())
         .interceptor(meter.clone());
     if let Some(encryption) = &location.encryption {

@@ -25,7 +25,7 @@ type Entries = BTreeMap<String, (String, String)>;
 pub(crate) struct LocalCopy {
     file: Option<PathBuf>,
     key: Option<Key>,
-    /// The head was written by another program, which gave it no nonce.
+    /// True if another program wrote the metadata, and gave it no nonce.
     lacks_nonce: bool,
     /// `None` until the records are first needed.
     entries: Option<Entries>,
@@ -40,7 +40,7 @@ impl LocalCopy {
         }
     }
 
-    /// Takes the key from the nonce of the head.
+    /// Derives the key from the nonce of the metadata.
     pub(crate) fn unlock(&mut self, nonce: Option<&str>) {
         self.key = nonce.map(|nonce| Key::new(format!("pravo local copy 2 {nonce}")));
         self.lacks_nonce = nonce.is_none();
@@ -108,7 +108,7 @@ impl LocalCopy {
 }
 
 impl Store {
-    /// All records: from the copy where the listing confirms it, else from the bucket.
+    /// Returns all records: from the copy where the listing confirms it, else from the bucket.
     pub(crate) async fn records(&self) -> Result<Folder, Error> {
         self.records_where(|_| true).await
     }
@@ -146,7 +146,7 @@ impl Store {
         Ok(all)
     }
 
-    /// Writes a head again that another program copied into the bucket, so that it has a nonce.
+    /// Rewrites metadata that another program copied into the bucket, so that it has a nonce.
     pub(crate) async fn give_head_a_nonce(&self) -> Result<(), Error> {
         if !lock(&self.copy).lacks_nonce {
             return Ok(());

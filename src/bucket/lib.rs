@@ -1,8 +1,8 @@
-//! BUCKET: an S3 bucket as a place for the objects of a state.
+//! The backend that stores a state in an S3 bucket. Start with [`Bucket`].
 //!
-//! From the bottom up: `client` finds region and credentials, `requests` sends one request and
-//! repeats it, `writes` makes conditional writes whose outcome is known, `probe` finds which
-//! conditions a store keeps, and `copy` spares a plan the reading of records that did not change.
+//! From the bottom up: `client` finds the region and credentials, `requests` sends and retries one
+//! request, `writes` makes conditional writes with a known outcome, `probe` finds which conditions
+//! a store supports, and `copy` caches unchanged records locally.
 
 mod client;
 mod copy;
@@ -28,16 +28,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::OnceCell;
 
-/// How many objects are read at once.
+/// The number of objects that are read concurrently.
 const AT_ONCE: usize = 32;
 
 /// The settings of the machine that uses a bucket.
 pub struct Options {
     /// The folder for the local copy and the result of the probe.
     pub cache: Option<PathBuf>,
-    /// How often a request is sent at most.
+    /// The maximum number of attempts for a request.
     pub attempts: Option<u32>,
-    /// Whether the environment names a proxy for requests without TLS. That proxy may have TLS.
+    /// True if the environment names a proxy for requests without TLS. That proxy may have TLS.
     pub has_proxy: bool,
     /// The clock and randomness.
     pub outside: Arc<dyn Outside>,
@@ -63,7 +63,7 @@ impl Bucket {
     /// Reads the configuration of AWS. No request is sent yet.
     ///
     /// # Errors
-    /// Fails if the system gives no thread.
+    /// Fails if no thread can be started.
     pub fn new(location: BucketLocation, options: Options) -> io::Result<Self> {
         let runtime = Builder::new_multi_thread()
             .worker_threads(2)
@@ -88,12 +88,12 @@ impl Bucket {
         })
     }
 
-    /// The requests and bytes so far.
+    /// Returns the requests and bytes so far.
     pub fn traffic(&self) -> Traffic {
         self.store.requests.meter.traffic()
     }
 
-    /// The time on the store's clock at its last answer.
+    /// Returns the time on the store's clock at its last answer.
     pub fn clock(&self) -> Option<Time> {
         self.store.requests.meter.clock()
     }
@@ -106,7 +106,7 @@ impl Bucket {
         lock(&self.store.copy).save()
     }
 
-    /// Tries which conditions the store keeps, whatever an earlier probe found.
+    /// Probes which conditions the store supports, ignoring any cached result.
     ///
     /// # Errors
     /// Fails if it ignores a condition on writes.

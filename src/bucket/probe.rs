@@ -1,4 +1,4 @@
-//! Finds which conditions a store keeps, before pravo first writes to it.
+//! Probes which conditions a store supports, before pravo first writes to it.
 
 use crate::Store;
 use crate::requests::{Deleted, IfMatch, Tag};
@@ -9,22 +9,22 @@ use std::io::Write;
 use std::path::PathBuf;
 use uuid::Uuid;
 
-/// How long the result of a probe is used, in milliseconds.
+/// The time for which the result of a probe is cached, in milliseconds.
 const GOOD_FOR: u64 = 3_600_000;
 
 /// The ways in which usable stores differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Support {
-    /// Whether the store takes ETags in quotes. Older releases of Ceph do not.
+    /// True if the store takes ETags in quotes. Older releases of Ceph do not.
     pub quoted: bool,
-    /// Whether the store deletes only an object that exists and has the given ETag.
+    /// True if the store deletes only an object that exists and has the given ETag.
     pub conditional_deletes: bool,
-    /// Whether the store refuses `If-Match` on a missing object instead of creating it.
+    /// True if the store refuses `If-Match` on a missing object instead of creating it.
     pub refuses_missing: bool,
 }
 
 impl Store {
-    /// The result of a recent probe, or of a new one.
+    /// Returns the result of a recent probe, or of a new one.
     pub(crate) async fn support(&self) -> Result<Support, Error> {
         let find = || async {
             match self.cached_support() {

@@ -1,4 +1,4 @@
-//! The four requests that pravo sends, each repeated while its failure may pass.
+//! The four requests that pravo sends, each retried while its failure may be temporary.
 
 mod failure;
 
@@ -16,13 +16,13 @@ use std::time::Duration;
 /// The name of the metadata that holds the nonce of a write.
 const NONCE: &str = "pravo-nonce";
 
-/// How often a request is sent at most. The pauses add up to about half a minute.
+/// The maximum number of attempts for a request. The pauses add up to about half a minute.
 const ATTEMPTS: u32 = 14;
 
-/// The same for a store that has never answered, or that another request has given up on.
+/// The maximum for a store that has never responded, or that another request has given up on.
 const FEW_ATTEMPTS: u32 = 4;
 
-/// How often a request has expired credentials read again.
+/// The maximum number of times that a request reloads expired credentials.
 const RENEWALS: u32 = 3;
 
 /// An entity tag, without quotes. It is never empty: stores take that for "no condition".
@@ -83,7 +83,7 @@ pub(crate) struct Listed {
 pub(crate) enum Deleted {
     Yes,
     No,
-    /// The store refused a repeat, and an earlier attempt may have done it.
+    /// The store refused a retry, but an earlier attempt may have succeeded.
     Perhaps,
     /// The store does not know the condition.
     Unsupported,
@@ -121,7 +121,7 @@ impl Requests {
         }
     }
 
-    /// A file name for what is cached of the state, or of its whole bucket.
+    /// Returns a file name for what is cached of the state, or of its whole bucket.
     pub(crate) fn cache_name(&self, of_state: bool) -> String {
         let what = if of_state {
             &self.place
@@ -151,7 +151,8 @@ impl Requests {
         .await
     }
 
-    /// Writes over a tag, or where there is no object. Returns no tag if the store refuses.
+    /// Writes an object if it has the tag, or if it does not exist. Returns no tag if the store
+    /// refuses.
     pub(crate) async fn put(
         &self,
         key: &str,
@@ -295,7 +296,7 @@ impl Requests {
         }
     }
 
-    /// Whether a request that failed is sent once more, after so many attempts and renewals.
+    /// Returns true if a failed request should be retried, given the attempts and renewals so far.
     fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32) -> bool {
         let can_pass = match cause {
             Cause::Lasting => false,

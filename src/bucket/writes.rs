@@ -18,7 +18,7 @@ const FREE: &[u8] = b"{\"kind\":\"free\"}\n";
 /// The MD5 of that body, which most stores list as its tag.
 const FREE_TAG: &str = "c2c0521bb3b7d04f3822ee37c0f37f0e";
 
-/// How often a refused write is sent while its condition holds.
+/// The maximum number of times that a refused write is sent while its condition holds.
 const ROUNDS: u32 = 8;
 
 impl Found {
@@ -28,7 +28,7 @@ impl Found {
 }
 
 impl Store {
-    /// Writes over a tag, or where there is no object.
+    /// Writes an object if it has the tag, or if it does not exist.
     pub(crate) async fn write(
         &self,
         key: &str,
@@ -54,8 +54,8 @@ impl Store {
         over: Option<Tag>,
         quoted: bool,
     ) -> Result<Option<Tag>, Error> {
-        // The nonce of the head is the key of the local copy, so it needs more than one UUID's
-        // bits.
+        // The nonce of the metadata is the key of the local copy, so it needs more bits than one
+        // UUID has.
         let nonce = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
         let mut condition = match &over {
             Some(tag) => Some(tag.clone()),
@@ -106,7 +106,7 @@ impl Store {
             .map(|found| found.tag))
     }
 
-    /// Deletes the object if it has that tag; whether it did.
+    /// Deletes the object if it has this tag. Returns true if it was deleted.
     pub(crate) async fn delete(&self, key: &str, tag: Tag) -> Result<bool, Error> {
         let support = self.support().await?;
         if support.conditional_deletes {
@@ -174,7 +174,7 @@ impl Store {
     }
 }
 
-/// Whether the condition of a write holds for what was found.
+/// Returns true if the condition of a write holds for what was found.
 fn holds(over: Option<&Tag>, found: Option<&Found>) -> bool {
     match over {
         Some(tag) => found.is_some_and(|found| found.tag == *tag),

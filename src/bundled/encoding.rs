@@ -1,4 +1,4 @@
-//! Texts that stand for bytes: hexadecimal, and base64 as Go's standard library reads it.
+//! Hexadecimal, and base64 as Go's standard library reads it.
 
 use base64::Engine;
 use base64::alphabet;
@@ -44,7 +44,7 @@ pub(crate) fn base64_url(bytes: &[u8]) -> String {
 /// Reads padded base64 of the standard alphabet; line breaks are skipped.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// Fails if the text is not valid base64.
 pub(crate) fn from_base64(text: &str) -> Result<Vec<u8>, String> {
     STANDARD.decode(joined(text)).map_err(|e| e.to_string())
 }
@@ -52,7 +52,7 @@ pub(crate) fn from_base64(text: &str) -> Result<Vec<u8>, String> {
 /// Reads base64 of the URL alphabet without padding; line breaks are skipped.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// Fails if the text is not valid base64.
 pub(crate) fn from_base64_url(text: &str) -> Result<Vec<u8>, String> {
     URL.decode(joined(text)).map_err(|e| e.to_string())
 }

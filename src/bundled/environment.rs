@@ -15,23 +15,23 @@ impl Environment {
         Self(variables.into_iter().collect())
     }
 
-    /// A variable; nothing when it is not set or empty.
+    /// Returns a variable; `None` if it is not set or empty.
     pub(crate) fn get(&self, name: &str) -> Option<&OsStr> {
         let value = self.0.get(OsStr::new(name))?;
         Some(value.as_os_str()).filter(|value| !value.is_empty())
     }
 
-    /// A variable that is text.
+    /// Returns a variable that is text.
     pub(crate) fn text(&self, name: &str) -> Option<&str> {
         self.get(name)?.to_str()
     }
 
-    /// Where commands are looked for.
+    /// Returns the value of `PATH`.
     pub(crate) fn path(&self) -> Option<OsString> {
         self.get("PATH").map(OsStr::to_owned)
     }
 
-    /// Where temporary files belong.
+    /// Returns the directory for temporary files.
     pub(crate) fn temporary(&self) -> PathBuf {
         self.get("TMPDIR")
             .map_or_else(|| PathBuf::from("/tmp"), PathBuf::from)

@@ -10,8 +10,8 @@ pub(crate) fn keepers_field(name: &'static str) -> Field {
         .about("Any texts. A change of them makes a new object.")
 }
 
-/// Whether the configured map differs from the prior one by more than entries of null: an entry
-/// that was not there and is null changes nothing, and null and empty maps are alike.
+/// Returns true if the configured map differs from the prior one by more than entries of null: an
+/// entry that was not there and is null changes nothing, and null and empty maps are alike.
 pub(crate) fn asks_for_replacement(change: &Change<'_>) -> bool {
     let none = Entries::new();
     let (config, prior) = (

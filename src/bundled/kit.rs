@@ -1,6 +1,6 @@
-//! KIT: what every bundled plugin is made of. A type is a [`Shape`] (its schema as data) and a
-//! behaviour ([`Resource`], [`DataSource`], ...); a [`Plugin`] answers the calls of the protocol
-//! by the rules that all types share: validation, defaults, unknown marks, replacements.
+//! The framework that all bundled plugins use. A type is a [`Shape`] (its schema) and a behaviour
+//! such as [`Resource`] or [`DataSource`]. A [`Plugin`] implements the protocol's calls with the
+//! shared rules for validation, defaults, unknown values and replacements.
 
 pub mod fault;
 pub mod field;

@@ -1,9 +1,8 @@
-//! BUNDLED PLUGINS: the serving side of the plugin protocol and the plugins that ship in the
-//! binary.
+//! The plugins that ship in the pravo binary, and the server side of the plugin protocol. Start
+//! with [`kit`].
 //!
-//! [`kit`] holds what all plugins share; each plugin is one module and one folder; [`serve()`] is
-//! the process around one: handshake, transport, services, end. The clock, the randomness and the
-//! files that plugins use are their own; the environment comes in as data.
+//! [`kit`] is the shared framework, each plugin is one module, and [`serve()`] runs one as a
+//! process. Plugins use the real clock, randomness and files. The environment is passed in as data.
 
 mod encoding;
 mod environment;
@@ -22,12 +21,12 @@ pub use environment::Environment;
 use kit::Plugin;
 pub use serve::serve;
 
-/// The names of the bundled plugins, sorted.
+/// Returns the names of the bundled plugins, sorted.
 pub fn names() -> [&'static str; 6] {
     ["local", "null", "random", "terraform", "time", "tls"]
 }
 
-/// The version of the released plugin whose answers the bundled one gives.
+/// Returns the version of the released plugin whose answers the bundled one gives.
 pub fn version(name: &str) -> Option<&'static str> {
     match name {
         "local" => Some(local::VERSION),
@@ -53,8 +52,8 @@ pub fn plugin(name: &str, environment: &Environment) -> Option<Plugin> {
     }
 }
 
-/// The plugin that a program of that name is: `terraform-provider-NAME`, alone or followed by a
-/// version such as `_v1.2.3_x5`, is `NAME` when that is bundled.
+/// Returns the plugin that a program of that name is: `terraform-provider-NAME`, alone or followed
+/// by a version such as `_v1.2.3_x5`, is `NAME` when that is bundled.
 pub fn name_of_program(program: &str) -> Option<&'static str> {
     let rest = program.strip_prefix("terraform-provider-")?;
     let name = rest.split_once('_').map_or(rest, |(name, _)| name);

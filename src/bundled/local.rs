@@ -1,4 +1,4 @@
-//! LOCAL: the plugin whose resources are files on this machine. Paths are relative to the
+//! The `local` provider, whose resources are files on this machine. Paths are relative to the
 //! working directory of the plugin's process.
 
 mod command;
@@ -10,7 +10,7 @@ mod file_data;
 use crate::kit::Plugin;
 use std::ffi::OsString;
 
-/// The release whose answers the plugin gives.
+/// The release that this plugin behaves like.
 pub(crate) const VERSION: &str = "2.9.1";
 
 /// The plugin. `path` is where it looks for commands, in the form of the variable `PATH`.

@@ -1,11 +1,11 @@
-//! NULL: the plugin whose resource does nothing but remember its triggers.
+//! The `null` provider, whose resource only remembers its triggers.
 
 use crate::keepers::keepers_field;
 use crate::kit::{DataSource, Faults, Field, Object, Plugin, Presence, Resource, Shape};
 use crate::secure;
 use pravo_state::Data;
 
-/// The release whose answers the plugin gives.
+/// The release that this plugin behaves like.
 pub(crate) const VERSION: &str = "3.3.1";
 
 /// The plugin.

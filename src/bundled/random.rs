@@ -1,4 +1,5 @@
-//! RANDOM: the plugin whose resources are random values that stay the same once made.
+//! The `random` provider, whose resources are random values that stay the same once they are
+//! created.
 
 mod bytes;
 mod go_rand;
@@ -14,7 +15,7 @@ mod uuid;
 
 use crate::kit::{Fault, Plugin};
 
-/// The release whose answers the plugin gives.
+/// The release that this plugin behaves like.
 pub(crate) const VERSION: &str = "3.9.0";
 
 /// The longest value that is made, in bytes or characters.
@@ -52,7 +53,7 @@ fn count(name: &str, length: i64) -> Result<usize, Fault> {
     }
 }
 
-/// That an import's identifier is not one.
+/// Builds the error for an invalid import id.
 fn bad_id(id: &str, expected: &str) -> Fault {
     Fault::error(
         format!("{id:?} cannot be imported"),

@@ -2,10 +2,10 @@
 
 use crate::kit::Fault;
 
-/// Random bytes.
+/// Returns random bytes.
 ///
 /// # Errors
-/// That the system has none to give.
+/// Fails if the system has no randomness.
 pub(crate) fn bytes(count: usize) -> Result<Vec<u8>, Fault> {
     let mut bytes = vec![0; count];
     fill(&mut bytes)?;
@@ -22,7 +22,7 @@ impl Draws {
     /// A number from 0 to below `limit`, each as likely. `limit` is 1 or more.
     ///
     /// # Errors
-    /// That the system has no randomness to give.
+    /// Fails if the system has no randomness.
     pub(crate) fn below(&mut self, limit: u64) -> Result<u64, Fault> {
         let limit = limit.max(1);
         let fair = u64::MAX - u64::MAX % limit;
@@ -34,10 +34,10 @@ impl Draws {
         }
     }
 
-    /// One of the items, each as likely; nothing when there are none.
+    /// One of the items, each as likely; `None` if there are none.
     ///
     /// # Errors
-    /// That the system has no randomness to give.
+    /// Fails if the system has no randomness.
     pub(crate) fn pick<'a, T>(&mut self, items: &'a [T]) -> Result<Option<&'a T>, Fault> {
         let index = self.below(items.len() as u64)?;
         Ok(items.get(index as usize))
@@ -46,7 +46,7 @@ impl Draws {
     /// Brings items into a random order, each order as likely.
     ///
     /// # Errors
-    /// That the system has no randomness to give.
+    /// Fails if the system has no randomness.
     pub(crate) fn shuffle<T>(&mut self, items: &mut [T]) -> Result<(), Fault> {
         for last in (1..items.len()).rev() {
             let other = self.below(last as u64 + 1)? as usize;
@@ -58,7 +58,7 @@ impl Draws {
     /// A number of 64 bits.
     ///
     /// # Errors
-    /// That the system has no randomness to give.
+    /// Fails if the system has no randomness.
     pub(crate) fn next(&mut self) -> Result<u64, Fault> {
         if self.block.len() < 8 {
             self.block = bytes(512)?;
@@ -71,7 +71,7 @@ impl Draws {
 /// A number from 0 to 2^63 - 1 in decimal.
 ///
 /// # Errors
-/// That the system has no randomness to give.
+/// Fails if the system has no randomness.
 pub(crate) fn decimal() -> Result<String, Fault> {
     let mut drawn = [0; 8];
     fill(&mut drawn)?;

@@ -1,4 +1,4 @@
-//! SERVE: the process around a plugin, from its start by a host to its end.
+//! Runs a plugin as a process.
 //!
 //! The host starts the process with a cookie in its environment, reads one line from its standard
 //! output, connects to the socket that the line names and calls the services there. The process

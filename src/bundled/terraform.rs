@@ -1,4 +1,4 @@
-//! TERRAFORM: `terraform_data`, which OpenTofu and Terraform have built in.
+//! The built-in provider of OpenTofu and Terraform, with `terraform_data`.
 
 use crate::kit::{Draft, Fault, Faults, Field, Object, Plugin, Presence, Resource, Shape};
 use crate::secure;

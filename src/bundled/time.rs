@@ -1,4 +1,4 @@
-//! TIME: the plugin whose resources are moments that stay the same once made, and waits.
+//! The `time` provider, whose resources are fixed timestamps and waits.
 
 mod duration;
 mod functions;
@@ -11,7 +11,7 @@ mod statics;
 
 use crate::kit::{Fault, Field, Plugin, Presence, Stop};
 
-/// The release whose answers the plugin gives.
+/// The release that this plugin behaves like.
 pub(crate) const VERSION: &str = "0.14.0";
 
 /// The plugin.
@@ -35,7 +35,7 @@ fn triggers() -> Field {
         .about("Any texts. A change of them makes a new object.")
 }
 
-/// That an import's identifier is not one.
+/// Builds the error for an invalid import id.
 fn bad_id(id: &str, expected: &str) -> Fault {
     Fault::error(
         format!("{id:?} cannot be imported"),

@@ -1,4 +1,4 @@
-//! TLS: the plugin whose resources are private keys and certificates.
+//! The `tls` provider, whose resources are private keys and certificates.
 
 mod alternative;
 mod armour;
@@ -23,7 +23,7 @@ use crate::encoding::hex;
 use crate::kit::{Change, Field, Modifier, Plugin, Presence};
 use sha1::{Digest, Sha1};
 
-/// The release whose answers the plugin gives.
+/// The release that this plugin behaves like.
 pub(crate) const VERSION: &str = "4.2.1";
 
 /// The plugin.
@@ -71,8 +71,9 @@ fn pem_field(name: &'static str) -> Field {
     Field::text(name, Presence::Required).modifier(Modifier::ReplaceIf(is_pem))
 }
 
-/// The identifier of bytes: the digest of what is left without the white space at their end. That
-/// the released plugin cuts bytes like text is a mistake, but the identifiers are recorded.
+/// Returns the identifier of bytes: the digest of what is left without the white space at their
+/// end. That the released plugin cuts bytes like text is a mistake, but the identifiers are
+/// recorded.
 fn id_of(mut bytes: &[u8]) -> String {
     let space = |bytes: &[u8], length: usize| {
         let last = bytes.len().checked_sub(length).map(|start| &bytes[start..]);

@@ -1,5 +1,5 @@
-//! The command line: its grammar. How flags may be spelt is in `spelling`, what is said of a wrong
-//! one in `refusal`.
+//! The grammar of the command line. `spelling` handles the forms of flags, and `refusal` the usage
+//! errors.
 
 mod hints;
 mod keys;
@@ -27,7 +27,7 @@ pub(crate) struct Cli {
     /// Flags of every command.
     #[command(flatten)]
     pub(crate) global: Global,
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub(crate) command: Command,
 }
@@ -50,13 +50,13 @@ pub(crate) struct Global {
     /// Show unchanged values, what was found and how long each phase took
     #[arg(short = 'v', global = true, hide = true, action = ArgAction::Count)]
     pub(crate) verbose: u8,
-    /// Record this name as the one who acts
+    /// Record this name as the actor
     #[arg(long, global = true, hide = true, value_name = "NAME")]
     pub(crate) actor: Option<String>,
     /// Record this text as the reason
     #[arg(long, global = true, hide = true, value_name = "TEXT")]
     pub(crate) reason: Option<String>,
-    /// Run at most so many operations at once [default: 10]
+    /// Run at most this many operations at once [default: 10]
     #[arg(long, global = true, hide = true, value_name = "N")]
     #[arg(default_value_t = 10, hide_default_value = true)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
@@ -80,7 +80,7 @@ pub(crate) struct Global {
     pub(crate) color: When,
 }
 
-/// What `import` takes.
+/// Arguments of `import`.
 #[derive(Debug, Args)]
 pub(crate) struct Import {
     /// The resource, which the specification declares
@@ -146,7 +146,7 @@ pub(crate) struct Mcp {
     pub(crate) allow_apply: bool,
 }
 
-/// When to print colours.
+/// The values of `--color`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum When {
     /// On a terminal.
@@ -192,7 +192,7 @@ pub(crate) enum Command {
     /// Print the value of the specification, or of expressions in it
     #[command(after_help = "Example:\n  pravo eval -e web.name -e 'len(servers)'")]
     Eval(Eval),
-    /// Show what apply would do, or look after the plans that are stored in the state
+    /// Show what apply would do, or manage the plans that are stored in the state
     #[command(after_help = "Example:\n  pravo plan -t env=prod")]
     Plan(Plan),
     /// Say why each resource is changed or left alone
@@ -204,7 +204,7 @@ pub(crate) enum Command {
     /// Show the resources, plans and log in the browser
     #[command(after_help = "Example:\n  pravo view plan-3fa1c2")]
     View(View),
-    /// Make the infrastructure as the specification says
+    /// Create, update and destroy resources to match the specification
     #[command(after_help = "Example:\n  pravo apply -reason 'more room for logs'")]
     Apply(Apply),
     /// Destroy everything that the state records
@@ -213,16 +213,16 @@ pub(crate) enum Command {
     /// Compare every recorded resource with its object and say what changed outside pravo
     #[command(after_help = "Example:\n  pravo drift || echo 'somebody was faster'")]
     Drift(Drift),
-    /// Record an object that exists as the one of a declared resource
+    /// Import an existing object into a declared resource
     #[command(after_help = "Example:\n  pravo import web i-0abc123")]
     Import(Import),
     /// Print the recorded outputs
     #[command(after_help = "Example:\n  pravo output -raw url")]
     Output(Output),
-    /// Look at the recorded resources and transactions, and release locks
+    /// Inspect and edit the recorded resources, read the log, and release locks
     #[command(subcommand)]
     State(State),
-    /// Look at the policies that the state records
+    /// Inspect the policies that the state records
     #[command(subcommand)]
     Policy(Policy),
     /// Make or show your keys for sealed states
@@ -243,10 +243,10 @@ pub(crate) enum Command {
         #[arg(hide_possible_values = true)]
         shell: clap_complete::Shell,
     },
-    /// Write the pages for man into a folder
+    /// Write the man pages into a directory
     #[command(hide = true, after_help = "Example:\n  pravo manual target/man")]
     Manual {
-        /// A folder that exists
+        /// An existing directory
         folder: PathBuf,
     },
     /// Print the version
@@ -320,16 +320,16 @@ pub(crate) enum Plugin {
     },
 }
 
-/// A command line that was understood.
+/// A parsed command line.
 #[derive(Debug)]
 pub(crate) struct Parsed {
-    /// Its meaning.
+    /// The parsed arguments.
     pub(crate) cli: Cli,
-    /// Its recorded form.
+    /// The command line as it is recorded in locks and the log.
     pub(crate) recorded: String,
 }
 
-/// The grammar with all that help hides, for completions and manual pages.
+/// Returns the grammar including hidden flags, for completions and man pages.
 pub(crate) fn whole_grammar() -> clap::Command {
     Cli::command().mut_args(|arg| arg.hide(false))
 }
@@ -337,7 +337,7 @@ pub(crate) fn whole_grammar() -> clap::Command {
 /// Reads a command line, without the name of the program.
 ///
 /// # Errors
-/// A text of help that was asked for, or what is wrong.
+/// Returns the help text if that was requested, or the usage error.
 pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, Refusal> {
     let mut grammar = Cli::command();
     grammar.build();

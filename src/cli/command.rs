@@ -27,10 +27,10 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_state::json;
 
-/// Carries out a command that runs in a root.
+/// Runs a command that needs a root.
 ///
 /// # Errors
-/// Why it failed, ready to print.
+/// Returns the failure, ready to print.
 pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> {
     if !matches!(
         command,
@@ -79,7 +79,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
     }
 }
 
-/// Tells which files of the root nothing reads, though they seem to be meant.
+/// Warns of files in the root that look like CUE but are not loaded.
 fn warn_of_names(context: &Context) {
     // A folder that cannot be read is an error of whatever loads it.
     for name in pravo_spec::misnamed(context.project.root()).unwrap_or_default() {

@@ -13,7 +13,7 @@ use pravo_state::{Diagnostic, Event};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How often a terminal is told that silent work goes on.
+/// The interval at which a terminal shows that silent work is still running.
 const BUSY_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The context of one command.

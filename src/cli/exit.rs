@@ -1,10 +1,10 @@
-//! Every exit code, and which failure leads to it.
+//! The exit codes, and the failures that lead to them.
 
 use crate::render::named::runnable;
 use crate::render::paint::Paint;
 use pravo_state::{Diagnostic, Severity, json};
 
-/// What a process ends with.
+/// The exit code of the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Code {
@@ -14,7 +14,7 @@ pub(crate) enum Code {
     Error = 1,
     /// A plan with changes, where that was asked for.
     Changes = 2,
-    /// The plan is no longer true.
+    /// The plan is stale.
     Stale = 3,
     /// Locked or reserved by another.
     Locked = 4,
@@ -24,7 +24,7 @@ pub(crate) enum Code {
     Specification = 6,
 }
 
-/// Why a command failed, ready to print, and the code it ends with.
+/// The errors of a failed command, and its exit code.
 #[derive(Debug)]
 pub(crate) struct Failure {
     /// The exit code.
@@ -34,7 +34,7 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    /// One error of one sentence, of code 1.
+    /// Creates a failure with one summary and exit code 1.
     pub(crate) fn new(summary: impl Into<String>) -> Self {
         Self {
             code: Code::Error,
@@ -74,7 +74,7 @@ impl From<String> for Failure {
     }
 }
 
-/// The document that stands for the result of a command that failed, where JSON was asked for.
+/// Returns the JSON document for a failed command.
 pub(crate) fn document(failure: &Failure) -> String {
     let errors: Vec<serde_json::Value> = failure.errors.iter().map(entry).collect();
     json::pretty(&serde_json::json!({
@@ -83,7 +83,7 @@ pub(crate) fn document(failure: &Failure) -> String {
     }))
 }
 
-/// One error or warning in a document.
+/// Converts a diagnostic to JSON.
 pub(crate) fn entry(diagnostic: &Diagnostic) -> serde_json::Value {
     let mut entry = serde_json::json!({
         "severity": match diagnostic.severity {
@@ -101,7 +101,7 @@ pub(crate) fn entry(diagnostic: &Diagnostic) -> serde_json::Value {
     entry
 }
 
-/// One error or warning as it is printed.
+/// Formats a diagnostic for the terminal.
 pub(crate) fn diagnostic(diagnostic: &Diagnostic, paint: Paint) -> String {
     let word = match diagnostic.severity {
         Severity::Error => paint.red("Error:"),

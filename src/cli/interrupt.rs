@@ -1,5 +1,6 @@
-//! The wish to stop: Ctrl-C, SIGTERM, a terminal that is closed. At a question it means no. While
-//! something runs the first lets it finish and be recorded, the second leaves at once.
+//! Handles interrupts: Ctrl-C, SIGTERM and a closed terminal. At a prompt an interrupt means no.
+//! During a run the first one lets running calls finish and be recorded, and the second exits at
+//! once.
 
 use crate::exit::Code;
 use crate::outside;
@@ -22,14 +23,14 @@ impl Question {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Prints a question and waits for a line; nothing if there is none, or if the person wishes
-    /// to stop.
+    /// Prints a question and waits for a line. Returns `None` at the end of input, or on an
+    /// interrupt.
     pub(crate) fn ask(&self, screen: Screen, text: &str) -> Option<String> {
         let (stop, stopped) = bounded(1);
         *self.open() = Some(stop);
         screen.result(text);
         let (send, answered) = bounded(1);
-        // A read of the terminal cannot be called off: its thread ends with the process.
+        // A read from the terminal can't be cancelled, so its thread ends with the process.
         std::thread::spawn(move || send.send(screen::line()));
         let answer = select! {
             recv(answered) -> answer => answer.ok().flatten(),
@@ -39,11 +40,11 @@ impl Question {
         if answer.is_none() {
             screen.result("\n");
         }
-        // The wish may have come while the answer was read.
+        // The interrupt may have come while the answer was read.
         answer.filter(|_| stopped.try_recv().is_err())
     }
 
-    /// Whether a question was open, which is now answered with no.
+    /// Answers an open question with no. Returns true if there was one.
     fn decline(&self) -> bool {
         let open = self.open().take();
         open.is_some_and(|stop| stop.send(()).is_ok())

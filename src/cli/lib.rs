@@ -31,7 +31,7 @@ pub fn main() -> u8 {
     screen.end(code)
 }
 
-/// Log lines of the rooms, on standard error, where `PRAVO_LOG` asks for them.
+/// Sends log lines to standard error if `PRAVO_LOG` is set.
 fn trace() -> Option<LogMask> {
     let filter = outside::variable("PRAVO_LOG")?;
     let mask = LogMask::default();
@@ -112,17 +112,17 @@ fn dispatch(screen: Screen, arguments: &[String], log_mask: Option<LogMask>) -> 
     }
 }
 
-/// What follows `cue`, which reads its words by itself: an editor that runs it on each change does
-/// not wait until all other commands are known.
+/// Returns the arguments after `cue`. They are detected before the grammar is built, so that
+/// editors can run `pravo cue` quickly.
 fn words_of_cue(words: &[String]) -> Option<&[String]> {
     let (first, words) = words.split_first()?;
     (first == "cue" && !args::asks_for_help(words)).then_some(words)
 }
 
-/// What flags that stand in front of `cue` say to it.
+/// Translates the global flags before `cue` into its arguments.
 ///
 /// # Errors
-/// Tags: they belong to its own flags.
+/// Fails on tags, which belong after `cue`.
 fn in_front_of_cue(global: &Global) -> Result<Vec<String>, Failure> {
     if !global.tags.is_empty() || global.inject_vars {
         let text = "tags for \"pravo cue\" stand behind its command: pravo cue eval -t NAME=VALUE";
@@ -136,7 +136,7 @@ fn in_front_of_cue(global: &Global) -> Result<Vec<String>, Failure> {
     })
 }
 
-/// The commands of `cue`, which know nothing of roots and settings.
+/// Runs a `cue` command, which ignores roots and settings.
 fn cue(screen: Screen, arguments: &[String]) -> u8 {
     let dir = match outside::current_dir() {
         Ok(dir) => dir,
@@ -189,7 +189,7 @@ fn in_root(
     code
 }
 
-/// Tells why a command failed: in words, and where JSON was asked for as the document too.
+/// Prints a failure, and also its JSON document if JSON was requested.
 fn fail(screen: Screen, failure: &Failure) -> Code {
     if screen.json && !screen.events {
         screen.result(&exit::document(failure));

@@ -10,7 +10,7 @@ use std::ffi::OsString;
 use std::io::IsTerminal;
 use std::path::PathBuf;
 
-/// An environment variable; one that is empty or not Unicode counts as absent.
+/// Returns an environment variable. One that is empty or not Unicode counts as unset.
 pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
@@ -25,10 +25,10 @@ pub(crate) fn platform() -> Platform {
     Platform::new(variables(), current_dir().unwrap_or_default())
 }
 
-/// The arguments of the process, with the name it was called by.
+/// Returns the arguments of the process, with the name it was called by.
 ///
 /// # Errors
-/// The argument that is not Unicode.
+/// Fails if an argument is not Unicode.
 pub(crate) fn arguments() -> Result<Vec<String>, String> {
     std::env::args_os()
         .map(|argument| {
@@ -39,16 +39,16 @@ pub(crate) fn arguments() -> Result<Vec<String>, String> {
         .collect()
 }
 
-/// The directory the process was started in.
+/// Returns the directory the process was started in.
 ///
 /// # Errors
-/// What the system said.
+/// Fails if it can't be determined.
 pub(crate) fn current_dir() -> Result<PathBuf, String> {
     std::env::current_dir().map_err(|error| format!("the current directory: {error}"))
 }
 
-/// Whether this process stands in the foreground of its terminal: only then can a process that it
-/// starts ask there.
+/// Returns true if this process is in the foreground of its terminal, so that its children may
+/// prompt there.
 pub(crate) fn holds_terminal() -> bool {
     let Ok(terminal) = std::fs::File::open("/dev/tty") else {
         return false;
@@ -56,20 +56,20 @@ pub(crate) fn holds_terminal() -> bool {
     rustix::termios::tcgetpgrp(&terminal).is_ok_and(|group| group == rustix::process::getpgrp())
 }
 
-/// Whether the caller says that there is no registry of modules.
+/// Returns true if the environment says that there is no module registry.
 pub(crate) fn has_no_registry() -> bool {
     variable("CUE_REGISTRY").is_some_and(|name| name == "none")
 }
 
-/// The file of this very program.
+/// Returns the path of this executable.
 ///
 /// # Errors
-/// What the system said.
+/// Fails if it can't be determined.
 pub(crate) fn program() -> Result<PathBuf, String> {
     std::env::current_exe().map_err(|error| format!("the path of the program: {error}"))
 }
 
-/// Whether whoever started the process wants it to outlive its terminal, as `nohup` does.
+/// Returns true if SIGHUP is ignored, as under `nohup`.
 #[expect(unsafe_code, reason = "no safe call asks what a signal does")]
 pub(crate) fn ignores_hangup() -> bool {
     // SAFETY: all zeros are a valid value of this plain struct of the system.
@@ -79,13 +79,13 @@ pub(crate) fn ignores_hangup() -> bool {
     asked == 0 && action.sa_sigaction == libc::SIG_IGN
 }
 
-/// Whether standard output is a terminal.
+/// Returns true if standard output is a terminal.
 pub(crate) fn stdout_is_terminal() -> bool {
     std::io::stdout().is_terminal()
 }
 
-/// The columns and rows of standard output, if it is a terminal on which pravo may draw: one that
-/// can move its cursor, has this process in the foreground, and is no log of a CI job.
+/// Returns the columns and rows of standard output, if it is a terminal on which pravo may draw:
+/// one that can move its cursor, has this process in the foreground, and is no log of a CI job.
 pub(crate) fn window() -> Option<(usize, usize)> {
     let out = std::io::stdout();
     let size = rustix::termios::tcgetwinsize(&out).ok()?;
@@ -94,12 +94,12 @@ pub(crate) fn window() -> Option<(usize, usize)> {
     (is_own && draws && size.ws_col > 0).then_some((size.ws_col.into(), size.ws_row.into()))
 }
 
-/// Whether standard input is a terminal.
+/// Returns true if standard input is a terminal.
 pub(crate) fn stdin_is_terminal() -> bool {
     std::io::stdin().is_terminal()
 }
 
-/// Whether standard error is a terminal.
+/// Returns true if standard error is a terminal.
 pub(crate) fn stderr_is_terminal() -> bool {
     std::io::stderr().is_terminal()
 }

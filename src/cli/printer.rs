@@ -9,7 +9,7 @@ use pravo_state::Event;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How often the live view is drawn.
+/// The interval at which the live view is redrawn.
 const FRAME: Duration = Duration::from_millis(200);
 
 /// Prints events from any thread. Clones share one terminal.

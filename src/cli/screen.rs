@@ -1,5 +1,5 @@
-//! What is printed where: results and progress on standard output, warnings and errors on
-//! standard error; with `--json` standard output holds the document alone.
+//! Writes to the terminal. Results and progress go to standard output, and warnings and errors to
+//! standard error. With `--json`, standard output has only the document.
 //!
 //! Control characters are escaped here, so no text from a state, a plan or a provider can control
 //! the terminal. Line breaks are escaped where text is put into a line, by
@@ -17,8 +17,8 @@ use std::sync::OnceLock;
 /// of these.
 static FAILED: OnceLock<io::Error> = OnceLock::new();
 
-/// The two streams of a command. A reader that goes away ends nothing: an apply goes on without
-/// being watched.
+/// The two output streams of a command. A closed pipe is not an error, so an apply continues
+/// without a reader.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Screen {
     /// Colours of results.
@@ -29,9 +29,9 @@ pub(crate) struct Screen {
     pub(crate) json: bool,
     /// If true, standard output is kept for another document, or for a protocol.
     pub(crate) is_reserved: bool,
-    /// Whether that document is a stream of events.
+    /// True if that document is a stream of events.
     pub(crate) events: bool,
-    /// Whether progress is left out.
+    /// True if progress is left out.
     pub(crate) quiet: bool,
     /// If true, plans show all unchanged values.
     pub(crate) verbose: bool,
@@ -51,7 +51,7 @@ impl Screen {
         !self.json && !self.is_reserved
     }
 
-    /// Prints a result. A write that fails ends nothing here; [`Screen::end`] tells it.
+    /// Prints a result. A failed write is reported later, by [`Screen::end`].
     pub(crate) fn result(self, text: &str) {
         self.raw(&self.paint.printable(text));
     }
@@ -80,7 +80,7 @@ impl Screen {
         }
     }
 
-    /// The exit code of a process that would end with `code`: an error if its output was lost.
+    /// Returns `code`, or the code for an error if any output was lost.
     pub(crate) fn end(self, code: u8) -> u8 {
         let Some(error) = FAILED.get() else {
             return code;
@@ -127,12 +127,12 @@ impl Screen {
     }
 }
 
-/// Keeps the first write that failed. A reader that went away wants no more, which is no failure.
+/// Remembers the first failed write. A closed pipe does not count.
 fn remember<T>(written: io::Result<T>) {
     if let Err(error) = written
         && error.kind() != ErrorKind::BrokenPipe
     {
-        // Only the first is told.
+        // Only the first failure is reported.
         let _ = FAILED.set(error);
     }
 }
@@ -141,7 +141,7 @@ fn remember<T>(written: io::Result<T>) {
 pub(crate) struct Output(io::BufWriter<io::Stdout>);
 
 impl Output {
-    /// Standard output with a buffer before it.
+    /// Creates a buffered writer for standard output.
     pub(crate) fn new() -> Self {
         Self(io::BufWriter::new(io::stdout()))
     }
@@ -159,14 +159,14 @@ impl Write for Output {
     }
 }
 
-/// One line of standard input without its end; nothing where there is none.
+/// Returns one line of standard input without its end; `None` if there is none.
 pub(crate) fn line() -> Option<String> {
     let mut line = String::new();
     let read = io::stdin().read_line(&mut line).ok()?;
     (read > 0).then(|| line.trim_end_matches(['\r', '\n']).to_owned())
 }
 
-/// All of standard input.
+/// Returns all of standard input.
 pub(crate) fn stdin() -> Vec<u8> {
     let mut bytes = Vec::new();
     let _ = io::Read::read_to_end(&mut io::stdin(), &mut bytes);

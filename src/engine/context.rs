@@ -101,7 +101,7 @@ impl Context {
         })
     }
 
-    /// What a specification took from this machine, for a saved plan.
+    /// Returns the values that the specification read from this machine, for a saved plan.
     pub(crate) fn inputs(&self, specification: &Remembered) -> Inputs {
         let names = specification.variables().into_iter();
         let values = names.map(|name| (name.clone(), self.variable(&name).ok()));
@@ -113,7 +113,7 @@ impl Context {
         }
     }
 
-    /// The same operation with the tags and variables that a saved plan was made with.
+    /// Returns this context with the tags and variables of a saved plan.
     pub(crate) fn as_planned(&self, saved: &Saved) -> Self {
         let mut context = self.clone();
         context.tags = saved.plan.header.tags.clone();
@@ -123,7 +123,7 @@ impl Context {
         context
     }
 
-    /// The same operation as the apply of a stored plan, which may take the plan's reservations.
+    /// Returns this context for applying a stored plan, which may take the plan's reservations.
     pub(crate) fn for_stored_plan(&self, id: &str) -> Self {
         Self {
             stored_plan: Some(id.to_owned()),
@@ -131,17 +131,17 @@ impl Context {
         }
     }
 
-    /// The clock and randomness.
+    /// Returns the clock and randomness.
     pub(crate) fn outside(&self) -> Arc<dyn Outside> {
         self.machine.clone()
     }
 
-    /// The present moment.
+    /// Returns the current time.
     pub(crate) fn now(&self) -> Time {
         self.machine.now()
     }
 
-    /// What to load, with the tags of the operation.
+    /// Returns the options for loading the specification.
     pub(crate) fn load_options(&self) -> LoadOptions {
         LoadOptions {
             root: self.root.clone(),
@@ -157,17 +157,17 @@ impl Context {
     /// other roots are unknown values.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Fails if it is wrong.
     pub(crate) fn load(&self) -> Result<Specification, Error> {
         let mut options = self.load_options();
         options.environment = options.environment.without_outputs();
         Ok(self.while_busy(EVALUATING, || Specification::load(&options))?)
     }
 
-    /// The specification in the root, evaluated only where nothing saved stands for it.
+    /// Loads the specification through the evaluation cache.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Fails if it is wrong.
     pub(crate) fn remembered(&self) -> Result<Remembered, Error> {
         let cache = self.platform.cache_dir().zip(platform::stamp());
         let cache = cache.map(|(dir, stamp)| {
@@ -177,11 +177,10 @@ impl Context {
         Ok(self.while_busy(EVALUATING, || Remembered::load(self.load_options(), cache))?)
     }
 
-    /// Where the state is. That needs `$settings` alone, whatever is wrong with the rest of the
-    /// specification.
+    /// Loads `$settings`, even if the rest of the specification is wrong.
     ///
     /// # Errors
-    /// What is wrong with what `$settings` needs.
+    /// Fails if `$settings` or something that it reads is wrong.
     pub(crate) fn settings(&self) -> Result<Settings, Error> {
         Ok(self.settings_and_error()?.0)
     }
@@ -197,11 +196,11 @@ impl Context {
         }
     }
 
-    /// What a destroy needs: where the state is, and the providers, whatever is wrong with the rest
-    /// of the specification.
+    /// Loads what a destroy needs, `$settings` and the providers, even if the rest of the
+    /// specification is wrong.
     ///
     /// # Errors
-    /// What is wrong with what `$settings` and the providers need.
+    /// Fails if these or something that they read is wrong.
     pub(crate) fn for_destroy(&self) -> Result<Remembered, Error> {
         match self.remembered() {
             Ok(specification) => Ok(specification),
@@ -265,7 +264,7 @@ impl Context {
         self.report(Diagnostic::warning(summary).with_causes(reasons));
     }
 
-    /// A part of a specification that is broken as a whole.
+    /// Loads a part of a specification that does not load as a whole.
     fn part(&self, part: Part, broken: Error) -> Result<Specification, Error> {
         if root_package(&self.root).is_none() {
             return Err(broken);
@@ -280,10 +279,10 @@ impl Context {
         })
     }
 
-    /// Runs work on the state to its end.
+    /// Runs an operation on the state to completion.
     ///
     /// # Errors
-    /// What the work says.
+    /// Returns its error.
     pub(crate) fn wait<T, E: Into<Error>>(
         &self,
         work: impl Future<Output = Result<T, E>>,
@@ -293,7 +292,7 @@ impl Context {
         done.map_err(Into::into)
     }
 
-    /// Who runs this command, for locks and transactions.
+    /// Returns the holder that this command records in locks and transactions.
     pub(crate) fn holder(&self) -> Holder {
         let label =
             |flag: &Option<String>, name| flag.clone().or_else(|| self.platform.variable(name));
@@ -313,7 +312,7 @@ impl Context {
         }
     }
 
-    /// The locks of this command on a state.
+    /// Returns the locker of this command for a state.
     pub(crate) fn locker(&self, state: State) -> Locker {
         Locker::new(
             state,

@@ -9,7 +9,7 @@ use pravo_actors::{Options, Writes};
 
 pub use pravo_actors::Drift;
 
-/// Reads every recorded resource, or with `due` at most so many that are due for a refresh.
+/// Reads every recorded resource, or with `due` at most that many that are due for a refresh.
 ///
 /// # Errors
 /// Fails if no drift was found before the failure.

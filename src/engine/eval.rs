@@ -38,9 +38,8 @@ pub fn eval(
     Ok(texts.map_err(|errors| secrets.mask_errors(errors))?)
 }
 
-/// Puts what is recorded at the addresses of the nodes, and tells what their schemas keep secret.
-/// Returns the recorded secrets too, which no error may quote, and adds the parts that records mark
-/// as sensitive to `marks`.
+/// Fills the recorded values and their schemas into the specification. Returns the recorded
+/// secrets, for masking errors, and adds the paths that records mark as sensitive to `marks`.
 pub(crate) fn fill(
     context: &Context,
     specification: Specification,
@@ -76,7 +75,7 @@ pub(crate) fn fill(
     Ok((filled, secrets))
 }
 
-/// The recorded attributes. A record of another type or schema version says nothing of a node.
+/// Returns the recorded attributes, or `None` if the record has another type or schema version.
 fn recorded(record: &Record, node: Option<&NodeDecl>, schema: &Schema) -> Option<Data> {
     let is_its = |node: &NodeDecl| {
         record.origin.kind == node.offered.kind

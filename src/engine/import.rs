@@ -1,4 +1,4 @@
-//! Records an existing object as that of a declared resource.
+//! Imports an existing object into a declared resource.
 
 use crate::cancel::CancelToken;
 use crate::context::Context;
@@ -75,14 +75,14 @@ fn check(context: &Context, file: &Path, address: &Address) -> Result<(), Error>
     Ok(())
 }
 
-/// Makes sure that there is nothing yet that could contradict what will be written.
+/// Checks that the resource has no configuration yet that could conflict with the generated one.
 fn check_unwritten(specification: &mut Specification, address: &Address) -> Result<(), Error> {
     if specification
         .nodes()
         .iter()
         .all(|node| node.address != *address)
     {
-        // The import says so.
+        // The import itself reports this.
         return Ok(());
     }
     let set = specification.attributes_of(address)?;

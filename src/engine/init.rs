@@ -143,7 +143,7 @@ fn options(context: &Context, arguments: &InitOptions) -> Options {
     options
 }
 
-/// Looks whether this is a root at all: a folder with files of the language that can be read.
+/// Checks that the directory has readable CUE files.
 fn look(context: &Context) -> Result<(), Error> {
     let unreadable = |name: &Path, error| format!("cannot read {}: {error}", name.display());
     let mut found = false;
@@ -219,8 +219,8 @@ impl Work<'_> {
         self.settle(specification, constraints)
     }
 
-    /// Installs what only recorded resources need, so that they can be destroyed, and leaves
-    /// nothing else in the lock file.
+    /// Installs the providers that only recorded resources need, so that these can be destroyed,
+    /// and removes all others from the lock file.
     fn settle(
         &mut self,
         specification: &Specification,
@@ -234,7 +234,7 @@ impl Work<'_> {
         let records = self
             .context
             .wait(async { State::open_read(objects).await?.records().await });
-        // Whoever needs the state says what is wrong with it.
+        // Commands that need the state report its errors.
         let Ok(records) = records else {
             return Ok(());
         };

@@ -35,7 +35,7 @@ pub fn new_identity(project: &Project, name: Option<String>) -> Result<(Member, 
 pub struct Protection {
     /// The location of the state.
     pub place: StateLocation,
-    /// What the state is going to be, such as `in the clear`.
+    /// A description of the result, such as `in the clear`.
     pub description: String,
     /// The members who gain access.
     pub admitted: Admissions,
@@ -91,7 +91,8 @@ impl Protection {
         self.work != Work::Off && self.access.readers.admins().count() == 1
     }
 
-    /// Does the work and logs it. Also returns what removed members may know secrets of.
+    /// Changes the seal and logs that. Also returns the records and outputs whose secrets removed
+    /// members may know.
     ///
     /// # Errors
     /// Fails if the caller is no admin, or if objects are left to do.
@@ -164,7 +165,8 @@ fn log(context: &Context, state: &State, summary: &str) -> Result<(), Error> {
     context.wait(locker.state().log(&edit))
 }
 
-/// The records and outputs that hold a sensitive value, or whose schema is not there to tell.
+/// Returns the records and outputs that hold a sensitive value, or whose schema is not there to
+/// tell.
 fn with_secrets(context: &Context, state: &State) -> Result<Vec<String>, Error> {
     let mut schemas = Schemas::new(&context.root);
     let mut is_plain = |record: &Record| {

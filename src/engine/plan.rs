@@ -35,7 +35,7 @@ pub struct PlanOptions {
     pub selection: Selection,
     /// Files or directories with policies that are enforced beside the recorded ones.
     pub policies: Vec<PathBuf>,
-    /// How long to wait for locks that others hold.
+    /// The time to wait for locks that others hold.
     pub lock_timeout: Duration,
     /// If true, writes nothing to the state. Such a plan has to be saved before it is applied.
     pub read_only: bool,
@@ -73,20 +73,20 @@ impl PlanOptions {
     }
 }
 
-/// What will be done with a plan. This decides what it has to contain, and what it may write.
+/// The intended use of a plan. This decides what it has to contain, and what it may write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// It is only shown. It works on a state that can't be written.
+    /// The plan is only shown, so the state need not be writable.
     Show,
-    /// It is saved to a file. It works on a state that can't be written.
+    /// The plan is saved to a file, so the state need not be writable.
     Save,
-    /// It is applied at once.
+    /// The plan is applied at once.
     Apply,
-    /// It may be saved, stored or applied.
+    /// The plan may be saved, stored or applied.
     Any,
 }
 
-/// Where to keep a plan for a later apply.
+/// The options for keeping a plan for a later apply.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Keep<'a> {
     /// The file to save it to.
@@ -95,7 +95,7 @@ pub struct Keep<'a> {
     pub store: bool,
     /// The lifetime of a stored plan. The default is seven days.
     pub ttl: Option<Duration>,
-    /// How long to reserve the nodes that it changes.
+    /// The time for which to reserve the nodes that it changes.
     pub reserve: Option<Duration>,
 }
 

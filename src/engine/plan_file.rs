@@ -28,10 +28,11 @@ impl PlanFile {
         }
     }
 
-    /// A place that a plan can be saved at. Asked before the plan is made, which may take long.
+    /// Checks that a plan can be saved at a path. This happens first, because planning may take
+    /// long.
     ///
     /// # Errors
-    /// Why nothing can be written there.
+    /// Fails if the path can't be written.
     pub(crate) fn to_write(context: &Context, path: &Path) -> Result<Self, Error> {
         let file = Self::new(context, path);
         if path
@@ -55,7 +56,7 @@ impl PlanFile {
     /// Reads the plan.
     ///
     /// # Errors
-    /// What the file is instead.
+    /// Fails if the file is not a saved plan.
     pub(crate) fn read(&self, context: &Context) -> Result<Saved, Error> {
         let bytes = fs::read(&self.absolute).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound if self.given.is_relative() => {
@@ -75,7 +76,7 @@ impl PlanFile {
     /// Writes the plan, sealed if its state is.
     ///
     /// # Errors
-    /// What the system said; the file is as it was.
+    /// Fails if it can't be written. The old file is then unchanged.
     pub(crate) fn write(&self, state: &State, saved: &Saved) -> Result<(), Error> {
         let write = || -> io::Result<()> {
             let mut file = NamedTempFile::new_in(self.folder())?;
@@ -87,10 +88,11 @@ impl PlanFile {
         write().map_err(|error| self.unwritten(error))
     }
 
-    /// Changes the plan as the file holds it now: another apply may have marked its own part.
+    /// Updates the plan in the file, after reading it again because another apply may have marked
+    /// its own part.
     ///
     /// # Errors
-    /// A file that can't be written, or that holds another plan than `known` by now.
+    /// Fails if the file can't be written, or now holds another plan than `known`.
     pub(crate) fn update(
         &self,
         context: &Context,
@@ -113,7 +115,7 @@ impl PlanFile {
         target.write(state, &saved).map(|()| saved)
     }
 
-    /// Waits until no other command changes the file. Each change puts a new file in its place.
+    /// Locks the file against other commands. Each change replaces the file.
     fn lock(&self) -> io::Result<File> {
         loop {
             let file = File::open(&self.absolute)?;
@@ -124,7 +126,7 @@ impl PlanFile {
         }
     }
 
-    /// The command that applies it, in its root.
+    /// Returns the command that applies it, in its root.
     pub(crate) fn command(&self) -> String {
         format!("pravo apply {}", shell_word(&self.to_string()))
     }

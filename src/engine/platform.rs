@@ -140,7 +140,8 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// Lets the clock go on from another time: all who share a bucket have to age its locks alike.
+    /// Adjusts the clock to another time, so that everyone who shares a bucket agrees on the age of
+    /// its locks.
     pub(crate) fn set_clock(&self, now: Time) {
         self.shift
             .fetch_add(now.unix_ms() - self.now().unix_ms(), Ordering::Relaxed);
@@ -162,7 +163,7 @@ impl Outside for Machine {
     }
 }
 
-/// The time on this machine's clock, also after pravo has taken that of a bucket.
+/// Returns the time on this machine's clock, also after pravo has taken that of a bucket.
 pub(crate) fn own_time() -> Time {
     SystemTime::now().into()
 }
@@ -199,7 +200,7 @@ pub(crate) fn forbid_core_dumps() -> std::io::Result<()> {
     )?)
 }
 
-/// What tells this build of the program from every other; nothing if its file cannot be looked at.
+/// Returns a stamp that identifies this build, or `None` if the executable can't be inspected.
 pub(crate) fn stamp() -> Option<String> {
     let file = std::env::current_exe().ok()?.metadata().ok()?;
     let version = env!("CARGO_PKG_VERSION");

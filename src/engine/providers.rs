@@ -1,4 +1,4 @@
-//! Decides which provider plugins an operation needs, and where they are looked for.
+//! Decides which provider plugins an operation needs, and where to search for them.
 
 use crate::context::Context;
 use pravo_actors::Installer;
@@ -7,7 +7,8 @@ use pravo_spec::{ProviderDecl, Remembered};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The sources whose plugins are asked for: declared ones must be there, recorded ones may be.
+/// Returns the sources to look for. Declared ones are required, and those that only records name
+/// are optional.
 pub(crate) fn sources(
     context: &Context,
     specification: &Remembered,
@@ -50,8 +51,8 @@ pub(crate) fn installer(context: &Context, specification: &Remembered) -> Instal
     places(context, constraints(specification.providers()))
 }
 
-/// What `$version` asks of each provider, by source. Where several instances ask, all of it has to
-/// hold: they share a plugin.
+/// Returns the `$version` constraints by source. The instances of a provider share a plugin, so all
+/// their constraints must hold.
 pub(crate) fn constraints(providers: &[ProviderDecl]) -> BTreeMap<String, String> {
     let mut all = BTreeMap::<String, String>::new();
     for provider in providers {
@@ -77,7 +78,7 @@ pub(crate) fn warn_of_missing_configuration(context: &Context) {
     }
 }
 
-/// Where a CLI configuration may lie.
+/// Returns the possible locations of the CLI configuration.
 fn configuration(context: &Context) -> ConfigPlaces {
     let path = |name: &str| context.platform.path(name);
     ConfigPlaces {
@@ -88,7 +89,7 @@ fn configuration(context: &Context) -> ConfigPlaces {
     }
 }
 
-/// Where plugins come from, for providers with these constraints on their versions.
+/// Returns the installer for providers with these version constraints.
 pub(crate) fn places(context: &Context, constraints: BTreeMap<String, String>) -> Installer {
     let (platform, host) = (&context.platform, &context.options.provider_host);
     let names = pravo_bundled::names()

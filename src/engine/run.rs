@@ -25,10 +25,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long events gather after one was delivered. Waking a thread for each would slow the actors.
+/// The time for which events are batched after one was delivered. Waking a thread for each would
+/// slow the actors.
 const EVENT_PAUSE: Duration = Duration::from_millis(10);
 
-/// What a run starts from, and so what is checked before it starts.
+/// The kind of input that a run starts from, which decides the checks before it starts.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum StartMode<'a> {
     /// A whole specification.
@@ -58,7 +59,7 @@ pub(crate) struct Run {
     lock_timeout: Duration,
     /// The recorded policies, once they are read.
     policies: RefCell<Option<Policies>>,
-    /// What the specification took from this machine.
+    /// The values that the specification read from this machine.
     pub(crate) inputs: Inputs,
 }
 
@@ -66,7 +67,7 @@ impl Run {
     /// Evaluates the specification, opens the state and starts the engine.
     ///
     /// # Errors
-    /// A wrong specification, a state that cannot be opened, a provider that is not there.
+    /// Fails if the specification is wrong, the state can't be opened, or a provider is missing.
     pub(crate) fn start(
         context: &Context,
         options: Options,
@@ -86,10 +87,10 @@ impl Run {
         )
     }
 
-    /// As [`Run::start`], with a specification that is evaluated already.
+    /// Like [`Run::start`], with a specification that is already loaded.
     ///
     /// # Errors
-    /// A state that cannot be opened, a provider that is not there.
+    /// Fails if the state can't be opened, or a provider is missing.
     pub(crate) fn with(
         context: &Context,
         mut specification: Remembered,
@@ -105,7 +106,7 @@ impl Run {
             context.warn_of_state_left_behind(&specification.settings().state);
         }
         if found.meta().is_none() && matches!(mode, StartMode::Whole) {
-            // A wrong specification makes no state.
+            // A wrong specification must not create a state.
             let whole = specification.specification()?;
             whole.expect_second_pass();
             validate::check(context, whole)?;
@@ -203,11 +204,11 @@ impl Run {
         events.for_each(|event| self.context.emit(&event));
     }
 
-    /// Reserves the nodes that a plan changes, all or none. The reservations belong
-    /// to the stored plan `id`, or else to the actor.
+    /// Reserves the nodes that a plan changes, all or none. The reservations belong to the stored
+    /// plan `id`, or else to the actor.
     ///
     /// # Errors
-    /// Who holds one of them.
+    /// Fails if one of them is locked.
     pub(crate) fn reserve(
         &self,
         context: &Context,
@@ -269,7 +270,7 @@ fn locker(
 /// Loads what a plan needs of the specification.
 ///
 /// # Errors
-/// What is wrong with that.
+/// Fails if that part is wrong.
 pub(crate) fn load(context: &Context, destroy: bool) -> Result<Remembered, Error> {
     match destroy {
         true => context.for_destroy(),

@@ -28,7 +28,7 @@ pub struct ApplyOptions {
     pub selection: Selection,
     /// Files or directories with policies that are enforced beside the recorded ones.
     pub policies: Vec<PathBuf>,
-    /// How long to wait for locks that others hold.
+    /// The time to wait for locks that others hold.
     pub lock_timeout: Duration,
     /// Cancels the apply.
     pub cancel: CancelToken,
@@ -55,7 +55,8 @@ pub enum PlanRef {
 }
 
 impl PlanRef {
-    /// Reads a word of a user: an ID if it looks like one and the root has no such file.
+    /// Parses an argument as an ID if it looks like one and the root has no such file, and
+    /// otherwise as a file.
     pub fn parse(project: &Project, word: &Path) -> Self {
         let is_id = |id: &&str| crate::stored::digits_of(id).is_some();
         match word.to_str().filter(is_id) {
@@ -93,7 +94,7 @@ pub enum Stage<'a> {
     },
 }
 
-/// What the caller of an apply has asked for.
+/// The options that the caller of an apply gave.
 struct Request<'a> {
     options: ApplyOptions,
     rules: Named,
@@ -138,20 +139,20 @@ pub fn apply(
     }
 }
 
-/// The place that keeps a plan and its marks.
+/// The storage of a saved plan and its progress: a file or the state.
 trait Source {
-    /// The name of the plan.
+    /// Returns the name of the plan.
     fn name(&self) -> String;
 
-    /// The command that applies it.
+    /// Returns the command that applies it.
     fn command(&self) -> String;
 
-    /// The changes and reads that must not be stale when a part is applied.
+    /// Returns the changes and reads that must not be stale when a part is applied.
     fn current(&self, saved: &Saved, _part: &Part) -> Plan {
         saved.rest().plan
     }
 
-    /// The approvals of the plan.
+    /// Returns the approvals of the plan.
     fn approved(&self) -> Approved {
         Approved::Unstored
     }
@@ -229,7 +230,7 @@ fn nothing_left(request: &mut Request<'_>, name: &str) -> Applied {
     Applied::default()
 }
 
-/// Whether an apply made all changes that were left. Only such a one has written all outputs.
+/// Returns true if an apply made all remaining changes. Only then has it written all outputs.
 fn is_whole(saved: &Saved, applied: &Applied) -> bool {
     saved
         .pending()

@@ -24,7 +24,7 @@ impl Schemas {
         }
     }
 
-    /// The schema of a type; nothing where `pravo init` has not written it.
+    /// Returns the schema of a type; `None` if `pravo init` has not written it.
     pub(crate) fn of(&mut self, source: &str, mode: Mode, kind: &str) -> Option<&Schema> {
         let found = self.types.entry((source.to_owned(), mode, kind.to_owned()));
         let schema = match found {
@@ -38,7 +38,7 @@ impl Schemas {
         schema.as_ref()
     }
 
-    /// What is said of an ephemeral resource or a function; nothing where `pravo init` has not
+    /// Returns the schema of an ephemeral resource or a function, or `None` if `pravo init` has not
     /// written it.
     pub(crate) fn of_transient(&mut self, what: &Transient) -> Option<Schema> {
         let (Transient::Ephemeral(offered) | Transient::Call(offered)) = what else {

@@ -266,7 +266,7 @@ impl Reader {
         self.context.wait(self.state.list_locks())
     }
 
-    /// Returns whether a lock is live or stale.
+    /// Returns the status of a lock.
     pub fn standing(&self, lock: &Lock) -> Standing {
         self.locker().standing(lock)
     }

@@ -195,7 +195,7 @@ fn seal_of(store: &PlanStore) -> Result<&Sealed, pravo_store::Error> {
     })
 }
 
-/// The failure of a command that may not work on a plan.
+/// Builds the error for a command that may not claim a plan.
 pub(crate) fn unclaimed(id: &str, why: Unclaimed) -> Error {
     match why {
         Unclaimed::State(error) => error.into(),
@@ -216,13 +216,13 @@ pub(crate) fn unclaimed(id: &str, why: Unclaimed) -> Error {
     }
 }
 
-/// Tags as flags of a command line.
+/// Formats tags as command-line flags.
 pub(crate) fn tag_flags(tags: &[String], system: bool) -> BTreeSet<String> {
     let tags = tags.iter().map(|tag| format!("-t {}", shell_word(tag)));
     tags.chain(system.then(|| "-T".to_owned())).collect()
 }
 
-/// Those flags in a sentence.
+/// Lists such flags in a sentence.
 pub(crate) fn listed_tags(flags: &BTreeSet<String>) -> String {
     match flags.is_empty() {
         true => "no tags".to_owned(),
@@ -230,7 +230,8 @@ pub(crate) fn listed_tags(flags: &BTreeSet<String>) -> String {
     }
 }
 
-/// The tags choose the state, so a stored plan can't bring its own as a file does.
+/// Refuses a stored plan that was made with other tags. Tags select the state, so unlike a file it
+/// can't bring its own.
 pub(crate) fn refuse_other_tags(
     context: &Context,
     summary: &Summary,
@@ -257,12 +258,12 @@ pub fn command(summary: &Summary, verb: &str) -> String {
     format!("pravo {flags}{verb} {}", summary.id)
 }
 
-/// The command that applies a plan, in its root.
+/// Returns the command that applies a plan, in its root.
 pub fn apply_command(summary: &Summary) -> String {
     command(summary, "apply")
 }
 
-/// The command that applies some of its changes.
+/// Returns the command that applies some of its changes.
 pub fn only_command(summary: &Summary, addrs: &[Address]) -> String {
     format!(
         "{} --only {}",

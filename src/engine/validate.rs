@@ -92,7 +92,7 @@ fn loaded(counts: &Counts, start: Instant) -> Event {
 /// Loads the specification, and emits what was found in it.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Fails if it is wrong.
 pub(crate) fn load(context: &Context) -> Result<Remembered, Error> {
     let start = Instant::now();
     let specification = context.remembered()?;
@@ -100,11 +100,11 @@ pub(crate) fn load(context: &Context) -> Result<Remembered, Error> {
     Ok(specification)
 }
 
-/// Works out what every node and output wants, as far as the schemas are at hand. Answers what is
-/// probably not meant.
+/// Evaluates the configuration of every node that has a schema, and every output. Returns the
+/// warnings.
 ///
 /// # Errors
-/// Whatever of it is wrong, missing or not concrete.
+/// Fails if a value is wrong, missing or not concrete.
 pub(crate) fn check(
     context: &Context,
     specification: &mut Specification,

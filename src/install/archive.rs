@@ -10,7 +10,7 @@ use zip::ZipArchive;
 /// The most files and the most bytes that a package may have.
 const LIMITS: (usize, u64) = (10_000, 8 << 30);
 
-/// The checksum over a whole archive, with its scheme `zh:`.
+/// Returns the checksum over a whole archive, with its scheme `zh:`.
 pub(crate) fn checksum(file: &mut File) -> io::Result<String> {
     file.rewind()?;
     Ok(format!("zh:{}", hex(&sha256(file)?)))
@@ -28,7 +28,7 @@ pub(crate) struct Sums {
 /// Unpacks an archive into an empty folder and looks for the executable of a provider in it.
 ///
 /// # Errors
-/// An archive that is none, leaves the folder, is too large, or holds no executable.
+/// Fails if the archive is invalid, escapes the directory, is too large, or has no executable.
 pub(crate) fn unpack(file: &mut File, folder: &Path, kind: &str) -> Result<Sums, String> {
     let broken = |error: zip::result::ZipError| format!("it is no usable archive: {error}");
     let mut archive = ZipArchive::new(file).map_err(broken)?;
@@ -73,7 +73,7 @@ pub(crate) fn unpack(file: &mut File, folder: &Path, kind: &str) -> Result<Sums,
     })
 }
 
-/// Writes one file and answers its SHA-256. A name that was there before is an error.
+/// Writes one file and returns its SHA-256. It is an error if the name exists.
 fn store(from: &mut impl Read, path: &Path, mode: u32, room: &mut u64) -> io::Result<[u8; 32]> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;

@@ -1,4 +1,4 @@
-//! Which versions the places of a configuration have, and which place gives a package.
+//! Finds the versions that the configured sources have, and the source of a package.
 
 use crate::Offer;
 use crate::error::Refusal;
@@ -11,7 +11,7 @@ use pravo_provider::package::platform;
 use pravo_provider::{Constraint, Source, Version};
 use std::path::PathBuf;
 
-/// Where a package lies.
+/// The location of a package.
 pub(crate) enum Found {
     /// Unpacked in a folder that is searched by every command.
     Ready(PathBuf),
@@ -21,11 +21,11 @@ pub(crate) enum Found {
     Server(Offer),
 }
 
-/// The answers of all places, for whoever has to read why nothing was found.
+/// The results of all sources, for the message if nothing is found.
 #[derive(Default)]
 pub(crate) struct Answers {
     pub(crate) looked: Vec<String>,
-    /// Places that could not be asked.
+    /// The sources that could not be queried.
     pub(crate) missed: Vec<String>,
 }
 
@@ -47,7 +47,7 @@ impl Answers {
 }
 
 impl Installer<'_> {
-    /// The newest version that any place has and that meets the constraint.
+    /// Returns the newest version that any source has and that meets the constraint.
     pub(crate) fn newest(
         &self,
         source: &Source,
@@ -93,7 +93,7 @@ impl Installer<'_> {
         best
     }
 
-    /// The package of a version from the first place that has it.
+    /// Returns the package of a version from the first source that has it.
     pub(crate) fn package(
         &self,
         source: &Source,
@@ -116,7 +116,7 @@ impl Installer<'_> {
         methods.filter(|method| method.handles(source))
     }
 
-    /// The versions that a place has for this machine, in ascending order.
+    /// Returns the versions that a source has for this platform, in ascending order.
     fn versions(&self, method: &Method, source: &Source) -> Result<Option<Vec<Version>>, Refusal> {
         let versions = match &method.place {
             Place::Folder(path) => {
@@ -175,7 +175,7 @@ impl Installer<'_> {
     }
 }
 
-/// A place as people know it.
+/// Returns the name of a source for messages.
 fn name(method: &Method, source: &Source) -> String {
     match &method.place {
         Place::Registry => format!("registry {}", source.host),

@@ -1,16 +1,18 @@
-//! What can go wrong in an installation, in words.
+//! The errors of an installation.
 
 use crate::web::Fault;
 use pravo_provider::{FindError, Source, Version};
 use std::fmt;
 use std::path::Path;
 
-/// Why a plugin was not installed: a sentence, and perhaps a line for each place that was asked.
+/// The error for a plugin that was not installed: a sentence, and perhaps a line for each source
+/// that was queried.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InstallError(String);
 
 impl InstallError {
-    /// No place has the provider in a version that fits; `looked` holds what each of them said.
+    /// Creates the error for a provider that no source has in a matching version. `looked` has the
+    /// result of each.
     pub(crate) fn nowhere(source: &Source, constraint: &str, looked: &[String]) -> Self {
         let which = match constraint {
             "" => String::new(),
@@ -49,12 +51,12 @@ impl From<FindError> for InstallError {
     }
 }
 
-/// Why a place did not give what it was asked for.
+/// The reason why a source gave no result.
 #[derive(Debug)]
 pub(crate) enum Refusal {
-    /// A server did not.
+    /// A request to a server failed.
     Server(Fault),
-    /// The place is not asked, for a reason.
+    /// The source was not queried, for this reason.
     Unasked(String),
 }
 

@@ -16,7 +16,7 @@ struct Archive {
     file: File,
     /// Its checksum, with the scheme `zh:`.
     sum: String,
-    /// Where it lies until its package is installed.
+    /// Its path until its package is installed.
     left: Option<PathBuf>,
 }
 
@@ -28,8 +28,8 @@ impl Archive {
 }
 
 impl Installer<'_> {
-    /// Installs the package that was found; answers its checksums. One of the locked ones, if there
-    /// are any, has to be among them.
+    /// Installs the package that was found, and returns its checksums. If any are locked, one of
+    /// them has to match.
     pub(crate) fn take(
         &self,
         source: &Source,
@@ -78,7 +78,7 @@ impl Installer<'_> {
         Ok(known.into_iter().chain(mine).collect())
     }
 
-    /// Downloads an archive. What an earlier try left of one with a known checksum is read on.
+    /// Downloads an archive. If its checksum is known, an earlier partial download is resumed.
     fn download(
         &self,
         source: &Source,
@@ -111,7 +111,7 @@ impl Installer<'_> {
             read(&mut file)?;
         }
         if early && !is_right(&mut file).map_err(text)? {
-            // What the earlier try left was no beginning of this archive.
+            // The partial download was not the start of this archive.
             file.set_len(0).map_err(text)?;
             read(&mut file)?;
         }
@@ -128,7 +128,7 @@ fn text(error: impl std::fmt::Display) -> String {
     error.to_string()
 }
 
-/// What to say of an archive whose checksum is wrong.
+/// Returns the message for an archive with a wrong checksum.
 fn altered(offer: &Offer) -> String {
     format!(
         "{} does not have the checksum that it should have: it was changed or damaged on its way; \

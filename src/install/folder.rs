@@ -13,8 +13,8 @@ pub(crate) enum Package {
     Packed(PathBuf),
 }
 
-/// The packages of a provider for this machine in a mirror. Of a version that is there in both
-/// forms the unpacked one comes first.
+/// Returns the packages of a provider for this machine in a mirror. Of a version that is there in
+/// both forms the unpacked one comes first.
 pub(crate) fn packages(mirror: &Path, source: &Source) -> Vec<(Version, Package)> {
     let ready = unpacked(mirror, source).into_iter();
     let ready = ready.map(|(version, folder)| (version, Package::Unpacked(folder)));

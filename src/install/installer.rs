@@ -21,18 +21,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use url::Url;
 
-/// How plugins are installed; the caller reads the environment.
+/// The options of an installation. The caller reads them from the environment.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Where plugins are looked for; the root of the specification among it.
+    /// The locations to search for plugins, including the root.
     pub plugins: pravo_provider::Options,
     /// The whole environment of the person: tokens, and what a credentials helper needs.
     pub environment: Vec<(OsString, OsString)>,
     /// The value of `TF_PLUGIN_CACHE_DIR`, a folder that several roots share their plugins in.
     pub cache: Option<PathBuf>,
-    /// Whether versions are chosen again, whatever the lock file says.
+    /// True to choose versions again, whatever the lock file says.
     pub upgrade: bool,
-    /// Whether no server is asked.
+    /// True if no server may be contacted.
     pub offline: bool,
     /// The wait before something is tried again, which doubles; 1 s unless a test says otherwise.
     pub pause: Duration,
@@ -55,10 +55,10 @@ impl Options {
     }
 }
 
-/// Where the plugin of a provider was taken from.
+/// The origin of an installed plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// It was there before.
+    /// It was already installed.
     Found,
     /// From a mirror, in a folder or on a server.
     Mirror,
@@ -86,7 +86,7 @@ pub struct Installer<'a> {
     /// The lock file as it was found.
     before: Lock,
     lock: Lock,
-    /// What was looked at already, with what came of it.
+    /// The providers that are done, with their origins.
     done: BTreeMap<Source, Taken>,
     web: OnceCell<Web<'a>>,
     shelf: OnceCell<Shelf>,
@@ -96,10 +96,10 @@ pub struct Installer<'a> {
 }
 
 impl<'a> Installer<'a> {
-    /// An installer that tells what it does.
+    /// Creates an installer that reports its progress.
     ///
     /// # Errors
-    /// A CLI configuration or a lock file that cannot be used.
+    /// Fails if the CLI configuration or the lock file is invalid.
     pub fn new(options: Options, tell: &'a dyn Fn(Event<'_>)) -> Result<Self, InstallError> {
         let mut config = config::load(&options.plugins.config)?;
         let mut variables = options.environment.iter();
@@ -126,7 +126,7 @@ impl<'a> Installer<'a> {
     /// constraint (empty: any). Afterwards [`pravo_provider::find()`] finds it.
     ///
     /// # Errors
-    /// A provider that no place has, or a package that is not what it should be.
+    /// Fails if no source has the provider, or a package fails verification.
     pub fn install(&mut self, source: &str, constraint: &str) -> Result<Taken, InstallError> {
         let source = Source::parse(source).map_err(FindError::Invalid)?;
         let wanted = Constraint::parse(constraint).map_err(FindError::Invalid)?;
@@ -170,7 +170,7 @@ impl<'a> Installer<'a> {
     /// asks of its version.
     ///
     /// # Errors
-    /// A lock file that cannot be written.
+    /// Fails if the lock file can't be written.
     pub fn keep(&mut self, constraints: &BTreeMap<String, String>) -> Result<(), InstallError> {
         let mut lock = Lock::default();
         for (source, constraint) in constraints {
@@ -237,8 +237,8 @@ impl<'a> Installer<'a> {
         cached_checksum(package, self.options.plugins.checksums.as_deref())
     }
 
-    /// The package of a version that is on this machine and has a locked checksum: where every
-    /// command finds it, or in the shared folder.
+    /// Returns the package of a version that is on this machine and has a locked checksum: where
+    /// every command finds it, or in the shared folder.
     fn at_hand(
         &self,
         source: &Source,
@@ -320,7 +320,7 @@ impl<'a> Installer<'a> {
         }
     }
 
-    /// The connection to servers, made when the first is asked.
+    /// Returns the connection to servers, made when the first is asked.
     pub(crate) fn web(&self) -> Result<&Web<'a>, Refusal> {
         if self.options.offline {
             let reason = "no server is asked, since PRAVO_OFFLINE is set";
@@ -337,7 +337,7 @@ impl<'a> Installer<'a> {
         Ok(self.web.get_or_init(|| web))
     }
 
-    /// The folder of installed plugins, opened when the first is installed.
+    /// Returns the folder of installed plugins, opened when the first is installed.
     pub(crate) fn shelf(&self) -> Result<&Shelf, InstallError> {
         if let Some(shelf) = self.shelf.get() {
             return Ok(shelf);
@@ -353,7 +353,7 @@ impl<'a> Installer<'a> {
         Ok(self.shelf.get_or_init(|| shelf))
     }
 
-    /// The folder that several roots share, if there is one.
+    /// Returns the folder that several roots share, if there is one.
     pub(crate) fn shared(&self) -> Result<Option<PathBuf>, InstallError> {
         let configured = self.config.cache.as_ref();
         let configured = configured.map(|text| expand(text, &self.options.environment));

@@ -1,10 +1,9 @@
-//! INSTALL: brings the plugins of providers onto this machine, from folders, network mirrors and
-//! registries, and writes the lock file. It knows neither specification nor state.
+//! Installs provider plugins from directories, network mirrors and registries, and writes the lock
+//! file. It knows neither the specification nor the state. Start with [`Installer`].
 //!
-//! - [`Installer`]: chooses a version and makes sure that [`pravo_provider::find()`] finds it.
-//! - `registry`, `mirror`, `folder`: what there is, and where.
-//! - `web`, `tokens`: asking servers.
-//! - `fetch`, `archive`, `signature`, `shelf`: from an archive to an installed package.
+//! - `registry`, `mirror` and `folder` list the available versions.
+//! - `web` and `tokens` make the requests.
+//! - `fetch`, `archive`, `signature` and `shelf` turn an archive into an installed package.
 
 mod archive;
 mod choose;
@@ -27,36 +26,36 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use url::Url;
 
-/// What a person may want to know while plugins are installed.
+/// A progress event of an installation.
 #[derive(Debug)]
 pub enum Event<'a> {
-    /// So much of an archive is here.
+    /// A part of an archive was downloaded.
     Download {
         /// The provider.
         source: &'a Source,
         /// The version that is installed.
         version: &'a Version,
-        /// How many bytes are here.
+        /// The number of bytes so far.
         done: u64,
-        /// How many there will be, if the server says so.
+        /// The total size, if the server gave it.
         total: Option<u64>,
     },
     /// Something is tried again after a while.
     Waiting {
-        /// What did not work.
+        /// The failure.
         why: &'a str,
-        /// How long until the next try.
+        /// The time until the next attempt.
         pause: Duration,
     },
-    /// Something that does not stand in the way.
+    /// A warning.
     Warning(&'a str),
 }
 
 /// An archive that a server has.
 pub(crate) struct Offer {
-    /// Where it is.
+    /// Its URL.
     pub(crate) address: Url,
-    /// Whether the server may get its token for this, too.
+    /// True if the host's token may be sent for it too.
     pub(crate) token: bool,
     /// Its size in bytes, if the server states it.
     pub(crate) size: Option<u64>,

@@ -46,7 +46,7 @@ impl<'a> Mirror<'a> {
         }
     }
 
-    /// The versions of a provider; nothing if the mirror does not have it.
+    /// Returns the versions of a provider; `None` if the mirror does not have it.
     pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, Fault> {
         let url = address_in(&self.base, &format!("{source}/index.json"))?;
         match self.web.json::<Index>(&url) {
@@ -58,7 +58,7 @@ impl<'a> Mirror<'a> {
         }
     }
 
-    /// Where the package of a version lies; nothing if there is none for this machine.
+    /// Returns the location of a version's package, or `None` if there is none for this platform.
     pub(crate) fn package(
         &self,
         source: &Source,

@@ -127,7 +127,7 @@ pub(crate) fn discover(
 /// The registry of one host.
 pub(crate) struct Registry<'a> {
     web: &'a Web<'a>,
-    /// Where the service is; it ends in a slash.
+    /// The base URL of the service, which ends in a slash.
     base: Url,
     enforced: Enforced,
 }
@@ -151,7 +151,8 @@ impl<'a> Registry<'a> {
         address_in(&self.base, &path)
     }
 
-    /// The versions of a provider for this machine; nothing if the registry does not know it.
+    /// Returns the versions of a provider for this machine; `None` if the registry does not know
+    /// it.
     pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, Fault> {
         let url = self.address(source, "versions")?;
         let answer: Versions = match self.web.json(&url) {
@@ -170,8 +171,8 @@ impl<'a> Registry<'a> {
         ))
     }
 
-    /// Where the package of a version lies, with its checksums; nothing if there is none for this
-    /// machine.
+    /// Returns the location and the checksums of a version's package, or `None` if there is none
+    /// for this platform.
     pub(crate) fn package(
         &self,
         source: &Source,
@@ -329,7 +330,7 @@ pub(crate) fn address_in(document: &Url, named: &str) -> Result<Url, Fault> {
     })
 }
 
-/// The checksums of a document with lines `SUM  FILE`, by file, each with the scheme `zh:`.
+/// Returns the checksums of a document with lines `SUM  FILE`, by file, each with the scheme `zh:`.
 fn checksums(text: &str) -> BTreeMap<String, String> {
     let is_sha256 = |sum: &&str| sum.len() == 64 && sum.chars().all(|c| c.is_ascii_hexdigit());
     let line = |line: &str| {

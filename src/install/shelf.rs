@@ -9,7 +9,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// What is not finished, below the folder of installed plugins.
+/// The subdirectory for unfinished downloads and packages.
 const UNFINISHED: &str = ".unfinished";
 
 /// The folder of installed plugins, held by this process alone.
@@ -36,8 +36,8 @@ impl Shelf {
             }
             Err(TryLockError::Error(error)) => return Err(error),
         }
-        // What an interrupted process left half unpacked is of no use. Archives are: they are read
-        // on.
+        // Half-unpacked packages of an interrupted process are useless. Archives are kept, so that
+        // their download can be resumed.
         for entry in fs::read_dir(&unfinished)? {
             let path = entry?.path();
             if path.is_dir() {
@@ -50,7 +50,7 @@ impl Shelf {
         })
     }
 
-    /// The file for an archive with this checksum, with what an earlier try left in it.
+    /// Returns the file for an archive with this checksum, with what an earlier try left in it.
     pub(crate) fn archive(&self, checksum: &str) -> io::Result<(PathBuf, File)> {
         let name: String = checksum
             .chars()
@@ -67,14 +67,13 @@ impl Shelf {
         tempfile::tempfile_in(self.folder.join(UNFINISHED))
     }
 
-    /// The place of a package in a folder of packages.
+    /// Returns the path of a package in a directory of packages.
     pub(crate) fn place(folder: &Path, source: &Source, version: &Version) -> PathBuf {
         let provider = folder.join(source.to_string());
         provider.join(version.to_string()).join(platform())
     }
 
-    /// An empty folder on the same disk as the place where a package will be: the shared folder, if
-    /// there is one, or this one.
+    /// Creates an empty temporary directory on the same disk as a package's destination.
     pub(crate) fn desk(&self, shared: Option<&Path>) -> io::Result<TempDir> {
         let beside = self.folder.join(UNFINISHED);
         tempfile::Builder::new()
@@ -83,7 +82,7 @@ impl Shelf {
             .tempdir_in(shared.unwrap_or(&beside))
     }
 
-    /// Puts a finished package with this checksum into its place.
+    /// Moves a finished package with this checksum to its destination.
     pub(crate) fn put(
         &self,
         package: &TempDir,
@@ -117,7 +116,8 @@ impl Shelf {
     }
 }
 
-/// Renames something to its place; what was there before goes with the desk.
+/// Renames something to its destination. Whatever was there is removed with the temporary
+/// directory.
 fn replace(place: &Path, new: &Path, desk: &TempDir) -> io::Result<()> {
     if let Some(parent) = place.parent() {
         fs::create_dir_all(parent)?;

@@ -7,13 +7,13 @@ use pgp::types::{KeyDetails, Timestamp};
 const BEGIN: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
 const END: &str = "-----END PGP PUBLIC KEY BLOCK-----";
 
-/// How many keys of one block, or signatures of one file, are looked at.
+/// The maximum number of keys in one block, or signatures in one file, that are checked.
 const MOST: usize = 100;
 
 /// Checks that one of the armoured keys made one of the signatures of a document.
 ///
 /// # Errors
-/// What is wrong, as the end of a sentence.
+/// Returns the problem, as the end of a sentence.
 pub(crate) fn verify(keys: &[&str], signatures: &[u8], document: &[u8]) -> Result<(), String> {
     let read = DetachedSignature::from_bytes_many(signatures).into_iter();
     let signatures: Vec<DetachedSignature> = read.flatten().take(MOST).flatten().collect();

@@ -10,16 +10,16 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use url::Url;
 
-/// What the names of variables with tokens begin with; the host follows, with `_` for `.` and `__`
-/// for `-`.
+/// The prefix of the variables with tokens. The host follows, with `_` for `.` and `__` for `-`.
 const VARIABLE: &str = "TF_TOKEN_";
 
-/// Where tokens come from.
+/// The sources of tokens.
 pub(crate) struct Tokens {
     variables: Vec<(String, Secret)>,
     blocks: Vec<(String, Secret)>,
     helper: Option<Helper>,
-    /// What the helper answered. It is asked once for each host: it may ask a person.
+    /// The responses of the credentials helper. It runs once for each host, because it may prompt
+    /// the user.
     answers: RefCell<BTreeMap<String, Option<Secret>>>,
 }
 
@@ -62,10 +62,11 @@ impl Tokens {
         }
     }
 
-    /// The token for the host of an address. There is none without TLS, but on this machine.
+    /// Returns the token for the host of a URL. No token is sent without TLS, except to this
+    /// machine.
     ///
     /// # Errors
-    /// A helper that fails.
+    /// Fails if the credentials helper does.
     pub(crate) fn of(&self, url: &Url) -> Result<Option<Secret>, String> {
         let Some(host) = host(url).filter(|_| is_safe(url)) else {
             return Ok(None);

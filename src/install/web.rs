@@ -1,5 +1,5 @@
-//! Asks servers. It follows redirects itself, so that a token goes to no other host than its own;
-//! it tries again where a server is busy or a connection breaks.
+//! The HTTP client. It follows redirects itself, so that a token goes only to its own host. It
+//! retries if a server is busy or a connection breaks.
 
 use crate::Event;
 use crate::tokens::Tokens;
@@ -14,15 +14,15 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::time::Duration;
 use url::{Host, Url};
 
-/// How long a server may take to be connected to, and then to send the next piece.
+/// The timeout for connecting, and for each read.
 const SILENCE: Duration = Duration::from_secs(30);
-/// How often a request may be sent on to another address.
+/// The maximum number of redirects.
 const REDIRECTS: usize = 5;
 /// The largest document that is read, in bytes.
 const DOCUMENT: u64 = 16 << 20;
 /// The largest archive that is read, in bytes.
 const ARCHIVE: u64 = 4 << 30;
-/// How often one thing is asked for again where the connection fails, and where the server is busy.
+/// The maximum number of retries after a broken connection, and for a busy server.
 const TRIES: (u32, u32) = (2, 4);
 /// The longest that a server may ask to wait.
 const LONGEST: Duration = Duration::from_secs(120);
@@ -31,36 +31,36 @@ const LONGEST: Duration = Duration::from_secs(120);
 pub(crate) struct Web<'a> {
     client: Client,
     tokens: Tokens,
-    /// How long to wait before the first repetition; each further one waits twice as long.
+    /// The pause before the first retry. Each later one is twice as long.
     pause: Duration,
     tell: &'a dyn Fn(Event<'_>),
 }
 
-/// Why a server did not give what it was asked for.
+/// The error of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Fault {
     /// The address, without what may be secret in it.
     pub(crate) address: String,
     /// The status of the answer, if there was one.
     pub(crate) status: Option<u16>,
-    /// What went wrong, as the end of a sentence that begins with the address.
+    /// The problem, as the end of a sentence that begins with the URL.
     problem: String,
     again: Again,
 }
 
-/// Whether it makes sense to ask again.
+/// Says if a request is worth retrying.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Again {
     /// The answer would be the same.
     Never,
     /// The connection failed.
     Broken,
-    /// The server asks for patience, perhaps for so long.
+    /// The server is busy, and may have said how long to wait.
     Busy(Option<Duration>),
 }
 
 impl Fault {
-    /// Something about the answer from an address.
+    /// Creates an error about the response from a URL.
     pub(crate) fn new(url: &Url, problem: impl Into<String>) -> Self {
         Self {
             address: shown(url),
@@ -70,7 +70,7 @@ impl Fault {
         }
     }
 
-    /// Something about a text that is no address.
+    /// Creates an error about an invalid URL.
     pub(crate) fn text(address: &str, problem: &str) -> Self {
         Self {
             address: format!("{address:?}"),
@@ -80,7 +80,7 @@ impl Fault {
         }
     }
 
-    /// The same fault in other words.
+    /// Replaces the description of the problem.
     pub(crate) fn but(self, problem: String) -> Self {
         Self { problem, ..self }
     }
@@ -92,7 +92,7 @@ impl Fault {
         }
     }
 
-    /// Whether the server says that there is no such thing.
+    /// Returns true if the server says that there is no such thing.
     pub(crate) fn is_absent(&self) -> bool {
         matches!(self.status, Some(404 | 410))
     }
@@ -104,13 +104,13 @@ impl fmt::Display for Fault {
     }
 }
 
-/// An address without a query, which may hold a signature, and without names and passwords.
+/// Returns an address without a query, which may hold a signature, and without names and passwords.
 pub(crate) fn shown(url: &Url) -> String {
     let host = host(url).unwrap_or_default();
     format!("{}://{host}{}", url.scheme(), url.path())
 }
 
-/// The text of an error's innermost cause, which says more than the outer ones.
+/// Returns the text of an error's innermost cause, which says more than the outer ones.
 fn innermost(error: &(dyn Error + 'static)) -> String {
     let mut error = error;
     while let Some(source) = error.source() {
@@ -119,7 +119,7 @@ fn innermost(error: &(dyn Error + 'static)) -> String {
     error.to_string()
 }
 
-/// What a repeated request has cost so far.
+/// The retries that a request has used.
 #[derive(Default)]
 struct Patience {
     tries: u32,
@@ -129,7 +129,7 @@ impl<'a> Web<'a> {
     /// A connection that sends these tokens. `pause` is the first wait before a repetition.
     ///
     /// # Errors
-    /// A system without usable certificates.
+    /// Fails if the system has no usable certificates.
     pub(crate) fn new(
         tokens: Tokens,
         pause: Duration,
@@ -155,7 +155,7 @@ impl<'a> Web<'a> {
         })
     }
 
-    /// Tells the person something.
+    /// Emits an event.
     pub(crate) fn tell(&self, event: Event<'_>) {
         (self.tell)(event);
     }
@@ -218,7 +218,7 @@ impl<'a> Web<'a> {
         }
     }
 
-    /// Reads on for as long as the connection holds.
+    /// Continues a download for as long as the connection lasts.
     fn piece(
         &self,
         url: &Url,
@@ -236,7 +236,7 @@ impl<'a> Web<'a> {
         }
         let (url, mut response) = match self.open(url, token, headers) {
             Err(fault) if fault.status == Some(416) => {
-                // What is there is no beginning of the file that the server has.
+                // The existing bytes are not the start of the server's file.
                 file.set_len(0).map_err(failed)?;
                 let again = Again::Broken;
                 return Err(Fault { again, ..fault });
@@ -268,7 +268,7 @@ impl<'a> Web<'a> {
         }
     }
 
-    /// Asks once, and follows where the server sends it on. Only a good answer is one.
+    /// Sends one request and follows its redirects. Any status but success is an error.
     fn open(&self, url: &Url, token: bool, headers: HeaderMap) -> Result<(Url, Response), Fault> {
         let mut url = url.clone();
         for _ in 0..=REDIRECTS {
@@ -298,7 +298,8 @@ impl<'a> Web<'a> {
                 };
             };
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
-            // What is read without a token has a signed checksum, however it comes.
+            // Anything that is read without a token has a signed checksum, so its transport need
+            // not be safe.
             let next = next.filter(|next| is_safe(next) || (!token && next.scheme() == "http"));
             url = next.ok_or_else(|| Fault::new(&url, "sends on to an address without TLS"))?;
         }
@@ -333,7 +334,7 @@ impl<'a> Web<'a> {
     }
 }
 
-/// The host of an address, with its port where that is not the usual one.
+/// Returns the host of an address, with its port where that is not the usual one.
 pub(crate) fn host(url: &Url) -> Option<String> {
     let name = url.host_str()?;
     Some(match url.port() {
@@ -342,7 +343,7 @@ pub(crate) fn host(url: &Url) -> Option<String> {
     })
 }
 
-/// Whether nobody can change what comes from an address on its way: it has TLS, or it is on this
+/// Returns true if a URL can't be tampered with in transit, because it uses TLS or is on this
 /// machine.
 pub(crate) fn is_safe(url: &Url) -> bool {
     let here = match url.host() {
@@ -354,7 +355,7 @@ pub(crate) fn is_safe(url: &Url) -> bool {
     url.scheme() == "https" || (url.scheme() == "http" && here)
 }
 
-/// Where the bytes of an answer begin in the file.
+/// Returns the offset in the file at which a response begins.
 fn start(response: &Response) -> Option<u64> {
     if response.status() != StatusCode::PARTIAL_CONTENT {
         return None;
@@ -368,7 +369,7 @@ fn start(response: &Response) -> Option<u64> {
         .ok()
 }
 
-/// What a status means that is no success.
+/// Builds the error for an unsuccessful status.
 fn refused(url: &Url, response: &Response, token: bool, known: bool) -> Fault {
     let status = response.status();
     let again = match status.as_u16() {
@@ -393,7 +394,7 @@ fn refused(url: &Url, response: &Response, token: bool, known: bool) -> Fault {
     }
 }
 
-/// How long the server asks to wait: a number of seconds, or a time, from that of the answer.
+/// Returns the wait that `Retry-After` asks for.
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     let text = headers.get(RETRY_AFTER)?.to_str().ok()?;
     if let Ok(seconds) = text.trim().parse() {

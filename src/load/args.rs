@@ -1,4 +1,4 @@
-//! Which arguments are packages and which are files.
+//! Classifies arguments as packages or files.
 
 use crate::data::Encoding;
 use crate::form::Form;
@@ -21,28 +21,28 @@ pub(crate) enum Argument {
 pub(crate) struct Named {
     /// Its name as given, or `-`.
     pub(crate) name: String,
-    /// How it is to be read.
+    /// Its encoding.
     pub(crate) encoding: Encoding,
-    /// What it is restricted to.
+    /// The form that it is restricted to.
     pub(crate) form: Option<Form>,
-    /// Whether it may describe data.
+    /// Says if it may be a schema.
     pub(crate) schema: Schema,
 }
 
-/// Whether a data file describes what data is like.
+/// Says if a data file is a schema.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Schema {
-    /// It is data.
+    /// The file is plain data.
     #[default]
     Never,
-    /// If it says so itself.
+    /// The file is a schema if it declares itself one.
     Maybe,
-    /// It does.
+    /// The file is a schema of this kind.
     Always(Kind),
 }
 
 impl Schema {
-    /// What a scope such as `jsonschema:` says.
+    /// Parses a qualifier such as `jsonschema:`.
     pub(crate) fn of_scope(name: &str) -> Option<Schema> {
         Some(match name {
             "auto" => Schema::Maybe,
@@ -53,7 +53,7 @@ impl Schema {
     }
 }
 
-/// What a scope such as `json+data:` says of the files after it.
+/// A qualifier such as `json+data:`, which applies to the files after it.
 #[derive(Clone, Copy, Default)]
 struct Scope {
     encoding: Option<Encoding>,
@@ -167,7 +167,7 @@ fn is_package(arg: &str) -> bool {
     parts.version.is_some_and(|v| !v.is_empty()) || path::extension(arg).is_empty()
 }
 
-/// Whether a text can name a package.
+/// Returns true if a text can name a package.
 pub(crate) fn is_name(text: &str) -> bool {
     pravo_cue::syntax::literal::is_identifier(text)
 }

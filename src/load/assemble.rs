@@ -1,4 +1,4 @@
-//! Instances to packages of an evaluator.
+//! Adds instances to an evaluator as packages.
 
 use crate::import::standard_exists;
 use crate::instance::embed::Embedded;
@@ -13,7 +13,7 @@ use pravo_cue::syntax::literal::unquote_string;
 use pravo_cue::syntax::tree::{Decl, Expr, Tree};
 use std::sync::Arc;
 
-/// Why an instance is no package: the errors in the order in which they print.
+/// The errors that prevent building an instance, in printing order.
 #[derive(Debug)]
 pub struct BuildError(pub Vec<Report>);
 
@@ -21,7 +21,7 @@ impl Set {
     /// Hands an instance to the evaluator, with what it imports.
     ///
     /// # Errors
-    /// Errors of names and literals.
+    /// Fails on unresolved names and invalid literals.
     pub fn build(&mut self, ev: &mut Evaluator, index: usize) -> Result<PackageId, BuildError> {
         let imports = self.instances[index].imports.clone();
         let packages = self.build_imports(ev, &imports)?;
@@ -32,7 +32,7 @@ impl Set {
     /// instance the data stands alone.
     ///
     /// # Errors
-    /// Errors of names and literals.
+    /// Fails on unresolved names and invalid literals.
     pub fn build_with(
         &mut self,
         ev: &mut Evaluator,

@@ -1,4 +1,4 @@
-//! Files that are not of the language, and how they become trees.
+//! Reads data files, such as JSON and YAML, into syntax trees.
 
 use crate::args::Schema;
 use crate::file::source;
@@ -13,10 +13,10 @@ use pravo_cue::syntax::source::{Pos, Rel};
 use pravo_cue::syntax::tree::Tree;
 use std::sync::Arc;
 
-/// How a file is written.
+/// The encoding of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Encoding {
-    /// The language itself.
+    /// CUE.
     Cue,
     /// One JSON document.
     Json,
@@ -37,7 +37,7 @@ pub enum Encoding {
 }
 
 impl Encoding {
-    /// The encoding of a file name's extension, with its dot.
+    /// Returns the encoding of a file name's extension, with its dot.
     pub fn of_extension(extension: &str) -> Option<Encoding> {
         Some(match extension {
             ".cue" => Encoding::Cue,
@@ -53,10 +53,10 @@ impl Encoding {
         })
     }
 
-    /// The encoding of a file by its name.
+    /// Returns the encoding of a file by its name.
     ///
     /// # Errors
-    /// A name without extension, or one whose extension is of no encoding.
+    /// Fails if the name has no extension, or an unknown one.
     pub fn of_name(name: &str) -> Result<Encoding, String> {
         let last = crate::path::base(name);
         match last.rfind('.').filter(|at| *at > 0) {
@@ -66,7 +66,7 @@ impl Encoding {
         }
     }
 
-    /// The encoding of a scope such as `json:`.
+    /// Returns the encoding of a scope such as `json:`.
     pub fn of_scope(name: &str) -> Option<Encoding> {
         Some(match name {
             "cue" => Encoding::Cue,
@@ -82,7 +82,7 @@ impl Encoding {
         })
     }
 
-    /// The name of its scope.
+    /// Returns the name of its scope.
     pub fn name(self) -> &'static str {
         match self {
             Encoding::Cue => "cue",
@@ -103,16 +103,16 @@ impl Encoding {
 pub struct DataFile {
     /// Absolute name, or `-`.
     pub path: String,
-    /// How it is written.
+    /// Its encoding.
     pub encoding: Encoding,
     /// Its documents in order.
     pub documents: Vec<Arc<Tree>>,
-    /// Whether they say what data is like.
+    /// True if the documents are schemas.
     pub(crate) describes: bool,
 }
 
 impl DataFile {
-    /// Takes documents that describe data for what they describe.
+    /// Converts documents that are schemas to CUE.
     pub(crate) fn interpret(&mut self, ev: &mut Evaluator, schema: Schema) -> Result<(), Problems> {
         for document in &mut self.documents {
             let kind = match schema {

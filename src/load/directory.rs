@@ -12,7 +12,7 @@ use pravo_cue::eval::Evaluator;
 use std::io::ErrorKind;
 use std::rc::Rc;
 
-/// What the files of one directory are.
+/// The files of one directory.
 #[derive(Debug, Default)]
 pub(crate) struct Listing {
     /// Files that take part, with their package.
@@ -26,16 +26,16 @@ pub(crate) struct Listing {
     pub(crate) aside: Vec<(Rc<Source>, &'static str)>,
     /// Files that were not read, because each holds only a member of a definition.
     pub(crate) members: Vec<(String, Member)>,
-    /// Whether the directory exists.
+    /// True if the directory exists.
     pub(crate) exists: bool,
-    /// What is wrong with any of the files, also those that do not take part.
+    /// The errors in any of the files, including the excluded ones.
     pub(crate) errors: Problems,
-    /// Whether it holds any file at all.
+    /// True if it holds any file at all.
     pub(crate) any_file: bool,
 }
 
 impl Listing {
-    /// The packages, each with its first file, in the order of the files.
+    /// Returns the packages, each with its first file, in the order of the files.
     pub(crate) fn packages(&self) -> Vec<(String, String)> {
         let mut files: Vec<&Source> = self.files.iter().map(Rc::as_ref).collect();
         files.extend(self.aside.iter().map(|(f, _)| &**f));
@@ -51,14 +51,14 @@ impl Listing {
         out
     }
 
-    /// How many files of a package do not take part.
+    /// Returns the number of a package's files that are excluded.
     pub(crate) fn left_out_of(&self, package: &str) -> usize {
         let aside = self.aside.iter().map(|(f, _)| &f.package);
         let all = self.excluded_of.iter().chain(aside);
         all.filter(|p| p.as_deref() == Some(package)).count()
     }
 
-    /// How many files do not take part.
+    /// Returns the number of excluded files.
     pub(crate) fn left_out(&self) -> usize {
         self.excluded.len() + self.aside.len()
     }
@@ -91,17 +91,16 @@ impl Set {
         Ok(listing)
     }
 
-    /// The files of a directory; nothing if there is no such directory. One that cannot be read
-    /// is an error, and so is a file of the language that no path can name: what it holds would
-    /// be missing without a word.
+    /// Returns the files of a directory, or `None` if it does not exist. An unreadable directory is
+    /// an error. So is a CUE file whose name is not Unicode, because it would silently be missing.
     pub(crate) fn names(&self, dir: &str) -> Result<Option<Names>, Problems> {
         let source = |name: &str| name.ends_with(".cue") && !name.starts_with(['_', '.']);
         let names = self.present(dir, self.disk.files(dir), source);
         names.map_err(|problem| vec![problem])
     }
 
-    /// What was listed of a directory; nothing if there is no such directory. A name that is no
-    /// text is refused where it could be one of those that are looked for.
+    /// Returns the listing of a directory, or `None` if it does not exist. A name that is not
+    /// Unicode is an error if it could be one of the wanted ones.
     pub(crate) fn present(
         &self,
         dir: &str,
@@ -177,7 +176,7 @@ impl Set {
         Ok(())
     }
 
-    /// Why the head of a file keeps it out of its package.
+    /// Returns the reason why a file's attributes exclude it from its package.
     pub(crate) fn excluded_by_head(
         &mut self,
         ev: &mut Evaluator,
@@ -201,7 +200,7 @@ impl Set {
         Ok(None)
     }
 
-    /// The files of a package in a directory and, inside a module, in those above it; the
+    /// Returns the files of a package in a directory and, inside a module, in those above it; the
     /// uppermost directory first. Other files of these directories must be readable too.
     pub(crate) fn package_files(
         &mut self,
@@ -239,7 +238,7 @@ impl Set {
     }
 }
 
-/// Why the name of a file keeps it out of every package.
+/// Returns the reason why a file's name excludes it from every package.
 pub(crate) fn excluded_by_name(name: &str) -> Option<&'static str> {
     if name.ends_with("_test.cue") {
         Some("_test.cue files excluded in non-test mode")

@@ -1,5 +1,5 @@
-//! The disk, as a load sees it: every question is asked here, and can be asked again later to see
-//! whether a load would find the same.
+//! All disk access of a load. Each access can be recorded and repeated later, to check if a load
+//! would find the same.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 
-/// What a load asks of the disk.
+/// One access to the disk.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Question {
     /// The bytes of a file.
@@ -19,11 +19,11 @@ pub enum Question {
     Files(String),
     /// The names of the directories in a directory.
     Folders(String),
-    /// What lies at a path.
+    /// The type of the entry at a path.
     Kind(String),
 }
 
-/// What lies at a path.
+/// The type of a directory entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A directory.
@@ -45,10 +45,10 @@ pub struct Names {
 /// is an error has a digest as well.
 pub type Answer = [u8; 32];
 
-/// What was asked, and the digests of the answers.
+/// The accesses, each with the digest of its result.
 pub type Seen = BTreeMap<Question, Answer>;
 
-/// The disk, with the memory of what was asked if it watches. Copies share their memory.
+/// The disk, optionally recording each access. Clones share the recording.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
     watch: Option<Rc<RefCell<Watch>>>,
@@ -77,12 +77,12 @@ pub(crate) type Given = BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>;
 struct Watch {
     seen: Seen,
     found: Found,
-    /// The same question had two answers.
+    /// True if the same access gave two different results.
     unsteady: bool,
 }
 
 impl Disk {
-    /// A disk that remembers.
+    /// Creates a disk that records each access.
     pub fn watching() -> Self {
         Self {
             watch: Some(Rc::default()),
@@ -107,16 +107,16 @@ impl Disk {
         }
     }
 
-    /// The text that stands in for a file, or that there is no such file; nothing where the disk
-    /// itself is asked.
+    /// Returns the text that stands in for a file, or that there is no such file; `None` if the
+    /// disk itself is asked.
     fn given(&self, path: &Path) -> Option<Option<&Vec<u8>>> {
         let name = path.file_name()?.to_str()?;
         let folder = self.given.as_ref()?.get(path.parent()?)?;
         name.ends_with(".cue").then(|| folder.get(name))
     }
 
-    /// Everything that was asked, with the digests of the answers; nothing if the disk does not
-    /// watch or changed in the meantime.
+    /// Returns all accesses with the digests of their results. Returns `None` if the disk does not
+    /// record, or changed in the meantime.
     pub fn seen(&self) -> Option<Seen> {
         let watch = self.watch.as_ref()?.borrow();
         (!watch.unsteady).then(|| watch.seen.clone())
@@ -128,10 +128,10 @@ impl Disk {
         Some(Snapshot(Arc::new(watch.found.clone())))
     }
 
-    /// The bytes of a file.
+    /// Returns the bytes of a file.
     ///
     /// # Errors
-    /// What the system said.
+    /// Fails if it can't be read.
     pub fn bytes(&self, path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
         let path = path.as_ref();
         if let Some(given) = self.given(path) {
@@ -146,10 +146,10 @@ impl Disk {
         bytes
     }
 
-    /// The names in a directory that are not those of directories.
+    /// Returns the names in a directory that are not those of directories.
     ///
     /// # Errors
-    /// What the system said.
+    /// Fails if it can't be read.
     pub fn files(&self, path: impl AsRef<Path>) -> io::Result<Names> {
         let path = path.as_ref();
         if let Some(Snapshot(found)) = &self.snapshot {
@@ -169,10 +169,10 @@ impl Disk {
         names
     }
 
-    /// The names of the directories in a directory.
+    /// Returns the names of the directories in a directory.
     ///
     /// # Errors
-    /// What the system said.
+    /// Fails if it can't be read.
     pub fn folders(&self, path: impl AsRef<Path>) -> io::Result<Names> {
         let path = path.as_ref();
         if let Some(Snapshot(found)) = &self.snapshot {
@@ -184,7 +184,7 @@ impl Disk {
         names
     }
 
-    /// What lies at a path; nothing if it cannot be looked at.
+    /// Returns the type of the entry at a path, or `None` if it can't be inspected.
     pub fn kind(&self, path: impl AsRef<Path>) -> Option<Kind> {
         let path = path.as_ref();
         if let Some(given) = self.given(path) {
@@ -225,7 +225,7 @@ impl Disk {
 }
 
 impl Snapshot {
-    /// Asks the questions of a load again. Answers nothing if the disk answers one differently.
+    /// Repeats the accesses of a load. Returns `None` if any result differs.
     pub fn take(seen: &Seen) -> Option<Self> {
         let mut found = Found::default();
         let is_same = |(question, answer): (&Question, &Answer)| found.ask(question) == *answer;
@@ -234,7 +234,7 @@ impl Snapshot {
 }
 
 impl Found {
-    /// Keeps the answer that the disk gives now. Answers its digest.
+    /// Repeats one access and stores its result. Returns the digest.
     fn ask(&mut self, question: &Question) -> Answer {
         fn keep<T>(table: &mut HashMap<PathBuf, T>, path: &str, answer: Option<T>) {
             table.extend(answer.map(|answer| (path.into(), answer)));

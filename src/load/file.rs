@@ -1,4 +1,4 @@
-//! One file of the language: its text, its tree, and what its head says.
+//! One CUE file: its text, its tree, and the attributes before its package clause.
 
 use crate::problem::{Problem, Problems};
 use crate::text;
@@ -28,7 +28,7 @@ pub(crate) struct Source {
     pub(crate) has_clause: bool,
     /// The kinds of `@extern` attributes before the package clause.
     pub(crate) externs: Vec<(Pos, String)>,
-    /// Where `@extern` stands after it.
+    /// The positions of `@extern` attributes after the package clause.
     pub(crate) late_externs: Vec<Pos>,
 }
 
@@ -38,8 +38,8 @@ pub(crate) fn source(ev: &mut Evaluator, path: &str, text: String) -> Result<Fil
     added.map_err(|e| vec![Problem::new(e.to_string())])
 }
 
-/// Reads a file. A strict reading refuses what is no text, and errors name what people did not mean
-/// to write.
+/// Reads a file. In strict mode invalid UTF-8 is an error, and errors point out likely accidents
+/// such as merge markers.
 pub(crate) fn read(
     ev: &mut Evaluator,
     path: &str,

@@ -5,7 +5,7 @@ use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::source::Pos;
 use pravo_cue::syntax::tree::{Decl, DeclId, Decls, Expr, ExprId, Field, Op, Tree};
 
-/// How many problems are told.
+/// The maximum number of problems that are reported.
 const MOST: usize = 11;
 
 /// A form.
@@ -39,7 +39,7 @@ impl Form {
     }
 }
 
-/// What a file contains that its form does not allow.
+/// Returns the constructs in a file that its form does not allow.
 pub(crate) fn check(tree: &Tree, names: &Names, form: Form) -> Vec<Problem> {
     let mut checker = Checker {
         tree,

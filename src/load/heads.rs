@@ -1,4 +1,4 @@
-//! What the files of a directory say about themselves, whether they load or not.
+//! Reads the package clauses and imports of a directory's files, even if they do not load.
 
 use crate::disk::Disk;
 use crate::file::{self, Source};
@@ -24,13 +24,13 @@ pub struct Head {
     pub package: Option<String>,
     /// The paths it imports, as far as it can be read.
     pub imports: Vec<String>,
-    /// Whether it has errors in its syntax, or is no text as it should be.
+    /// True if it has syntax errors or invalid UTF-8.
     pub broken: bool,
 }
 
 impl Head {
-    /// Whether the file can be part of a package: names that begin with `.` or `_` and those of
-    /// tests and tools are not.
+    /// Returns true if the file can be part of a package. Names that begin with `.` or `_`, and
+    /// test and tool files, can't.
     pub fn takes_part(&self) -> bool {
         let name = &self.name;
         !name.starts_with(['.', '_'])
@@ -39,8 +39,8 @@ impl Head {
     }
 }
 
-/// The heads of all files of the language in a directory, sorted by name; none if it cannot be
-/// read. Files that cannot be read are left out: loading says why.
+/// Returns the heads of all files of the language in a directory, sorted by name; none if it cannot
+/// be read. Files that cannot be read are left out: loading says why.
 pub fn heads(disk: &Disk, dir: &Path) -> Vec<Head> {
     read_heads(disk, dir, &HashMap::new())
 }
@@ -61,7 +61,7 @@ fn read_heads(disk: &Disk, dir: &Path, parsed: &HashMap<String, Rc<Source>>) -> 
         let bytes = disk.bytes(&path).ok()?;
         let decoded = decode(&bytes);
         let text = decoded.text.replace("\r\n", "\n");
-        // What such a file says of itself may not be what it was meant to say.
+        // The package clause and imports of such a file may be wrong.
         let garbled = decoded.bad.is_some() || text.contains('\r');
         let source = match parsed.get(&path) {
             Some(source) => Rc::clone(source),
@@ -81,16 +81,16 @@ fn read_heads(disk: &Disk, dir: &Path, parsed: &HashMap<String, Rc<Source>>) -> 
     names.filter_map(head).collect()
 }
 
-/// The root of the module that a directory belongs to: the nearest folder around it, or itself,
-/// with a `cue.mod`.
+/// Returns the root of the module that a directory belongs to: the nearest folder around it, or
+/// itself, with a `cue.mod`.
 pub fn module_root(disk: &Disk, dir: &Path) -> Option<PathBuf> {
     let mut folders = dir.ancestors();
     let root = folders.find(|folder| disk.kind(folder.join("cue.mod")).is_some());
     root.map(Path::to_owned)
 }
 
-/// The import paths in the files of a directory, and in the packages of its own module that these
-/// import, as far as they can be read.
+/// Returns the import paths in the files of a directory, and in the packages of its own module that
+/// these import, as far as they can be read.
 pub fn imports(disk: &Disk, dir: &Path) -> BTreeSet<String> {
     let mut ev = Evaluator::new(std::sync::Arc::new(pravo_cue::builtin::StandardLibrary));
     let start = path::clean(&dir.to_string_lossy());
@@ -112,7 +112,7 @@ pub fn imports(disk: &Disk, dir: &Path) -> BTreeSet<String> {
     found
 }
 
-/// The folder of an imported package, where it belongs to a module itself.
+/// Returns the folder of an imported package, where it belongs to a module itself.
 fn own_folder(module: &Module, import: &str) -> Option<String> {
     let without_major = |path: &str| path.split('@').next().unwrap_or(path).to_owned();
     let name = without_major(&module.path);
@@ -124,11 +124,11 @@ fn own_folder(module: &Module, import: &str) -> Option<String> {
 /// Endings that editors and Windows put behind the name of a text.
 const ADDED: [&str; 4] = [".txt", ".text", ".rtf", ".md"];
 
-/// The files of a folder whose names end almost as those of the language do: `B.CUE`, `b.cue.txt`.
-/// Nothing reads them.
+/// Returns the files whose names almost end in `.cue`, such as `B.CUE` or `b.cue.txt`. Nothing
+/// reads them.
 ///
 /// # Errors
-/// A folder that cannot be read.
+/// Fails if the directory can't be read.
 pub fn misnamed(folder: &Path) -> io::Result<Vec<String>> {
     let mut names = Disk::default().files(folder)?.known;
     names.retain(|name| is_misnamed(name));

@@ -1,4 +1,4 @@
-//! Import paths and package patterns to packages.
+//! Resolves import paths to packages.
 
 pub(crate) mod members;
 
@@ -18,12 +18,12 @@ use pravo_cue::syntax::literal::unquote_string;
 use pravo_cue::syntax::source::Pos;
 use std::rc::Rc;
 
-/// What is known of an import path.
+/// The status of an import path.
 #[derive(Clone, Debug)]
 pub(crate) enum State {
     /// Its files are being read: meeting it again is a cycle.
     Open,
-    /// It is the package of that number.
+    /// The index of its package.
     Done(usize),
 }
 
@@ -71,7 +71,7 @@ impl Parts {
         }
     }
 
-    /// The package name the path implies.
+    /// Returns the package name the path implies.
     pub(crate) fn name(&self) -> Option<String> {
         match &self.qualifier {
             Some(q) => Some(q.clone()),
@@ -129,7 +129,7 @@ impl Set {
         Ok(())
     }
 
-    /// The package of an import path.
+    /// Returns the package of an import path.
     pub(crate) fn import(&mut self, ev: &mut Evaluator, text: &str) -> Result<usize, Problems> {
         match self.known.get(text) {
             Some(State::Done(package)) => return Ok(*package),
@@ -214,7 +214,7 @@ impl Set {
         problems
     }
 
-    /// The files of an imported package: one at least.
+    /// Returns the files of an imported package: one at least.
     fn find_package(
         &mut self,
         ev: &mut Evaluator,
@@ -247,7 +247,7 @@ impl Set {
         ))
     }
 
-    /// The files of a package: in the module itself, or below `cue.mod`.
+    /// Returns the files of a package: in the module itself, or below `cue.mod`.
     fn find_files(
         &mut self,
         ev: &mut Evaluator,
@@ -288,7 +288,7 @@ impl Set {
         Ok(found)
     }
 
-    /// The folder of a module that the main one depends on.
+    /// Returns the folder of a module that the main one depends on.
     fn root_of(&self, main: &Module, dep: &Dependency, parts: &Parts) -> Result<String, Problems> {
         if let Some(folder) = dep.folder() {
             return Ok(path::join(&main.root, folder));
@@ -312,8 +312,8 @@ impl Set {
         }
     }
 
-    /// Whether a module lies inside of one that it depends on and that is not there. What its own
-    /// packages import is not looked up then: they might be those of the other one.
+    /// Returns true if a module's path is inside that of a missing dependency. The imports of its
+    /// own packages are then not resolved, because they might belong to the dependency.
     fn lies_in_missing(&self, main: &Module) -> bool {
         let own = Parts::of(&main.path);
         let holds = |dep: &&Dependency| {
@@ -324,7 +324,7 @@ impl Set {
         deps.any(|dep| self.root_of(main, dep, &own).is_err())
     }
 
-    /// The files of a package of a module that the main one depends on.
+    /// Returns the files of a package of a module that the main one depends on.
     fn find_dependency(
         &mut self,
         ev: &mut Evaluator,
@@ -374,7 +374,7 @@ fn escaped(path: &str) -> String {
     out
 }
 
-/// What was found for an import path.
+/// The files that were found for an import path.
 #[derive(Default)]
 struct Found {
     files: Vec<Rc<Source>>,
@@ -441,7 +441,7 @@ const DEVICES: &[&str] = &[
     "COM9", "LPT1", "LPT2", "LPT3", "LPT4", "LPT5", "LPT6", "LPT7", "LPT8", "LPT9",
 ];
 
-/// Why an import path cannot be one.
+/// Returns the reason why an import path is invalid, if it is.
 fn malformed(parts: &Parts) -> Option<String> {
     let path = &parts.path;
     let known = |why: &str| Some(why.to_owned());
@@ -492,7 +492,7 @@ fn malformed_element(element: &str) -> Option<String> {
         .then(|| "trailing tilde and digits in path element".to_owned())
 }
 
-/// Whether an import is of a standard package that exists.
+/// Returns true if an import is of a standard package that exists.
 pub(crate) fn standard_exists(text: &str) -> bool {
     is_standard(text)
 }

@@ -1,4 +1,4 @@
-//! Instances: what an argument stands for, with everything it imports.
+//! Instances: the package or files that an argument names, with everything that they import.
 
 pub(crate) mod embed;
 mod shadow;
@@ -24,14 +24,14 @@ use std::rc::Rc;
 /// A package, or a list of files.
 #[derive(Clone, Debug, Default)]
 pub struct Instance {
-    /// What hidden labels carry: import path with major version, `:name` outside a module, `_`
-    /// without package.
+    /// The id that qualifies hidden labels: the import path with its major version, `:name` outside
+    /// a module, or `_` without a package.
     pub id: String,
     /// The import path as messages show it; empty outside a module and for files.
     pub import_path: String,
     /// The name of the package; empty if there is none.
     pub name: String,
-    /// Whether the argument was a list of files.
+    /// True if the argument was a list of files.
     pub is_files: bool,
     pub(crate) files: Vec<Rc<Source>>,
     /// Import paths as written, and the packages they stand for.
@@ -61,7 +61,7 @@ pub struct Set {
     pub(crate) built: HashMap<usize, pravo_cue::eval::package::PackageId>,
     pub(crate) inject:
         HashMap<String, Vec<(pravo_cue::syntax::tree::DeclId, pravo_cue::eval::value::Val)>>,
-    /// What `@embed` brings in, by source file.
+    /// The files that `@embed` includes, by source file.
     pub(crate) embeds: HashMap<String, embed::Embeds>,
     /// The folder of modules that others depend on.
     pub(crate) modules: Option<String>,
@@ -101,12 +101,12 @@ impl Set {
         }
     }
 
-    /// Every file that was read, in order of reading: absolute names.
+    /// Returns every file that was read, in order of reading: absolute names.
     pub fn files(&self) -> &[String] {
         &self.read
     }
 
-    /// The fields that took a value from the command line.
+    /// Returns the fields that took a value from the command line.
     pub fn taken(&self) -> &[Taken] {
         &self.tags.taken
     }
@@ -428,7 +428,7 @@ impl Set {
 /// Data alone cannot be checked.
 const NO_SCHEMA: &str = "data files specified without a schema";
 
-/// What the system says, as the reference implementation's language words it.
+/// Formats an I/O error as Go does.
 pub(crate) fn system_text(e: &std::io::Error) -> String {
     match e.kind() {
         std::io::ErrorKind::PermissionDenied => "permission denied".to_owned(),

@@ -1,11 +1,11 @@
-//! FILES: packages, modules, imports and tags from disk, handed to the language as texts.
+//! Loads CUE packages, modules, imports and tags from disk. Start with [`load`].
 //!
-//! - [`load`] reads what arguments name and what that imports into a [`Set`]; nothing is evaluated.
-//! - [`Set::build`] hands an instance, and what it imports, to an evaluator.
-//! - [`Set::files`] lists every file that was read, for whoever needs to know what a load depends
-//!   on.
+//! - [`load`] reads what the arguments name, and its imports, into a [`Set`]. It evaluates nothing.
+//! - [`Set::build`] adds an instance and its imports to an evaluator.
+//! - [`Set::files`] lists every file that was read.
 //!
-//! All input from disk happens here. Problems come as [`Report`](pravo_cue::print::Report)s.
+//! All of a specification's disk access happens here. Errors are
+//! [`Report`](pravo_cue::print::Report)s.
 
 mod args;
 mod assemble;
@@ -43,7 +43,7 @@ use problem::Problem;
 use std::borrow::Cow;
 use std::path::PathBuf;
 
-/// What to load, and with which values from outside.
+/// The arguments and outside values of a load.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
     /// The working directory, absolute. File names in messages are relative to it.
@@ -56,29 +56,29 @@ pub struct Request {
     pub variables: Option<Vec<(String, String)>>,
     /// The standard input, for the argument `-`.
     pub stdin: Vec<u8>,
-    /// What `-` is read as.
+    /// The encoding of standard input.
     pub stdin_encoding: Option<Encoding>,
-    /// Whether data files make no sense without a package or file of the language.
+    /// True if data files are an error without a package or CUE file.
     pub data_needs_schema: bool,
-    /// Where modules lie that others depend on: the cache folder of the real `cue`.
+    /// The module cache of the real `cue`, which holds the dependencies.
     pub modules: Option<PathBuf>,
-    /// Whether what is no text is refused, instead of being read as other characters, and errors
-    /// name what people did not mean to write, such as the marks of a merge.
+    /// True to reject invalid UTF-8 instead of replacing it, and to point out likely accidents such
+    /// as merge markers.
     pub strict: bool,
-    /// Whether modules that do not lie there are not to be fetched either: that there is no
-    /// registry. Nothing is ever fetched; errors say why.
+    /// True if there is no registry. Modules are never fetched, so this only changes the error for
+    /// a missing one.
     pub no_registry: bool,
 }
 
 /// Reads everything that the arguments name, with imports.
 ///
 /// # Errors
-/// The problems of the first instance that cannot be read, in the order in which they print.
+/// Returns the problems of the first instance that can't be read, in printing order.
 pub fn load(ev: &mut Evaluator, request: &Request) -> Result<Set, Vec<Report>> {
     load_with(ev, request, &Generated::default(), &Disk::default())
 }
 
-/// What is known of the packages below `cue.mod/gen`.
+/// The handling of the packages below `cue.mod/gen`.
 #[derive(Clone, Debug, Default)]
 pub struct Generated {
     /// Packages that are not taken from disk: import path and text of each, whatever lies there.
@@ -87,7 +87,7 @@ pub struct Generated {
     pub member_of: Option<MemberOf>,
 }
 
-/// As [`load`], with what is known of generated packages; the disk is this one.
+/// Like [`load`], with this handling of generated packages and this disk.
 ///
 /// # Errors
 /// As for [`load`].

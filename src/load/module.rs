@@ -39,12 +39,12 @@ pub struct Dependency {
     pub path: String,
     /// Its version; empty if none is named.
     pub version: String,
-    /// What is taken in its stead: a folder below the module, if it is one.
+    /// Its replacement, if any.
     pub replaced: Option<String>,
 }
 
 impl Dependency {
-    /// The folder that is taken in its stead.
+    /// Returns the directory that replaces it, if any.
     pub(crate) fn folder(&self) -> Option<&str> {
         let replaced = self.replaced.as_deref()?;
         replaced.starts_with(['.', '/']).then_some(replaced)
@@ -52,23 +52,23 @@ impl Dependency {
 }
 
 impl Module {
-    /// The path without major version.
+    /// Returns the path without major version.
     pub fn base(&self) -> &str {
         self.path.split('@').next().unwrap_or("")
     }
 
-    /// The major version, as `v0`.
+    /// Returns the major version, as `v0`.
     pub fn major(&self) -> &str {
         self.path.split_once('@').map_or("v0", |(_, v)| v)
     }
 
-    /// How its files are read.
+    /// Returns the parser options for its files.
     pub(crate) fn options(&self) -> Options {
         options(&self.language)
     }
 }
 
-/// How files of a language version are read.
+/// Returns the parser options for a language version.
 pub(crate) fn options(version: &str) -> Options {
     Options {
         version: version.to_owned(),
@@ -76,7 +76,7 @@ pub(crate) fn options(version: &str) -> Options {
     }
 }
 
-/// How files outside modules are read.
+/// Returns the parser options for files outside modules.
 pub(crate) fn newest() -> Options {
     options(NEWEST)
 }
@@ -225,7 +225,7 @@ const FIELDS: &[&str] = &[
     "source",
 ];
 
-/// The fields of a file, which may stand in braces.
+/// Returns the fields of a file, which may stand in braces.
 fn fields(tree: &Tree) -> Decls {
     let [only] = tree.decl_list(tree.decls) else {
         return tree.decls;
@@ -329,7 +329,7 @@ fn check_path(name: &str, module: &mut Module) -> Result<(), Problems> {
     Ok(())
 }
 
-/// What is wrong with the path of a module, without its version.
+/// Returns the problem with a module path, if there is one.
 fn path_fault(path: &str) -> Option<String> {
     let whole = [
         (path.starts_with('-'), "leading dash"),
@@ -378,7 +378,7 @@ fn element_fault(element: &str) -> Option<String> {
     Some(format!("invalid char '{wrong}'"))
 }
 
-/// The modules under `deps`.
+/// Returns the modules under `deps`.
 fn dependencies(
     tree: &Tree,
     top: Decls,
@@ -411,7 +411,7 @@ fn dependencies(
         .collect()
 }
 
-/// The string at a path of plain fields.
+/// Returns the string at a path of plain fields.
 fn find_string(
     tree: &Tree,
     name: &dyn Fn(pravo_cue::syntax::names::Name) -> String,

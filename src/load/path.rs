@@ -34,7 +34,7 @@ pub(crate) fn join(dir: &str, path: &str) -> String {
     }
 }
 
-/// The directory a path lies in.
+/// Returns the directory a path lies in.
 pub(crate) fn parent(path: &str) -> Option<&str> {
     let at = path.rfind('/')?;
     if at == 0 {
@@ -43,12 +43,12 @@ pub(crate) fn parent(path: &str) -> Option<&str> {
     Some(&path[..at])
 }
 
-/// The last element.
+/// Returns the last element.
 pub(crate) fn base(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// The part of a path below a directory: empty for the directory itself.
+/// Returns the part of a path below a directory: empty for the directory itself.
 pub(crate) fn below<'a>(dir: &str, path: &'a str) -> Option<&'a str> {
     if dir == path {
         return Some("");
@@ -61,7 +61,7 @@ pub(crate) fn below<'a>(dir: &str, path: &'a str) -> Option<&'a str> {
     }
 }
 
-/// A path as messages show it: relative to the directory, with `./` in front.
+/// Returns a path as messages show it: relative to the directory, with `./` in front.
 pub(crate) fn shown(dir: &str, path: &str) -> String {
     match below(dir, path) {
         Some("") => ".".to_owned(),
@@ -70,7 +70,7 @@ pub(crate) fn shown(dir: &str, path: &str) -> String {
     }
 }
 
-/// A path relative to a directory, with `..` where it must.
+/// Returns a path relative to a directory, with `..` where it must.
 pub fn relative(dir: &str, path: &str) -> String {
     let split = |p: &str| {
         p.split('/')
@@ -89,7 +89,7 @@ pub fn relative(dir: &str, path: &str) -> String {
     }
 }
 
-/// The extension with its dot; none for names that only begin with one.
+/// Returns the extension with its dot; none for names that only begin with one.
 pub(crate) fn extension(path: &str) -> &str {
     let name = base(path);
     match name.rfind('.') {

@@ -11,7 +11,7 @@ use pravo_cue::eval::Evaluator;
 use std::rc::Rc;
 
 impl Set {
-    /// The instances a package argument stands for.
+    /// Returns the instances a package argument stands for.
     pub(crate) fn pattern(
         &mut self,
         ev: &mut Evaluator,
@@ -117,7 +117,7 @@ impl Set {
         self.complete(ev, instance, arg)
     }
 
-    /// The package of a directory.
+    /// Returns the package of a directory.
     fn local(
         &mut self,
         ev: &mut Evaluator,
@@ -295,7 +295,7 @@ impl Set {
         result.map(|()| instance)
     }
 
-    /// The files of the only package of a directory, which may all lie above it.
+    /// Returns the files of the only package of a directory, which may all lie above it.
     fn only_from_above(
         &mut self,
         ev: &mut Evaluator,
@@ -310,7 +310,8 @@ impl Set {
         self.package_files(ev, dir, name, module.as_ref(), true)
     }
 
-    /// Whether files with errors of syntax lie in a directory or, inside a module, above it.
+    /// Returns true if files with errors of syntax lie in a directory or, inside a module, above
+    /// it.
     fn holds_broken(&mut self, ev: &mut Evaluator, dir: &str) -> Result<bool, Problems> {
         let root = self.module.as_ref().map(|m| m.root.clone());
         let mut at = dir.to_owned();
@@ -405,13 +406,13 @@ fn several<T>(a: &(String, String), b: &(String, String), dir: &str) -> Result<T
     ))
 }
 
-/// The argument as messages show it.
+/// Returns the argument as messages show it.
 fn shown_arg(arg: &str) -> &str {
     let trimmed = arg.trim_end_matches('/');
     if trimmed.is_empty() { arg } else { trimmed }
 }
 
-/// Why nothing is imported outside of modules.
+/// The message for an import outside a module.
 pub(crate) const NO_MODULE: &str =
     "imports are unavailable because there is no cue.mod/module.cue file";
 
@@ -433,7 +434,8 @@ pub(crate) fn refuse_uncanonical(parts: &Parts) -> Result<(), Problems> {
     }
 }
 
-/// The path of a local argument with qualifier as it should have been written, if it was not.
+/// Returns the path of a local argument with qualifier as it should have been written, if it was
+/// not.
 fn canonical(parts: &Parts) -> Option<String> {
     parts.qualifier.as_ref()?;
     let path = &parts.path;

@@ -1,25 +1,25 @@
-//! What is wrong with what was to be loaded.
+//! The errors of a load.
 
 use pravo_cue::eval::kind::Code;
 use pravo_cue::print::Report;
 use pravo_cue::syntax::error::SyntaxError;
 use pravo_cue::syntax::source::Pos;
 
-/// A problem, with the place it was found at.
+/// A problem, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Problem {
     /// The text as it prints, without place.
     pub(crate) text: String,
-    /// Where, if there is a place.
+    /// Its position, if it has one.
     pub(crate) pos: Pos,
-    /// Further places.
+    /// Further positions.
     pub(crate) more: Vec<Pos>,
     /// The packages being imported when it was found, outermost first, where a message names them.
     pub(crate) importers: Vec<String>,
 }
 
 impl Problem {
-    /// A problem without place.
+    /// Creates a problem without a position.
     pub(crate) fn new(text: impl Into<String>) -> Problem {
         Problem {
             text: text.into(),
@@ -29,7 +29,7 @@ impl Problem {
         }
     }
 
-    /// A problem at a place.
+    /// Creates a problem at a position.
     pub(crate) fn at(pos: Pos, text: impl Into<String>) -> Problem {
         Problem {
             text: text.into(),

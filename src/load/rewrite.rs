@@ -1,5 +1,5 @@
-//! What arguments name when sources are only to be rewritten: folders with all their files,
-//! whatever conditions and names say.
+//! Finds the files that `cue fmt` rewrites: all files of a directory, whatever their conditions and
+//! names.
 
 use crate::args::{self, Argument, Named};
 use crate::data::Encoding;
@@ -19,18 +19,18 @@ use std::path::Path;
 pub struct Sources {
     /// Absolute names in order, or `-`.
     pub files: Vec<String>,
-    /// How they are parsed.
+    /// The options for parsing them.
     pub options: Options,
-    /// Whether they are all of one folder, so that each package of it stands for itself.
+    /// True if they are all of one folder, so that each package of it stands for itself.
     pub is_folder: bool,
     /// The only package that is meant.
     pub package: Option<String>,
 }
 
-/// The sources that arguments name; none means the working directory.
+/// Returns the sources that arguments name; none means the working directory.
 ///
 /// # Errors
-/// What is wrong with an argument.
+/// Fails if an argument is invalid.
 pub fn sources(
     ev: &mut Evaluator,
     dir: &Path,
@@ -87,7 +87,7 @@ impl Set {
         module.map_or_else(module::newest, Module::options)
     }
 
-    /// The folders that a package argument stands for.
+    /// Returns the folders that a package argument stands for.
     fn folders(&self, arg: &str) -> Result<Vec<Sources>, Problems> {
         let parts = Parts::of(arg);
         refuse_uncanonical(&parts)?;
@@ -130,7 +130,7 @@ impl Set {
         Ok(out)
     }
 
-    /// The sources of one folder by name, without those that are put aside.
+    /// Returns the sources of one folder by name, without those that are put aside.
     fn sources_of(&self, dir: &str) -> Result<Vec<String>, Problems> {
         let names = self.names(dir)?.unwrap_or_default().known;
         let sources = names

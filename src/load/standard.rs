@@ -36,7 +36,7 @@ const STANDARD: &[&str] = &[
     "uuid",
 ];
 
-/// Whether a path is that of a standard package, built or not.
+/// Returns true if a path is that of a standard package, built or not.
 pub(crate) fn is_standard(path: &str) -> bool {
     STANDARD.binary_search(&path).is_ok()
 }

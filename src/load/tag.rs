@@ -32,11 +32,11 @@ pub struct Taken {
     pub tag: String,
     /// The value as it was given.
     pub value: String,
-    /// Whether it is taken as text.
+    /// True if it is taken as text.
     pub is_text: bool,
     /// The labels on the way to the field, as they are written.
     pub path: Vec<String>,
-    /// Where the field is.
+    /// The position of the field.
     pub pos: Pos,
 }
 
@@ -55,7 +55,7 @@ impl Tags {
         out
     }
 
-    /// Whether a condition of a file holds; names of other modules are never set.
+    /// Returns true if a condition of a file holds; names of other modules are never set.
     pub(crate) fn holds(
         &mut self,
         ev: &mut Evaluator,
@@ -205,8 +205,7 @@ impl Tags {
         }
     }
 
-    /// Whether every `-t` was taken by something. Strict: a tag that lacks its value is told as
-    /// such.
+    /// Checks that every `-t` was used. In strict mode a tag without its value is reported as such.
     pub(crate) fn check_used(&self, problems: &mut Problems, strict: bool) {
         if let Some((name, ..)) = self.values.iter().find(|v| !v.2) {
             problems.push(Problem::new(format!("no tag for \"{name}\"")));
@@ -312,7 +311,7 @@ impl Finder<'_> {
         self.path.pop();
     }
 
-    /// A label as it is written; nothing for one that is computed.
+    /// A label as it is written; `None` for one that is computed.
     fn label(&self, label: ExprId) -> String {
         match self.tree.expr(label) {
             Expr::Ident(name) => self.names.get(name).to_owned(),

@@ -1,5 +1,5 @@
-//! Bytes to text. The reference turns what is no text into other characters; pravo's own commands
-//! refuse it, and name what people did not mean to write.
+//! Decodes the bytes of a file. `cue` replaces invalid bytes, while pravo's own commands reject
+//! them and point out likely accidents.
 
 use crate::file::source;
 use crate::problem::{Problem, Problems};
@@ -10,14 +10,14 @@ use std::borrow::Cow;
 /// Bytes as text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decoded {
-    /// The text; what was none is U+FFFD.
+    /// The decoded text. Invalid bytes become U+FFFD.
     pub text: String,
-    /// Where in it the first U+FFFD stands that was no character of the file.
+    /// The offset of the first invalid byte's replacement, if there is one.
     pub bad: Option<usize>,
 }
 
-/// Bytes as text: a byte order mark at the start is dropped, UTF-16 with one is decoded, and bytes
-/// that are no UTF-8 become U+FFFD each.
+/// Decodes bytes. A byte order mark is dropped, UTF-16 with one is decoded, and each invalid byte
+/// becomes U+FFFD.
 pub fn decode<'a>(bytes: impl Into<Cow<'a, [u8]>>) -> Decoded {
     let bytes = bytes.into();
     match &*bytes {
@@ -110,7 +110,7 @@ pub(crate) fn line_feeds(ev: &mut Evaluator, path: &str, text: String) -> Result
     }
 }
 
-/// Adds to errors at a place of a text what people did not mean to write there.
+/// Adds the likely accident at its position to each error.
 pub(crate) fn explain(sources: &Sources, problems: &mut Problems) {
     for problem in problems {
         let Some(file) = sources.file_of(problem.pos) else {
@@ -132,7 +132,7 @@ fn of_merge(mark: &str) -> String {
     format!("\"{mark}\" is the mark of a merge conflict; keep one side and delete the marks")
 }
 
-/// Why data cannot be read that a merge has left marks in; formats do not always tell the line.
+/// Returns a message if a data file has merge markers, because not every format reports the line.
 pub(crate) fn merged(text: &str) -> Option<String> {
     let marked = text.lines().any(|line| line.starts_with(MARKS[0]));
     marked.then(|| of_merge(MARKS[0]))
@@ -163,8 +163,8 @@ const LOOKALIKES: &[(&str, &str)] = &[
 
 const INVISIBLE: &str = "\u{200b}\u{200c}\u{200d}\u{2060}\u{ad}\u{feff}";
 
-/// What people did not mean to write at a place of a text; for a string that does not end, in the
-/// rest of its line.
+/// Returns the likely accident at a position. For an unterminated string it searches the rest of
+/// the line.
 fn cause(text: &str, at: usize, open: bool) -> Option<String> {
     let line = text.get(..at)?.rfind('\n').map_or(0, |i| i + 1);
     if let Some(mark) = MARKS.iter().find(|m| text[line..].starts_with(*m)) {

@@ -1,4 +1,4 @@
-//! What a plan does with one node.
+//! The planned change of one node.
 
 use crate::reason::imported_as;
 use crate::{Path, Reason};
@@ -8,28 +8,28 @@ use pravo_state::{Address, Data, Mode, Name, Rare, TransactionId, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// What an apply of the plan does with the node.
+/// The action that an apply takes on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
-    /// The object is made.
+    /// The object is created.
     Create,
     /// The object is changed in place.
     Update,
-    /// The object is destroyed and made again.
+    /// The object is destroyed and created again.
     Replace,
     /// The object is destroyed.
     Delete,
-    /// A data source: it is read in the apply, or its answer is written.
+    /// A data source is read during the apply, or its new result is recorded.
     Read,
-    /// The record goes, the object stays.
+    /// The record is removed, and the object is kept.
     Forget,
-    /// Nothing happens to the object; an entry stands for a record that has to be written.
+    /// The object is unchanged, but its record has to be written.
     NoOp,
 }
 
 impl Action {
-    /// The word in documents, transactions and messages.
+    /// Returns its name in documents, transactions and messages.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Create => "create",
@@ -42,34 +42,35 @@ impl Action {
         }
     }
 
-    /// Whether it changes an object or takes it out of pravo's hands.
+    /// Returns true if it changes an object or stops managing it.
     pub fn is_change(self) -> bool {
         !matches!(self, Self::Read | Self::NoOp)
     }
 }
 
-/// What a replacement does with the old object, and when.
+/// The order of the two halves of a replacement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Order {
-    /// The old object goes before the new one is made.
+    /// The old object is destroyed before the new one is created.
     #[default]
     DeleteFirst,
-    /// The new object is made before the old one goes.
+    /// The new object is created before the old one is destroyed.
     CreateFirst,
-    /// The new object is made, and the old one stays where it is without a record.
+    /// The new object is created, and the old one is kept but no longer managed.
     LeaveOld,
 }
 
-/// Why the action of a data source is a read.
+/// The reason why a data source appears in a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ReadKind {
-    /// It waits for the apply: its configuration or a dependency is not settled before.
+    /// The read is deferred to the apply, because its configuration is unknown or a dependency
+    /// changes.
     Deferred,
-    /// It was read in the plan and its answer differs from its record.
+    /// It was read during the plan, and the result differs from its record.
     Differs,
-    /// It was read in the plan for the first time.
+    /// It was read during the plan, and has no record yet.
     First,
 }
 
@@ -80,37 +81,37 @@ pub struct Change {
     pub address: Address,
     /// Resource or data source.
     pub mode: Mode,
-    /// The provider's name of its type.
+    /// The resource type, such as `aws_vpc`.
     pub type_name: Name,
-    /// What happens.
+    /// The planned action.
     pub action: Action,
     /// The key of the provider instance.
     pub provider: Name,
-    /// Why, in the order of the texts: causes, refresh, consequences.
+    /// The reasons, in the order in which they are shown: causes, refresh, consequences.
     pub reasons: Vec<Reason>,
-    /// The object as it is; nothing before a create and for a first read.
+    /// The current object. `None` for a create and for a first read.
     pub before: Option<Arc<Data>>,
-    /// The object as it will be, with unknown parts; nothing after a delete. Write-only values
-    /// are null in it.
+    /// The planned object, which may contain unknown values. Write-only values are null in it.
+    /// `None` for a delete.
     pub after: Option<Arc<Data>>,
-    /// The schema of both sides: which values are sensitive, which lists are sets.
+    /// The schema of both objects, which says which values are sensitive and which lists are sets.
     #[serde(skip)]
     pub schema: Arc<Block>,
-    /// Why a data source is read; nothing for a resource.
+    /// The reason why a data source is read. `None` for a resource.
     pub read: Option<ReadKind>,
-    /// The record was read from the provider in this plan.
+    /// True if this plan read the object from its provider.
     pub refreshed: bool,
-    /// A read, now or earlier, found the object to differ from the record or to be gone.
+    /// True if this or an earlier read found drift.
     pub drifted: bool,
-    /// The object is gone, as a read found.
+    /// True if a read found that the object no longer exists.
     pub gone: bool,
-    /// The node is not wanted any more: its record goes, with its object or alone.
+    /// True if the node is no longer declared, so that its record is removed.
     pub removed: bool,
     /// The direct dependencies, sorted.
     pub dependencies: Arc<[Address]>,
     /// The nodes that depend on it directly, sorted.
     pub dependents: Vec<Address>,
-    /// What a replacement does with the old object.
+    /// The order of a replacement.
     pub order: Order,
     /// The fields that most changes leave empty.
     #[serde(flatten)]
@@ -126,23 +127,22 @@ pub struct ChangeExtras {
     pub write_only_set: Vec<Path>,
     /// Attributes that are made from sensitive values, whatever their schema says.
     pub sensitive: Vec<Path>,
-    /// Those that were when the record was written.
+    /// The attributes that were sensitive when the record was written.
     pub sensitive_before: Vec<Path>,
-    /// The objects that earlier replacements left and that are destroyed now: the `id` of each,
-    /// where it has one to show.
+    /// The `id` of each deposed object that is destroyed now, or `None` if it has none to show.
     pub deposed: Vec<Option<String>>,
-    /// The keys of the deposed objects that the record lets go of without destroying them.
+    /// The keys of the deposed objects that are removed from the record without being destroyed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub spared: Vec<String>,
     /// True if no deposed object is destroyed now, because a record that waits for the next apply
     /// may still use it. This includes the old object of this replacement.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_deposed: bool,
-    /// How the object was named when it was imported, if no apply has written its record since.
-    /// Empty where the name is a secret.
+    /// The import id, if no apply has written the record since the import. It is empty if the id is
+    /// a secret.
     pub imported: Option<String>,
-    /// The node that gets an object of the same making as the one that is destroyed here, which may
-    /// be that very object: it waits for this one.
+    /// The node that creates an object with the same configuration as the one destroyed here. That
+    /// may be the very same object, so the node waits for this destroy.
     pub heir: Option<Address>,
     /// For the delete of something undeclared: who created it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -171,7 +171,7 @@ impl Usual for ChangeExtras {
 }
 
 impl Change {
-    /// Whether the read waits for the apply.
+    /// Returns true if the read is deferred to the apply.
     pub fn deferred(&self) -> bool {
         self.read == Some(ReadKind::Deferred)
     }
@@ -198,8 +198,8 @@ impl Change {
         changed.map(|(name, _)| name).collect()
     }
 
-    /// The heading after `# ADDR (TYPE) `; nothing for an entry that is not shown.
-    /// `destroy` is whether the whole plan is one of a destroy.
+    /// Returns the heading after `# ADDR (TYPE) `, or `None` if the entry is not shown. `destroy`
+    /// is true if the whole plan is a destroy.
     pub fn heading(&self, destroy: bool) -> Option<String> {
         let mut moved = self.moved_from().map(|from| format!("moved from {from}"));
         let mut imported = self.extras.imported.as_deref().map(imported_as);
@@ -230,7 +230,7 @@ impl Change {
         Some(heading)
     }
 
-    /// The address that its record had before this plan.
+    /// Returns the address that its record had before this plan.
     pub fn moved_from(&self) -> Option<&Address> {
         self.reasons.iter().find_map(|reason| match reason {
             Reason::Moved(from) => Some(from),
@@ -289,14 +289,13 @@ impl Change {
         found.unwrap_or_default()
     }
 
-    /// Whether it is replaced because of values outside of it.
+    /// Returns true if `replace_triggered_by` causes its replacement.
     pub fn is_triggered(&self) -> bool {
         let mut reasons = self.reasons.iter();
         reasons.any(|reason| matches!(reason, Reason::Triggered(_)))
     }
 
-    /// The promises of `$lifecycle` that the record does not have yet, each with its old and its
-    /// new value.
+    /// Describes each changed field of `$lifecycle`, with its old and its new value.
     pub fn lifecycle(&self) -> Vec<String> {
         let changes = self.reasons.iter().map(|reason| match reason {
             Reason::LifecycleChanged(was, now) => was.changes(*now),

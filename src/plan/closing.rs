@@ -1,12 +1,12 @@
-//! The counts of a plan and the lines that close it.
+//! The counts of a plan, and the summary lines at its end.
 
 use crate::{Action, Change, Order};
 use serde::{Deserialize, Serialize};
 
-/// What a plan counted. A replacement counts in `add`, `destroy` and `replace`.
+/// The counts of a plan. A replacement counts in `add`, `destroy` and `replace`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary {
-    /// Objects to be made.
+    /// Objects to be created.
     pub add: usize,
     /// Objects to be changed in place.
     pub change: usize,
@@ -24,8 +24,8 @@ pub struct Summary {
     pub imported: usize,
     /// The changed nodes and every node that depends on them by the recorded edges.
     pub blast_radius: usize,
-    /// Nodes that went to their provider for a plan, are deleted, moved or imported, or are a
-    /// data source that differs or waits.
+    /// Nodes that were planned by their provider, deleted, moved or imported, and data sources that
+    /// changed or are deferred.
     pub planned: usize,
     /// Declared resources and data sources, and records that are no longer declared.
     pub total: usize,
@@ -37,7 +37,8 @@ pub struct Summary {
     /// Nodes and records that wait for the next apply. They are neither planned nor skipped.
     #[serde(default)]
     pub held: usize,
-    /// The names of all that is left for the next apply: those, outputs and undecided places.
+    /// The names of everything that is left for the next apply: those nodes, outputs and undecided
+    /// paths.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
     /// Records of resources.
@@ -46,7 +47,7 @@ pub struct Summary {
     pub resources_read: usize,
     /// Records read from their providers.
     pub refreshed: usize,
-    /// Of these, the ones marked after the read.
+    /// Of these, the ones that have drifted.
     pub drifted: usize,
     /// Records not read that are within their refresh age.
     pub within_refresh_age: usize,
@@ -56,9 +57,9 @@ pub struct Summary {
     pub ephemeral: usize,
     /// Functions called.
     pub calls: usize,
-    /// Only an apply decides which resources there are in some place.
+    /// True if some resources can only be determined after an apply.
     pub open: bool,
-    /// Nothing was read because that was asked for.
+    /// True if refreshing was turned off.
     pub refresh_off: bool,
 }
 
@@ -85,7 +86,7 @@ impl Summary {
         }
     }
 
-    /// `Plan: N to add, N to change, N to destroy.`
+    /// Returns `Plan: N to add, N to change, N to destroy.`
     pub fn plan_line(&self) -> String {
         let forget = match self.forget {
             0 => String::new(),
@@ -107,7 +108,7 @@ impl Summary {
         (!names.is_empty()).then(|| format!("Left for the next apply: {}.", some_of(&names)))
     }
 
-    /// The sentence of a plan without changes: how much it can promise.
+    /// Returns the "No changes" sentence, which depends on how much was read.
     pub fn no_changes_sentence(&self) -> String {
         match self.not_read {
             _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
@@ -128,7 +129,7 @@ impl Summary {
         }
     }
 
-    /// `Graph: planned R of T[, part]….`, without the parts that are zero.
+    /// Returns `Graph: planned R of T[, part]….`, without the parts that are zero.
     pub fn graph_line(&self) -> String {
         let within = if self.refresh_off {
             0
@@ -166,7 +167,8 @@ impl Summary {
         line
     }
 
-    /// The summary that a transaction of a plan records: every count, zero or not.
+    /// Returns the summary that is stored in the plan's transaction. It includes counts that are
+    /// zero.
     pub fn recorded(&self) -> String {
         format!(
             "{} to add, {} to change, {} to destroy; {} of {} reached, {} skipped, {} refreshed, \

@@ -1,4 +1,4 @@
-//! Picks the action for one object, from prior, planned and what cannot change in place.
+//! Chooses the action for one object by comparing its prior and planned values.
 
 pub mod destroy;
 pub mod same;
@@ -8,11 +8,11 @@ use crate::{Action, Path, PathStep};
 use pravo_state::Data;
 use pravo_state::schema::{Attribute, AttributeKind, Block};
 
-/// The paths of a provider's list that call for a replacement: those whose values differ or may
-/// differ, and write-only ones. Without a prior object there are none.
+/// Filters the provider's `requires_replace` paths down to those that force a replacement: their
+/// values differ, may differ, or are write-only. Without a prior object there are none.
 ///
 /// # Errors
-/// The path that stands in neither object.
+/// Returns a path that exists in neither object.
 pub fn forcing_paths(
     block: &Block,
     prior: &Data,
@@ -38,7 +38,7 @@ pub fn forcing_paths(
     Ok(kept)
 }
 
-/// The value at a path; nothing where there is none. A path into something unknown leads to it.
+/// Returns the value at a path. A path into an unknown value returns that unknown value.
 pub fn value_at<'a>(data: &'a Data, path: &Path) -> Option<&'a Data> {
     let mut at = data;
     for step in &path.0 {
@@ -85,10 +85,10 @@ fn is_write_only(block: &Block, path: &Path) -> bool {
     false
 }
 
-/// The action that leads from a prior object to a planned one.
+/// Returns the action that turns a prior object into a planned one.
 ///
-/// `forcing` are the kept paths of [`forcing_paths`]; `requested` is whether a replacement was
-/// asked for.
+/// `forcing` is the result of [`forcing_paths`]. `requested` is true if the user asked for a
+/// replacement.
 pub fn decide(prior: &Data, planned: &Data, forcing: &[Path], requested: bool) -> Action {
     if prior.is_null() {
         return Action::Create;
@@ -102,7 +102,7 @@ pub fn decide(prior: &Data, planned: &Data, forcing: &[Path], requested: bool) -
     Action::Update
 }
 
-/// The top-level attributes whose values differ, sorted.
+/// Returns the top-level attributes whose values differ, sorted.
 pub fn differing(before: &Data, after: &Data) -> Vec<String> {
     let (Data::Map(b), Data::Map(a)) = (before, after) else {
         return Vec::new();

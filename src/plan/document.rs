@@ -1,5 +1,5 @@
-//! The plan as one JSON document: what `plan --json` prints and policies judge. Not masked
-//! unless [`redact`] is called first.
+//! The JSON document of a plan, which `plan --json` prints and policies check. Sensitive values are
+//! masked only if [`redact`] is called first.
 
 use crate::{
     Action, Change, LeftAlone, Order, OutputChange, PathStep, Plan, Reason, Summary, UsedTransient,
@@ -9,16 +9,16 @@ use serde_json::{Map, Value, json};
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// Which entries a document has.
+/// Selects the entries of a document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shown {
-    /// What the plan does, and nodes that went to their provider and stay as they are.
+    /// The changes, and the nodes that their provider planned as unchanged.
     Planned,
-    /// Every declared node, with an entry for each one left alone.
+    /// All declared nodes, including skipped ones.
     WithSkipped,
 }
 
-/// Makes the document.
+/// Builds the document.
 pub fn document(plan: &Plan, shown: Shown) -> Value {
     let header = &plan.header;
     let mut top = Map::new();
@@ -68,8 +68,8 @@ pub fn document(plan: &Plan, shown: Shown) -> Value {
     top.into()
 }
 
-/// Puts `{"$sensitive": true}` in the place of every sensitive value. The plan is good for nothing
-/// but its document afterwards.
+/// Replaces every sensitive value with `{"$sensitive": true}`. Afterwards the plan can only be used
+/// to build its document.
 pub fn redact(plan: &mut Plan) {
     for change in &mut plan.changes {
         for object in [&mut change.before, &mut change.after]
@@ -97,8 +97,8 @@ pub fn redact(plan: &mut Plan) {
     }
 }
 
-/// Hides the value at a path. A list on the way is hidden whole, as its elements may have other
-/// places on the other side of the change.
+/// Hides the value at a path. A list along the path is hidden entirely, because its elements may
+/// have other indexes on the other side of the change.
 fn hide(data: &mut Data, path: &[PathStep]) {
     match (data, path) {
         (Data::Null | Data::Unknown, _) => {}
@@ -112,7 +112,7 @@ fn hide(data: &mut Data, path: &[PathStep]) {
     }
 }
 
-/// The text form of a document: two spaces, one final newline.
+/// Formats a document with two spaces of indentation and a final newline.
 pub fn text(document: &Value) -> String {
     format!("{document:#}\n")
 }
@@ -142,7 +142,7 @@ fn entries(plan: &Plan, shown: Shown) -> Vec<Value> {
     all
 }
 
-/// The fields that every entry begins with.
+/// Returns the fields that every entry begins with.
 fn head(address: &Address, mode: &str, type_name: &str, action: &str) -> Map<String, Value> {
     let fields = [
         ("addr", address.as_str()),
@@ -234,7 +234,7 @@ fn entry(change: &Change) -> Value {
     fields.into()
 }
 
-/// The fields of `$lifecycle` that change, with their new values.
+/// Returns the fields of `$lifecycle` that change, with their new values.
 fn lifecycle(change: &Change) -> Map<String, Value> {
     let mut fields = Map::new();
     for reason in &change.reasons {
@@ -310,7 +310,7 @@ fn summary(summary: &Summary) -> Value {
     })
 }
 
-/// A value as JSON: keys sorted, digits as they are, `{"$unknown": true}` where it is not known.
+/// Converts a value to JSON with sorted keys. An unknown value becomes `{"$unknown": true}`.
 pub fn value(data: &Data) -> Value {
     match data {
         Data::Null => Value::Null,

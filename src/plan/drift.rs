@@ -1,18 +1,18 @@
-//! Compares what was read with what was recorded.
+//! Detects drift by comparing a read with the record.
 
 use crate::saved::closure;
 use crate::{Action, Change, Plan, Reason};
 use pravo_state::schema::Schema;
 use pravo_state::{Address, Attributes, Data, Opaque, Record, Time, TransactionId, json};
 
-/// What a read found.
+/// The result of comparing a read with the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Found {
     /// The object is as recorded.
     Same,
     /// The object differs.
     Differs,
-    /// The object differs where that is ignored, and nowhere else.
+    /// The object differs only in ignored attributes.
     Ignored,
     /// The object is gone, which the record does not say yet.
     Gone,
@@ -26,9 +26,9 @@ pub enum Found {
 }
 
 impl Found {
-    /// Judges a read. `recorded` and `read` are in canonical form; a null `read` is a gone object.
-    /// Older providers return an empty text, list or map for what they left out of the answer to
-    /// the apply: that is no difference.
+    /// Compares a read with the record. `recorded` and `read` must be in canonical form, and a null
+    /// `read` means that the object is gone. Older providers return an empty string, list or map
+    /// for values that were null after the apply, which does not count as a difference.
     pub fn judge(record: &Record, recorded: &Data, read: &Data) -> Self {
         match (read.is_null(), record.gone) {
             (true, true) => Self::StillGone,
@@ -39,19 +39,18 @@ impl Found {
         }
     }
 
-    /// Whether somebody has to do something about what the read says.
+    /// Returns true if the result counts as drift.
     pub fn is_drift(self) -> bool {
         matches!(self, Self::Differs | Self::Gone | Self::Back)
     }
 
-    /// Whether the read says something else than the record.
+    /// Returns true if the record has to be updated with the result.
     pub fn is_news(self) -> bool {
         self.is_drift() || matches!(self, Self::Ignored | Self::UnderOtherConfig)
     }
 }
 
-/// Adds the attributes in which a read differs from the recorded object to those that the record
-/// names.
+/// Adds the attributes that differ to the record's list of drifted attributes.
 pub fn note_attributes(record: &mut Record, recorded: &Data, read: &Data) {
     let Data::Map(attributes) = read else {
         return;
@@ -106,16 +105,16 @@ fn is_empty(value: &Data) -> bool {
     }
 }
 
-/// What a read gives to a record.
+/// The result of a read, as it is written to a record.
 #[derive(Clone, Debug)]
 pub struct ReadBack<'a> {
-    /// What it found.
+    /// The result of the comparison.
     pub found: Found,
     /// The object as read; null when it is gone.
     pub object: &'a Data,
     /// The provider's private data after the read.
     pub private: &'a [u8],
-    /// The digest of where the provider instance points; nothing when it points nowhere.
+    /// The digest of the provider's configuration, or `None` if that is empty.
     pub provider_config: Option<&'a str>,
     /// The identity that the provider gave with it, and the version of its schema.
     pub identity: Option<(Attributes, i64)>,
@@ -125,11 +124,12 @@ pub struct ReadBack<'a> {
     pub txn: &'a TransactionId,
 }
 
-/// The record after a read: a new time, and with news the object as read and the next revision;
-/// with drift a mark too. A gone object keeps its attributes.
+/// Returns the record after a read. It always gets a new refresh time. If the object changed, it
+/// also gets the new attributes and the next revision, and is marked if that is drift. An object
+/// that is gone keeps its attributes.
 ///
 /// # Errors
-/// A part of the object that has no place in a record.
+/// Fails if a value can't be stored in a record.
 pub fn read_back(
     record: &Record,
     schema: &Schema,
@@ -166,16 +166,16 @@ pub fn read_back(
     Ok(next)
 }
 
-/// What a look at every object found to have changed outside pravo.
+/// The result of a drift check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// How many resources are recorded.
+    /// The number of recorded resources.
     pub total: usize,
-    /// How many of them were read.
+    /// The number of them that were read.
     pub read: usize,
-    /// How many are older than their refresh age and were left for the next sweep.
+    /// The number that are older than their refresh age, and were left for the next check.
     pub due: usize,
-    /// Those that differ from their records, in the order of the plan.
+    /// The resources that have drifted, in the order of the plan.
     pub changed: Vec<Drifted>,
 }
 
@@ -184,14 +184,14 @@ pub struct Report {
 pub struct Drifted {
     /// The resource.
     pub address: Address,
-    /// Whether its provider does not find the object any more, else it differs.
+    /// True if the object is gone, and false if it differs.
     pub gone: bool,
-    /// What the next plan does about it; nothing after a sweep, which does not plan.
+    /// The action that the next plan takes. `None` after `drift -sweep`, which does not plan.
     pub action: Option<Action>,
-    /// Why.
+    /// The reasons for that action.
     pub reasons: Vec<Reason>,
-    /// False if the next plan changes neither this resource nor one that depends on it. Always
-    /// true after a sweep, which can't tell.
+    /// False if the next plan changes neither this resource nor one that depends on it. Always true
+    /// after `drift -sweep`, which can't tell.
     pub needs_change: bool,
 }
 
@@ -224,7 +224,7 @@ impl Report {
         }
     }
 
-    /// Whether anything changed outside pravo.
+    /// Returns true if anything changed outside pravo.
     pub fn is_drift(&self) -> bool {
         !self.changed.is_empty()
     }

@@ -1,4 +1,4 @@
-//! Leaves alone what may change on its own: `$lifecycle: ignore_changes`.
+//! Implements `$lifecycle: ignore_changes`.
 
 use crate::decide::value_at;
 use crate::normal::{canonical, change, many};
@@ -7,8 +7,8 @@ use crate::{Path, PathStep};
 use pravo_state::Data;
 use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock};
 
-/// The configuration with the ignored parts as the object has them, so that its provider sees no
-/// difference there. Without an object it stays as it is.
+/// Returns the configuration with the ignored attributes copied from the prior object, so that the
+/// provider sees no difference in them. Without a prior object it is unchanged.
 pub fn keep_ignored(block: &Block, prior: &Data, config: &Data, ignored: &[Path]) -> Data {
     match ignored.is_empty() || prior.is_null() {
         true => config.clone(),
@@ -16,8 +16,9 @@ pub fn keep_ignored(block: &Block, prior: &Data, config: &Data, ignored: &[Path]
     }
 }
 
-/// An object as its readers see it while ignored parts of its configuration are not known. They
-/// read what the specification sets there, so they have to wait although the object does not.
+/// Returns the object as its dependents see it while ignored parts of its configuration are
+/// unknown. Dependents read the configured values, so they have to wait even though the object does
+/// not.
 pub fn waiting(object: &Data, config: &Data, ignored: &[Path]) -> Data {
     let mut seen = object.clone();
     for path in ignored {
@@ -42,7 +43,7 @@ pub fn map_keys(ignored: &[Path]) -> Vec<String> {
     keys
 }
 
-/// An object with the ignored parts of another.
+/// Returns `into` with the ignored parts copied from `from`.
 pub fn put_back(block: &Block, from: &Data, into: &Data, ignored: &[Path]) -> Data {
     let mut object = into.clone();
     for path in ignored {
@@ -51,9 +52,8 @@ pub fn put_back(block: &Block, from: &Data, into: &Data, ignored: &[Path]) -> Da
     canonical(block, object)
 }
 
-/// Whether an object that was read differs from its record in nothing but ignored parts, and what
-/// follows from them: values that the provider computes. Which these are is also a matter of the
-/// configuration, where it is at hand.
+/// Returns true if a read differs from the record only in ignored attributes and in values that the
+/// provider computes. The configuration, if available, helps to tell which those are.
 pub fn differs_only_there(
     block: &Block,
     (recorded, read): (&Data, &Data),
@@ -75,7 +75,7 @@ pub fn differs_only_there(
     !recorded.means(&read) && put_back(block, &recorded, &read, ignored).means(&recorded)
 }
 
-/// Puts a part of an object in its place. What the object does not have there goes from maps.
+/// Copies the value at a path. A map entry that `from` lacks is removed.
 fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
     let Some((step, rest)) = path.split_first() else {
         *into = from.clone();
@@ -106,8 +106,7 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
     }
 }
 
-/// Puts the entry of a map in its place. A map that is made for it, or empty without it, is null
-/// where the object has none.
+/// Copies one entry of a map. If `from` has a null map, a map that ends up empty becomes null too.
 fn put_entry(into: &mut Data, from: &Data, (key, rest): (&str, &[PathStep])) {
     let mut entries = match std::mem::take(into) {
         Data::Map(entries) => entries,
@@ -128,7 +127,7 @@ fn put_entry(into: &mut Data, from: &Data, (key, rest): (&str, &[PathStep])) {
     }
 }
 
-/// An object without what only its provider sets.
+/// Returns an object without the attributes that only its provider sets.
 fn configured(block: &Block, object: &Data) -> Data {
     without_computed(&block.attributes, &block.blocks, object.clone())
 }
@@ -159,7 +158,7 @@ fn without_computed(attributes: &[Attribute], blocks: &[NestedBlock], object: Da
     Data::Map(entries)
 }
 
-/// An object without what its provider sets because the configuration does not.
+/// Returns an object without the optional attributes that its provider filled in.
 fn without_left_out(block: &Block, object: Data, config: Option<&Data>) -> Data {
     let (Data::Map(mut entries), Some(config)) = (object.clone(), config) else {
         return object;

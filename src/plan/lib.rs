@@ -1,13 +1,11 @@
-//! DECISIONS: pure functions from prior, desired and schema to a change. No clock, no input or
-//! output.
+//! Decides what a plan does. Everything here is a pure function of records, configurations and
+//! schemas, without a clock or I/O. Start with [`Plan`].
 //!
-//! In the order in which a run uses them:
-//!
-//! - [`Plan`] and its [`Change`]s with their [`Reason`]s: what a run found it has to do.
-//! - [`Summary`]: the counts of the closing lines.
-//! - [`document()`]: the plan as one JSON document.
-//! - [`propagation`]: the messages along edges that decide which nodes a run works on.
-//! - [`saved`]: the plan as a file, and the parts in which it is applied.
+//! - [`Plan`] holds the [`Change`]s, each with its [`Reason`]s, and their [`Summary`].
+//! - [`reach`] decides which nodes are planned and which records are read.
+//! - [`propagation`] passes changes along dependency edges, and [`order`] orders an apply.
+//! - [`document()`] turns a plan into JSON.
+//! - [`saved`] stores a plan in a file, and splits it into parts.
 
 pub mod change;
 pub mod closing;

@@ -1,9 +1,9 @@
-//! One form for equal objects, so that plain equality compares what providers and people mean.
+//! Normalises objects, so that equivalent ones compare as equal.
 
 use pravo_state::schema::{Attribute, AttributeKind, Block, Nesting, Type};
 use pravo_state::{Data, Entries};
 
-/// Puts the elements of every set in the order of their values, each once.
+/// Sorts every set and removes its duplicates.
 pub fn canonical(block: &Block, data: Data) -> Data {
     let Data::Map(mut entries) = data else {
         return data;
@@ -104,7 +104,7 @@ pub(crate) fn many(nesting: Nesting, value: Data, object: &dyn Fn(Data) -> Data)
     }
 }
 
-/// A set of these elements. Two unknown ones may turn out different, so both stay.
+/// Builds a set. Unknown elements are all kept, because they may turn out to differ.
 fn sorted(mut items: Vec<Data>) -> Data {
     items.sort();
     items.dedup_by(|a, b| a == b && a.is_wholly_known());
@@ -117,7 +117,7 @@ pub(crate) fn change(entries: &mut Entries, name: &str, with: impl FnOnce(Data) 
     }
 }
 
-/// The object with every write-only value null; and the paths at which there was one.
+/// Returns the object with all write-only values set to null, and the paths of those that were set.
 pub fn without_write_only(block: &Block, data: Data) -> (Data, Vec<crate::Path>) {
     let mut found = Vec::new();
     let data = strip_block(block, data, &crate::Path::default(), &mut found);

@@ -1,4 +1,4 @@
-//! In which order nodes are worked on: along the edges, and against them for what is destroyed.
+//! Orders nodes: in dependency order to create them, and in reverse to destroy them.
 
 pub(crate) mod edges;
 mod heirs;
@@ -15,19 +15,19 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::hash::BuildHasher;
 
-/// Nodes and the edges between them. A node is meant by its place in the list it was made of.
+/// A dependency graph. Nodes are identified by their index in the list that it was built from.
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
     addresses: Vec<Address>,
-    /// The places, by the hash of their addresses.
+    /// The indexes, by the hash of their addresses.
     places: HashTable<u32>,
     pub(crate) upstream: Edges,
     pub(crate) downstream: Edges,
 }
 
 impl Graph {
-    /// Makes a graph of nodes and the addresses that each depends on. Addresses that are no nodes
-    /// of the graph, and the node itself, are left out.
+    /// Builds a graph from nodes and their dependencies. It ignores dependencies on unknown
+    /// addresses and on the node itself.
     pub fn new<'a, D>(nodes: impl IntoIterator<Item = (Address, D)>) -> Self
     where
         D: IntoIterator<Item = &'a Address>,
@@ -53,48 +53,47 @@ impl Graph {
         graph
     }
 
-    /// How many nodes there are.
+    /// Returns the number of nodes.
     pub fn len(&self) -> usize {
         self.addresses.len()
     }
 
-    /// Whether there are none.
+    /// Returns true if there are none.
     pub fn is_empty(&self) -> bool {
         self.addresses.is_empty()
     }
 
-    /// The address of a node.
+    /// Returns the address of a node.
     pub fn address(&self, at: usize) -> &Address {
         &self.addresses[at]
     }
 
-    /// The place of an address.
+    /// Returns the index of an address.
     pub fn place(&self, address: &Address) -> Option<usize> {
         let is_at = |at: &u32| self.addresses[*at as usize] == *address;
         let found = self.places.find(hash(address), is_at)?;
         Some(*found as usize)
     }
 
-    /// What a node depends on directly, by place.
+    /// Returns the direct dependencies of a node.
     pub fn upstream(&self, at: usize) -> &[usize] {
         &self.upstream[at]
     }
 
-    /// What depends on a node directly, by place.
+    /// Returns the direct dependents of a node.
     pub fn downstream(&self, at: usize) -> &[usize] {
         &self.downstream[at]
     }
 
-    /// Every node after all it depends on; where the edges leave a choice, in the order of the
-    /// list.
+    /// Sorts the nodes so that each follows its dependencies. Ties keep the order of the list.
     ///
     /// # Errors
-    /// The nodes of cycles, sorted by address.
+    /// Returns the nodes that are on cycles, sorted by address.
     pub fn sorted(&self) -> Result<Vec<usize>, Vec<Address>> {
         sorted(&self.upstream, &self.downstream).ok_or_else(|| self.cycles())
     }
 
-    /// The nodes that lie on cycles, sorted by address.
+    /// Returns the nodes that lie on cycles, sorted by address.
     fn cycles(&self) -> Vec<Address> {
         let knots = knots(&self.upstream, &self.downstream);
         let mut sizes = vec![0; self.len()];
@@ -109,12 +108,12 @@ impl Graph {
         addresses
     }
 
-    /// The given nodes and everything that depends on them, directly or not.
+    /// Returns a mask of the given nodes and their transitive dependents.
     pub fn reachable(&self, from: impl IntoIterator<Item = usize>) -> Vec<bool> {
         spread(&self.downstream, from)
     }
 
-    /// The given nodes and everything they depend on, directly or not.
+    /// Returns a mask of the given nodes and their transitive dependencies.
     pub fn needed(&self, by: impl IntoIterator<Item = usize>) -> Vec<bool> {
         spread(&self.upstream, by)
     }
@@ -124,7 +123,7 @@ fn hash(address: &Address) -> u64 {
     FxBuildHasher.hash_one(address)
 }
 
-/// Every node after those above it; nothing when there are cycles.
+/// Sorts nodes topologically. Returns `None` if there is a cycle.
 fn sorted(upstream: &Edges, downstream: &Edges) -> Option<Vec<usize>> {
     let mut waiting: Vec<usize> = (0..upstream.len()).map(|at| upstream[at].len()).collect();
     let mut ready: BinaryHeap<Reverse<usize>> = (0..waiting.len())
@@ -144,8 +143,8 @@ fn sorted(upstream: &Edges, downstream: &Edges) -> Option<Vec<usize>> {
     (order.len() == waiting.len()).then_some(order)
 }
 
-/// A number for each node; two nodes that lie on one cycle have the same. Source: Kosaraju's
-/// algorithm.
+/// Numbers the strongly connected components with Kosaraju's algorithm, so that nodes on the same
+/// cycle get the same number.
 fn knots(upstream: &Edges, downstream: &Edges) -> Vec<usize> {
     let mut left = Vec::with_capacity(upstream.len());
     let mut seen = vec![false; upstream.len()];

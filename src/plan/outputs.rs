@@ -1,23 +1,23 @@
-//! How the published outputs change.
+//! Plans the changes to outputs.
 
 use pravo_state::Data;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What happens to one output.
+/// The action on one output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OutputAction {
     /// It was not recorded.
     Create,
-    /// Its value or its mark changes.
+    /// Its value or its sensitivity changes.
     Update,
     /// It is recorded and no longer declared.
     Delete,
 }
 
 impl OutputAction {
-    /// The word in documents.
+    /// Returns its name in documents.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Create => "create",
@@ -27,19 +27,19 @@ impl OutputAction {
     }
 }
 
-/// One output: its value and whether it is hidden where outputs are listed.
+/// The value of an output, and its sensitivity.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutputValue {
     /// The value; unknown parts only in a plan.
     pub value: Data,
-    /// Whether it is hidden.
+    /// True if it is sensitive.
     pub sensitive: bool,
 }
 
 /// The change of one output.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutputChange {
-    /// What happens.
+    /// The action.
     pub action: OutputAction,
     /// The recorded value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -49,11 +49,11 @@ pub struct OutputChange {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(deserialize_with = "crate::saved::forms::present")]
     pub after: Option<Data>,
-    /// Whether either side is hidden.
+    /// True if the old or the new value is sensitive.
     pub sensitive: bool,
 }
 
-/// The outputs that differ, by name.
+/// Returns the outputs that differ, by name.
 pub fn output_changes(
     recorded: &BTreeMap<String, OutputValue>,
     wanted: &BTreeMap<String, OutputValue>,

@@ -1,4 +1,4 @@
-//! The whole of what a run found it has to do.
+//! The plan: everything that a run has decided to do.
 
 mod authors;
 
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Whether a plan makes the infrastructure match the specification or takes it down.
+/// The goal of a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PlanMode {
@@ -21,7 +21,7 @@ pub enum PlanMode {
 }
 
 impl PlanMode {
-    /// The word in documents.
+    /// Returns its name in documents.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Apply => "apply",
@@ -30,7 +30,7 @@ impl PlanMode {
     }
 }
 
-/// Who made the plan, when and of what.
+/// The author, the time and the inputs of a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
     /// The time, RFC 3339 in UTC.
@@ -39,11 +39,11 @@ pub struct Header {
     pub command: String,
     /// The user of the operating system; plans of earlier releases have none.
     pub user: Option<String>,
-    /// The name of the machine, likewise.
+    /// The host name. Plans of earlier releases have none.
     pub host: Option<String>,
-    /// The label of who acts, if any.
+    /// The label given with `--actor`.
     pub actor: Option<String>,
-    /// The label of why, if any.
+    /// The reason given with `--reason`.
     pub reason: Option<String>,
     /// The git commit of the root, if it is in a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -52,13 +52,13 @@ pub struct Header {
     pub lineage: String,
     /// The tags of the specification, as typed (`name=value` or `name`).
     pub tags: Vec<String>,
-    /// Whether the system variables were injected.
+    /// True if system variables were injected with `-T`.
     pub inject_vars: bool,
     /// The fingerprint of the specification's files.
     pub fingerprint: String,
     /// Apply or destroy.
     pub mode: PlanMode,
-    /// Which records were read: the value of `-refresh`.
+    /// The value of `-refresh`.
     pub refresh: String,
 }
 
@@ -80,11 +80,11 @@ pub struct LeftAlone {
     pub address: Address,
     /// Resource or data source.
     pub mode: Mode,
-    /// The provider's name of its type.
+    /// The resource type.
     pub type_name: String,
-    /// Whether it was not planned at all; else it went to its provider and stays as it is.
+    /// True if it was skipped, and false if its provider planned no change.
     pub skipped: bool,
-    /// Why, in the order of the texts.
+    /// The reasons, in the order in which they are shown.
     pub reasons: Vec<Reason>,
 }
 
@@ -94,12 +94,12 @@ pub struct LeftAlone {
 pub struct UsedTransient {
     /// Its path in the specification.
     pub address: Address,
-    /// Whether it is a call of a function.
+    /// True for a function call.
     pub is_call: bool,
     /// True if it is opened only during the apply, after the changes that it depends on.
     #[serde(default)]
     pub deferred: bool,
-    /// The provider's name of the type or function.
+    /// The name of the type or function.
     pub type_name: String,
     /// The key of the provider instance.
     pub provider: String,
@@ -107,14 +107,13 @@ pub struct UsedTransient {
     pub dependencies: Vec<Address>,
 }
 
-/// What the apply needs of a change besides what is shown: what the provider was asked and what
-/// it answered.
+/// The provider's plan for one change. The apply needs it, but it is not shown.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Frozen {
     /// The object that the plan started from; null without one.
     #[serde(skip)]
     pub prior: Arc<Data>,
-    /// The planned object; for a data source that was read, its answer.
+    /// The planned object, or the result of a data source that was read.
     #[serde(skip)]
     pub planned: Arc<Data>,
     /// The provider's private data of the prior object.
@@ -125,7 +124,7 @@ pub struct Frozen {
     pub planned_private: Box<[u8]>,
     /// The schema version of these objects.
     pub schema_version: i64,
-    /// The object is to be replaced because an earlier create of it failed.
+    /// True if the object is replaced because its creation failed earlier.
     pub tainted: bool,
     /// The hash of the configuration, when that is wholly known.
     pub config_hash: Option<Box<str>>,
@@ -138,7 +137,7 @@ pub struct DecidingValue {
     pub mode: Mode,
     /// The address of its provider, with host.
     pub source: String,
-    /// The provider's name of its type.
+    /// The resource type.
     pub type_name: String,
     /// The object, with unknown parts.
     pub object: Data,
@@ -147,12 +146,11 @@ pub struct DecidingValue {
 /// The whole plan.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
-    /// Who, when, of what.
+    /// The author, the time and the inputs.
     pub header: Header,
     /// The provider instances that the plan used, sorted by key.
     pub providers: Vec<PlanProvider>,
-    /// What happens: declared nodes in the order of the specification, then removed ones by
-    /// address.
+    /// The changes: declared nodes in the order of the specification, then removed ones by address.
     pub changes: Vec<Change>,
     /// Everything else that is declared, in the order of the specification. Skipped nodes are
     /// listed only on request.
@@ -171,17 +169,17 @@ pub struct Plan {
 
     /// The counts.
     pub summary: Summary,
-    /// Where only an apply decides which resources there are, a sentence each. What stands there is
-    /// left for the plan after it.
+    /// One sentence for each part of the specification whose resources are known only after an
+    /// apply. The next plan covers them.
     pub open: Vec<String>,
-    /// The paths of all undecided places, also those that look like data. The package has an empty
-    /// one.
+    /// The paths of all undecided parts, including those that look like plain data. The package
+    /// itself has an empty path.
     #[serde(skip)]
     pub undecided: Vec<String>,
-    /// True if its moves and imports were not written, so that it can be judged but not applied.
+    /// True if its moves and imports were not written, so that it can be checked but not applied.
     #[serde(skip)]
     pub is_trial: bool,
-    /// The nodes, records and outputs that are left for that plan.
+    /// The nodes, records and outputs that are left for the next plan.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub held: Vec<Address>,
     /// The values that decided which nodes exist, where they are not the recorded ones. Filled only
@@ -191,16 +189,17 @@ pub struct Plan {
     /// The nodes and records that `-only` or `-except` kept from being planned, sorted.
     #[serde(default)]
     pub left_out: Vec<Address>,
-    /// Warnings about the plan, one line each; also what is open. Nobody has told them yet.
+    /// Warnings about the plan, one line each, including the undecided parts. They have not been
+    /// emitted yet.
     pub warnings: Vec<String>,
-    /// The record of every node that the plan changes.
+    /// The expected revision of every node that the plan changes.
     pub expects: BTreeMap<Address, Revision>,
-    /// The record of everything that those read, transitively.
+    /// The expected revision of all their transitive dependencies.
     pub reads: BTreeMap<Address, Revision>,
-    /// What the apply needs of each change.
+    /// The provider's plan for each change.
     pub frozen: BTreeMap<Address, Box<Frozen>>,
-    /// For each node that is changed or read, those that a part of the plan has to take with it.
-    /// Filled only for a plan that is to be saved.
+    /// For each node that is changed or read, the nodes that must be applied in the same part or
+    /// earlier. Filled only for a plan that is to be saved.
     pub needs: BTreeMap<Address, Vec<Address>>,
     /// The stopped applies whose locks the plan found. Its apply takes over no others.
     pub stopped: BTreeSet<TransactionId>,
@@ -215,43 +214,43 @@ impl Plan {
             || !self.policies.is_empty()
     }
 
-    /// The recorded rules that judge the plan, each with its name for messages.
+    /// Returns the recorded rules that apply to the plan, each with its name for messages.
     pub fn judging_rules(&self, recorded: &Policies) -> Vec<(String, Rule)> {
         let policies = recorded.values().filter(|_| self.is_judged());
         let rules = policies.filter_map(|policy| Some((policy.name(), policy.in_force()?)));
         rules.collect()
     }
 
-    /// Returns true if policies judge the plan: it shows anything but policies. A plan of policies
-    /// alone passes, or a rule that refuses everything could never be corrected.
+    /// Returns true if the plan has to pass the policies. A plan that changes only policies does
+    /// not, because otherwise a rule that refuses everything could never be corrected.
     pub fn is_judged(&self) -> bool {
         let is_shown = |change: &Change| change.is_change() || change.heading(false).is_some();
         self.changes.iter().any(is_shown) || !self.outputs.is_empty()
     }
 
-    /// The approval that the plan needs in a sealed state for changing or removing a policy.
+    /// Returns the approval that the plan needs in a sealed state to change or remove a policy.
     pub fn own_demand(&self, recorded: &Policies) -> Option<Demand> {
         let alters = self.policies.iter().any(|change| change.before.is_some());
         Demand::of_admin(recorded).filter(|_| alters)
     }
 
-    /// Whether the infrastructure is not as it should be, as far as the plan can tell: exit code 2
-    /// of `-detailed-exitcode`.
+    /// Returns true if the infrastructure differs from the specification, so that
+    /// `-detailed-exitcode` gives 2.
     pub fn has_work(&self) -> bool {
         self.has_changes() || !self.open.is_empty()
     }
 
-    /// Whether an apply of the plan writes nothing at all.
+    /// Returns true if applying the plan would write nothing.
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty() && self.outputs.is_empty() && self.policies.is_empty()
     }
 
-    /// Whether anything of the plan is shown: changes, reads or outputs.
+    /// Returns true if the plan shows any change, read or output.
     pub fn shows_anything(&self) -> bool {
         self.has_changes() || self.changes.iter().any(|c| c.heading(false).is_some())
     }
 
-    /// The addresses of the policies that are `added`, `changed` or `removed`.
+    /// Returns the addresses of the policies that are `added`, `changed` or `removed`.
     pub fn policies_with(&self, action: &str) -> Vec<&Address> {
         self.policies
             .iter()
@@ -260,7 +259,7 @@ impl Plan {
             .collect()
     }
 
-    /// The changes that a change needs, directly or through records that are only read.
+    /// Returns the changes that a change depends on, directly or through unchanged records.
     pub fn changes_needed_by(&self, address: &Address) -> Vec<Address> {
         let (mut seen, mut open) = (BTreeSet::new(), vec![address]);
         while let Some(node) = open.pop() {
@@ -275,12 +274,12 @@ impl Plan {
             .collect()
     }
 
-    /// The change of that node.
+    /// Returns the change of that node.
     pub fn change(&self, address: &Address) -> Option<&Change> {
         self.changes.iter().find(|c| c.address == *address)
     }
 
-    /// Whether it is the plan of a destroy.
+    /// Returns true if this is the plan of a destroy.
     pub fn is_destroy(&self) -> bool {
         self.header.mode == PlanMode::Destroy
     }

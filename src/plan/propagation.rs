@@ -27,7 +27,7 @@ pub enum Outcome {
     Failed,
 }
 
-/// Tells a node that one of its dependencies has changed.
+/// Notifies a node that one of its dependencies has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
     /// The dependency.
@@ -68,13 +68,13 @@ pub enum DirtyReason {
 pub enum Visit {
     /// Work on it: it has changed, or it got a message.
     Work,
-    /// Find out if it has changed.
+    /// Check if it has changed.
     Check,
     /// Do nothing, because a dependency has failed.
     Blocked,
 }
 
-/// The gist of outcomes. Of several, the greatest counts.
+/// A summary of outcomes. When several are combined, the greatest wins.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Status {
     #[default]
@@ -89,9 +89,9 @@ struct Counters {
     /// The number of dependencies that are not done yet.
     pending: u32,
     dirty: Option<DirtyReason>,
-    /// The gist of what its dependencies sent.
+    /// The summary of the outcomes of its dependencies.
     received: Status,
-    /// The gist of its own last outcome, for later passes that do not include it.
+    /// The summary of its own last outcome, for later passes that do not include it.
     sent: Status,
 }
 

@@ -1,5 +1,5 @@
-//! The proposed new object: what a provider plans from. Prior values under the configuration,
-//! computed ones kept. Source: plugin protocol, as the reference client merges.
+//! Builds the proposed new state that a provider plans from, by merging the configuration with the
+//! prior state. The rules are those of Terraform's own client.
 
 use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
 use pravo_state::{Data, Entries};
@@ -8,7 +8,7 @@ use std::collections::{HashMap, HashSet};
 static NULL: Data = Data::Null;
 static UNKNOWN: Data = Data::Unknown;
 
-/// The object of a block that nobody wrote: attributes null, blocks absent.
+/// Returns the value of an absent block: null attributes and no nested blocks.
 pub fn empty_value(block: &Block) -> Data {
     let attributes = block
         .attributes
@@ -26,11 +26,11 @@ pub fn empty_value(block: &Block) -> Data {
     Data::Map(attributes.chain(blocks).collect())
 }
 
-/// Lays a configuration over a prior object.
+/// Merges a configuration into a prior object.
 ///
-/// A computed attribute that the configuration leaves null keeps its prior value; everything else
-/// is as configured. With an unknown prior, as for a data source that is not read yet, such an
-/// attribute is unknown.
+/// A computed attribute that the configuration leaves null keeps its prior value. Everything else
+/// is as configured. If the prior object is unknown, as for a data source that is not read yet,
+/// such an attribute is unknown.
 pub fn proposed_new(block: &Block, prior: &Data, config: &Data) -> Data {
     if prior.is_null() && config.is_null() {
         return Data::Null;
@@ -60,7 +60,8 @@ fn merge(block: &Block, prior: &Data, config: &Data) -> Data {
     Data::Map(merged)
 }
 
-/// The value of that name; null where there is none, unknown inside something unknown.
+/// Returns an attribute of an object. It is null if it is missing, and unknown if the object is
+/// unknown.
 pub(crate) fn inside<'a>(object: &'a Data, name: &str) -> &'a Data {
     match object {
         Data::Unknown => &UNKNOWN,
@@ -84,7 +85,8 @@ fn merge_attribute(attribute: &Attribute, prior: &Data, config: &Data) -> Data {
     }
 }
 
-/// Whether a nested value holds a non-null part that only a configuration can have set.
+/// Returns true if a nested value contains a non-null attribute that only a configuration can have
+/// set.
 fn holds_configured(nesting: Nesting, attributes: &[Attribute], value: &Data) -> bool {
     let object_holds = |object: &Data| {
         attributes.iter().any(|a| {
@@ -117,7 +119,8 @@ fn merge_nested(nesting: Nesting, inner: &[Attribute], prior: &Data, config: &Da
     merge_many(nesting, prior, config, &element)
 }
 
-/// The object of nested attributes; a null prior counts as one of nulls.
+/// Merges an object of nested attributes. A null prior object counts as one whose attributes are
+/// null.
 fn merge_object(attributes: &[Attribute], prior: &Data, config: &Data) -> Data {
     if matches!(config, Data::Null | Data::Unknown) {
         return config.clone();
@@ -146,12 +149,12 @@ fn merge_block(nested: &NestedBlock, prior: &Data, config: &Data) -> Data {
 
 type Derived<'a> = &'a dyn Fn(&Data, &Data) -> bool;
 
-/// What the elements of a nested value are, and how one is merged.
+/// Describes the elements of a nested value, and how to merge one.
 struct Element<'a> {
     attributes: &'a [Attribute],
-    /// Lays a configured element over a prior one.
+    /// Merges a configured element into a prior one.
     merge: &'a dyn Fn(&Data, &Data) -> Data,
-    /// Whether a prior element can come from a configured one.
+    /// Tests if a prior element can have come from a configured one.
     derived: Derived<'a>,
 }
 
@@ -208,17 +211,17 @@ fn merge_set(prior: &Data, items: &[Data], element: &Element<'_>) -> Data {
     Data::List(merged)
 }
 
-/// The elements of a prior set. Each is found by what a configured one sets, so that a large set is
-/// not searched for each of its elements.
+/// The elements of a prior set, indexed by their configured values so that matching a large set is
+/// not quadratic.
 struct Priors<'a> {
     elements: &'a [Data],
     taken: HashSet<usize>,
-    /// By the names of attributes: which elements have which values in them.
+    /// For each combination of attribute names, the elements by their values in those attributes.
     indexes: HashMap<Vec<&'a str>, HashMap<Vec<&'a Data>, Vec<usize>>>,
 }
 
 impl<'a> Priors<'a> {
-    /// The first element that can come from a configured one; it is given once.
+    /// Removes and returns the first element that can have come from a configured one.
     fn take(&mut self, item: &'a Data, element: &Element<'a>) -> Option<&'a Data> {
         // Only a computed attribute that is left out may have got a value.
         let attributes = element.attributes.iter();
@@ -245,8 +248,8 @@ impl<'a> Priors<'a> {
     }
 }
 
-/// Whether a prior element can come from a configured one by filling computed attributes. Only what
-/// the prior element holds is looked at: blocks that the configuration has besides do not matter.
+/// Returns true if filling in computed attributes can turn a configured element into a prior one.
+/// Blocks that only the configuration has are ignored.
 fn derived_block(block: &Block, prior: &Data, config: &Data) -> bool {
     prior == config
         || derived_attributes(&block.attributes, prior, config)
@@ -267,7 +270,7 @@ fn derived_attributes(attributes: &[Attribute], prior: &Data, config: &Data) -> 
         })
 }
 
-/// Looks at one part of two objects, where the prior one has it.
+/// Compares one attribute or block of two objects, if the prior one has it.
 fn derived_part(name: &str, (prior, config): (&Data, &Data), part: Derived<'_>) -> bool {
     match (prior, config) {
         (Data::Map(_), Data::Map(_) | Data::Unknown) => {

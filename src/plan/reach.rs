@@ -1,4 +1,4 @@
-//! Which nodes a run must touch: what differs from the record, and which records are read.
+//! Decides which nodes a plan has to plan, and which records it has to refresh.
 
 mod refresh;
 
@@ -10,19 +10,20 @@ use pravo_state::time::brief_span;
 use pravo_state::{Address, Lock, Name, Promises, Record, Time};
 use std::time::Duration;
 
-/// How old a record may be before a plan that looks at it reads it from its provider.
+/// The refresh age: the maximum age of a record before a plan that uses it reads the object again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Age {
-    /// Always too old.
+    /// The record is always refreshed.
     Always,
-    /// Never too old.
+    /// The record is never refreshed because of its age.
     Never,
-    /// Too old once its age is greater than that; the text as it was written.
+    /// The record is refreshed once it is older than this duration. The string is the duration as
+    /// written.
     Every(Duration, Name),
 }
 
 impl Age {
-    /// The text as it was written.
+    /// Returns the text as it was written.
     pub fn as_str(&self) -> &str {
         match self {
             Self::Always => "always",
@@ -31,8 +32,8 @@ impl Age {
         }
     }
 
-    /// Whether a record that was read at that time is too old. One that was never read is, and one
-    /// that was read in the future.
+    /// Returns true if a record that was read at this time is too old. One that was never read, or
+    /// was read in the future, is always too old.
     pub fn is_older(&self, refreshed_at: Option<Time>, now: Time) -> bool {
         match (self, refreshed_at) {
             (_, None) | (Self::Always, _) => true,
@@ -42,18 +43,17 @@ impl Age {
     }
 }
 
-/// Whether a time lies in the future by more than clocks differ: of a record with such a time
-/// nobody knows how old it is.
+/// Returns true if a time is further in the future than clock skew can explain.
 fn is_ahead(at: Time, now: Time) -> bool {
     at.since(now) > Duration::from_secs(60)
 }
 
-/// What the specification and the installed provider say of a node now.
+/// The current facts about a node, from the specification and the installed provider.
 #[derive(Clone, Copy, Debug)]
 pub struct Present<'a> {
     /// Resource or data source.
     pub mode: Mode,
-    /// The provider's type.
+    /// The resource type, such as `aws_vpc`.
     pub kind: &'a str,
     /// The source of the provider, with its host.
     pub source: &'a str,
@@ -63,25 +63,25 @@ pub struct Present<'a> {
     pub provider_version: &'a str,
     /// The schema version of the type.
     pub schema_version: i64,
-    /// The hash of the configuration; nothing while that is not wholly known.
+    /// The hash of the configuration, or `None` while that is not fully known.
     pub config_hash: Option<&'a str>,
     /// The nodes whose values the configuration waits for.
     pub waits_for: &'a [Address],
     /// The direct dependencies, sorted.
     pub dependencies: &'a [Address],
-    /// What `$lifecycle` promises.
+    /// The settings of `$lifecycle`.
     pub promises: Promises,
     /// The parts that `ignore_changes` names.
     pub ignored: &'a [Path],
-    /// What it is to be replaced for; nothing where that is known to be as recorded.
+    /// The values of `replace_triggered_by`, or `None` if they are known to match the record.
     pub triggers: Option<&'a Triggers>,
 }
 
-/// Why a node must be planned; nothing when its record stands for it. `drift` is whether a read of
-/// this run found the object to differ.
+/// Returns the reasons why a node must be planned. There are none if its record is up to date.
+/// `drift` is true if a read in this run found a difference.
 ///
-/// Differing edges and promises ask for a new record without asking the provider
-/// ([`Reason::is_about_record`]). Edges are a reason only where nothing asks for a plan.
+/// Changed dependencies or lifecycle settings only need a new record, not the provider
+/// ([`Reason::is_about_record`]). Dependencies are given as a reason only if there is no other.
 pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Reason> {
     let Some(record) = record else {
         return vec![Reason::New];
@@ -169,13 +169,14 @@ fn lifecycle_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
     causes
 }
 
-/// Names the attributes of a marked record that changed outside pravo.
+/// Returns a reason that names the drifted attributes of a record.
 pub fn drift_in(record: &Record) -> Option<Reason> {
     let known = !record.gone && !record.extras.drifted_in.is_empty();
     known.then(|| Reason::DriftIn(record.extras.drifted_in.clone()))
 }
 
-/// Whether a record can be used as it stands, without an upgrade: same type, provider and schema.
+/// Returns true if a record needs no upgrade, because its type, provider and schema version are
+/// unchanged.
 pub fn fits(record: &Record, now: &Present<'_>) -> bool {
     record.mode == now.mode
         && record.origin.kind == now.kind
@@ -183,24 +184,24 @@ pub fn fits(record: &Record, now: &Present<'_>) -> bool {
         && record.schema_version == now.schema_version
 }
 
-/// What is known about the reading of one record.
+/// The facts that decide if one record is refreshed.
 #[derive(Clone, Copy, Debug)]
 pub struct Look<'a> {
-    /// What was asked for.
+    /// The value of `-refresh`.
     pub refresh: Refresh,
     /// The refresh age of the node.
     pub age: &'a Age,
-    /// The age stands on the node itself.
+    /// True if the age is set on the node itself.
     pub own_age: bool,
-    /// The node is reached, or a reached node reads it.
+    /// True if the node is reached, or a reached node reads it.
     pub looked_at: bool,
     /// A lock that an apply left behind on it.
     pub lock: Option<&'a Lock>,
-    /// The digest of its provider's configuration now; nothing while that is not wholly known.
+    /// The digest of its provider's current configuration, or `None` while that is not fully known.
     pub provider_config: Option<Option<&'a str>>,
 }
 
-/// Why a record is read.
+/// The reason why a record is refreshed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReadCause {
     /// It is older than its refresh age.
@@ -209,7 +210,8 @@ pub enum ReadCause {
     Forced(Reason),
 }
 
-/// What a lock says that an apply left behind; nothing for the lock of a plan.
+/// Returns the reason to refresh a node whose lock an apply left behind. Returns `None` for the
+/// lock of a plan.
 pub fn lock_left(lock: &Lock) -> Option<Reason> {
     let holder = lock.holder.escaped();
     let (who, host) = (holder.who().to_owned(), holder.host.name().to_owned());
@@ -217,8 +219,8 @@ pub fn lock_left(lock: &Lock) -> Option<Reason> {
     Some(Reason::LockLeft(Box::new([txn, who, host])))
 }
 
-/// Why nobody can trust a record before its object is read: an apply stopped at it, or could not
-/// tell what it did.
+/// Returns the reason why a record can't be trusted before a refresh: an apply stopped at it, or
+/// its outcome is unknown.
 pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
     let left = lock.and_then(lock_left);
     left.or_else(|| {
@@ -237,7 +239,7 @@ pub fn has_other_provider_config(record: &Record, digest: Option<&str>) -> bool 
     recorded != digest && !(recorded.is_none() && may_not_say)
 }
 
-/// Whether, and why, a plan reads the record of a resource.
+/// Returns the reason why a plan refreshes a record, or `None` if it does not.
 pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCause> {
     if look.refresh == Refresh::Nothing {
         return None;
@@ -262,7 +264,7 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
     record.gone.then_some(ReadCause::Forced(Reason::MarkedGone))
 }
 
-/// The reason that a skipped node's record was not read.
+/// Returns the reason why the record of a skipped node was not refreshed.
 pub fn not_read(record: &Record, age: &Age, now: Time) -> Reason {
     let span = record
         .refreshed_at

@@ -1,4 +1,4 @@
-//! Why a node is in a plan, in the words that people read.
+//! The reasons why a node is in a plan, and their messages.
 
 use crate::Path;
 use pravo_state::{Address, Promises};
@@ -17,7 +17,7 @@ const OUTCOME_UNKNOWN: &str = "the last apply could not tell what it did; its re
 
 const MARKED_GONE: &str = "read again whatever the refresh age, because it was found gone";
 
-/// One reason. Their order here is the order in which they are shown: causes, then the refresh,
+/// One reason. The variants are in the order in which they are shown: causes, then the refresh,
 /// then consequences. Long ones are boxed, as a plan holds several reasons for each node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -32,18 +32,18 @@ pub enum Reason {
     InputsUnknown(Vec<Address>),
     /// The configuration of a data source is known, but these dependencies have to change first.
     ChangesPending(Vec<Address>),
-    /// These values changed, for which it is to be replaced.
+    /// These values of `replace_triggered_by` have changed.
     Triggered(Vec<String>),
     /// `ignore_changes` does not name these map keys any more.
     NoLongerIgnored(Vec<String>),
     /// A plan moved its record here from that address, and no apply has written it since.
     Moved(Address),
-    /// Every resource was to go to its provider.
+    /// `-full` plans every resource.
     Full,
-    /// A person asked for the replacement.
+    /// The user asked for the replacement.
     ReplacementRequested,
-    /// The object existed before and was imported under this name; no apply has written its record
-    /// since. Empty where the name is a secret.
+    /// The object was imported with this id, and no apply has written its record since. The id is
+    /// empty if it is a secret.
     Imported(String),
     /// The last apply left the configuration hash empty.
     LastApplyUnfinished,
@@ -59,15 +59,15 @@ pub enum Reason {
     SourceChanged(Box<str>, Box<str>),
     /// The edges differ.
     DependenciesChanged,
-    /// `$lifecycle` promises something else than the record: recorded, now.
+    /// `$lifecycle` differs from the record: recorded, now.
     LifecycleChanged(Promises, Promises),
-    /// The record does not hold what the node is to be replaced for from now on.
+    /// The record lacks the current values of `replace_triggered_by`.
     TriggersDiffer,
     /// `ignore_changes` names map keys that the record does not.
     NewlyIgnored,
     /// The configuration makes values sensitive that the record does not mark.
     NewlySensitive,
-    /// Objects are left to be destroyed that others took the place of.
+    /// The record has deposed objects that have to be destroyed.
     Deposed,
     /// A read found drift in an earlier run; the time of that read.
     DriftEarlier(String),
@@ -75,13 +75,13 @@ pub enum Reason {
     Drift,
     /// Reads found drift in these attributes.
     DriftIn(Vec<String>),
-    /// A data source answered something else than its record holds.
+    /// The result of a data source differs from its record.
     DataDiffers,
     /// The provider plans a change although the configuration and the object are as recorded.
     ProviderPlansChange,
     /// An apply stopped while it held the node: transaction, holder, host.
     LockLeft(Box<[String; 3]>),
-    /// The provider instance points somewhere else.
+    /// The configuration of the provider instance has changed.
     ProviderConfigChanged,
     /// The record is read, because it is converted to another type or provider.
     ReadForConversion,
@@ -89,31 +89,31 @@ pub enum Reason {
     OutcomeUnknown,
     /// The record says that the object is gone, which is checked before anything acts on it.
     MarkedGone,
-    /// The record can't be read before the provider instance of that key is configured for good.
+    /// The record can't be refreshed until the configuration of this provider instance is final.
     ProviderWaits(String),
     /// Every record was to be read.
     RefreshAll,
     /// The node is reached and its record was not read.
     RefreshSkipped,
-    /// The record was read because of its age; whether that found drift.
+    /// The record was refreshed because of its age. True if that found drift.
     Refreshed(bool),
     /// The provider stored another value than the configured one, which is the same now: attribute,
     /// configured value, stored value.
     Normalised(Box<(Path, String, String)>),
     /// The provider cannot change these in place.
     RequiresReplace(Vec<Path>),
-    /// Only an apply decides whether the node is wanted, or what it reads.
+    /// The node's existence or inputs are known only after an apply.
     Held,
     /// `-only` or `-except` keeps the node from being planned.
     LeftOut,
     /// The node is not reached.
     Skipped,
-    /// The record is not looked at: its age, its refresh age as written.
+    /// The record was not refreshed: its age, and its refresh age as written.
     NotRead(Box<str>, Box<str>),
 }
 
 impl Reason {
-    /// Whether it asks for nothing but another record: then no provider is asked.
+    /// Returns true if it only requires rewriting the record, without calling the provider.
     pub fn is_about_record(&self) -> bool {
         matches!(
             self,
@@ -127,13 +127,13 @@ impl Reason {
         )
     }
 
-    /// Whether it asks for a new object, whatever the provider says.
+    /// Returns true if it forces a replacement, whatever the provider plans.
     pub fn forces_replacement(&self) -> bool {
         matches!(self, Self::Triggered(_) | Self::ReplacementRequested)
     }
 }
 
-/// The first 12 digits of a hash; the word `none` for an empty one.
+/// Returns the first 12 digits of a hash, or `none` for an empty one.
 fn short(hash: &str) -> &str {
     match hash.get(..12) {
         Some(digits) => digits,
@@ -215,7 +215,7 @@ impl fmt::Display for Reason {
     }
 }
 
-/// The words for an import; without the name where that is a secret.
+/// Describes an import, without the id if that is a secret.
 pub(crate) fn imported_as(id: &str) -> String {
     match id {
         "" => "imported".to_owned(),

@@ -1,4 +1,5 @@
-//! A plan as a file: everything that `show` and `apply` need, and what of it is applied already.
+//! Saved plans: everything that `show` and `apply` need, including which changes are applied
+//! already.
 
 pub(crate) mod forms;
 mod overview;
@@ -14,15 +15,15 @@ use overview::Overview;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The version of the file's form. It rises when an earlier release would misread a file.
+/// The version of the file format. It is raised if an earlier release would misread a file.
 const FORMAT: u64 = 1;
 
-/// What the specification took from the machine that planned. The apply takes the same.
+/// The values that the specification read from the planning machine. The apply reuses them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Inputs {
     /// The system variables of `-T`.
     pub system: Option<Vec<(String, String)>>,
-    /// The variables that `#Env` read; nothing for one that was not set.
+    /// The variables that `#Env` read; `None` for one that was not set.
     pub environment: BTreeMap<String, Option<String>>,
     /// The outputs that `#RemoteOutputs` read, by the full name of their state.
     #[serde(default)]
@@ -33,7 +34,7 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// Names the files that are not as they were, a line each.
+    /// Returns one line for each file that has changed since the plan.
     pub fn changed_files(&self, now: &BTreeMap<String, String>) -> Vec<String> {
         // A plan of an earlier release names no files.
         if self.files.is_empty() {
@@ -56,15 +57,15 @@ impl Inputs {
 /// A saved plan.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Saved {
-    /// The plan. Of an applied change it expects the record that the apply left.
+    /// The plan. For an applied change, it expects the revision that the apply wrote.
     pub plan: Plan,
-    /// What it was made with besides files and tags.
+    /// Its inputs other than files and tags.
     pub inputs: Inputs,
-    /// Whether all of it is applied, the outputs too.
+    /// True if everything is applied, including the outputs.
     pub finished: bool,
 }
 
-/// What every format begins with.
+/// The fields that all versions of the format share.
 #[derive(Deserialize)]
 struct Head {
     format: u64,
@@ -95,7 +96,7 @@ fn schema_key(change: &Change) -> String {
 }
 
 impl Saved {
-    /// A plan of which nothing is applied yet.
+    /// Creates a saved plan with nothing applied yet.
     pub fn new(plan: Plan, inputs: Inputs) -> Self {
         Self {
             plan,
@@ -104,10 +105,10 @@ impl Saved {
         }
     }
 
-    /// The bytes of the file.
+    /// Serialises the plan.
     ///
     /// # Errors
-    /// A value that JSON can't hold.
+    /// Fails if a value can't be written as JSON.
     pub fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
         let changes = self.plan.changes.iter();
         let schemas = changes.map(|change| (schema_key(change), &*change.schema));
@@ -122,11 +123,11 @@ impl Saved {
         Ok(bytes)
     }
 
-    /// Reads the bytes of a file.
+    /// Parses a plan file.
     ///
     /// # Errors
-    /// What the file is instead, as the rest of a sentence that begins with its name. It quotes
-    /// nothing of the file, which may hold secrets.
+    /// Returns the rest of a sentence that begins with the file's name. It quotes nothing from the
+    /// file, which may hold secrets.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
         check_format(bytes)?;
@@ -167,7 +168,7 @@ impl Saved {
 }
 
 impl Root<'_> {
-    /// Why a plan no longer holds here, a line each; nothing if it does.
+    /// Returns one line for each reason why the plan is stale in this root.
     pub fn stale<'a>(
         &self,
         plan: &Plan,

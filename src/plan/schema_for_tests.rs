@@ -1,4 +1,4 @@
-//! Schemas and values for the tests of this room.
+//! Schemas and values for the tests of this crate.
 
 use pravo_state::Data;
 use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};

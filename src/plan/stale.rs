@@ -1,4 +1,4 @@
-//! Is a plan still true, record by record.
+//! Checks if a plan is stale by comparing the revisions of records.
 
 use crate::{Action, Change, Plan};
 use pravo_state::record::{Fit, Revision};
@@ -10,11 +10,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 pub struct Stale {
     /// The node.
     pub address: Address,
-    /// What stands in the state now.
+    /// The current revision.
     pub found: Revision,
-    /// What the plan was made against.
+    /// The revision that the plan was made against.
     pub expected: Revision,
-    /// The plan only reads it.
+    /// True if the plan only reads the record.
     pub read_only: bool,
 }
 
@@ -40,8 +40,8 @@ impl std::fmt::Display for Stale {
     }
 }
 
-/// The records that moved since the plan was made, in the order of the specification, then removed
-/// ones by address. `current` gives what stands in the state now.
+/// Returns the records that have changed since the plan was made, in the order of the
+/// specification, then removed ones by address. `current` looks up a record in the state.
 pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) -> Vec<Stale> {
     let mut found = Vec::new();
     let judge = |address: &Address, expected: &Revision, read_only: bool| {

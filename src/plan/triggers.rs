@@ -1,16 +1,15 @@
-//! What a resource is replaced for besides its own configuration:
-//! `$lifecycle: replace_triggered_by`.
+//! Implements `$lifecycle: replace_triggered_by`.
 //!
-//! A value is known by the path that it reads. A literal has only its position, so literals are
-//! compared as a group. A whole resource counts as changed when an apply has changed it.
+//! A value is identified by the path that it reads. A literal has only its position, so literals
+//! are compared as a group. A whole resource counts as changed when an apply has changed it.
 
 use pravo_state::{Data, Record, Time, hash, json};
 use std::collections::BTreeMap;
 
-/// The start of the names of values that read nothing.
+/// The prefix of the names of literal triggers.
 const LITERAL: &str = "replace_triggered_by[";
 
-/// The end of the name under which a record keeps a trigger of whole resources.
+/// The suffix of the name under which a record stores a trigger on whole resources.
 const APPLIED: &str = ".$applied";
 
 /// One element of `replace_triggered_by`.
@@ -31,7 +30,7 @@ pub struct TriggerNode {
     pub last_change: LastChange,
 }
 
-/// When a node last changed.
+/// The time of a node's last change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LastChange {
     /// The plan changes it.
@@ -40,7 +39,7 @@ pub enum LastChange {
     At(Time),
     /// No apply has changed the object since it was imported.
     Never,
-    /// It is a data source, so only its values tell.
+    /// It is a data source, so only its values can be compared.
     NotRecorded,
 }
 
@@ -57,7 +56,7 @@ struct Digest {
 }
 
 impl Triggers {
-    /// Takes the digests of named triggers.
+    /// Computes the digests of named triggers.
     pub fn new<'a>(triggers: impl IntoIterator<Item = (&'a String, Trigger)>) -> Self {
         let entry = |(name, trigger): (&String, Trigger)| match trigger {
             Trigger::Value(value) => {
@@ -91,7 +90,7 @@ impl Triggers {
         changed
     }
 
-    /// Returns the new literals if they have taken the place of recorded ones.
+    /// Returns the new literals if they have replaced recorded ones.
     fn changed_literals(&self, record: &Record) -> Vec<String> {
         let recorded = record.extras.triggers.iter();
         let mut gone: Vec<&String> = recorded

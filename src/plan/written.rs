@@ -1,4 +1,4 @@
-//! Writes the configuration that an object may have been made with: for objects that were imported.
+//! Derives a configuration from an imported object.
 
 mod draft;
 
@@ -11,19 +11,19 @@ use pravo_state::{AttributePath, Data, PathStep, sensitive};
 /// Decides if a configuration sets an attribute, given the names on its path and its value.
 type Filter<'a> = &'a dyn Fn(&str, &Attribute, &Data) -> bool;
 
-/// How much of an object its configuration names.
+/// The amount of detail in a derived configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Extent {
-    /// What has to be set, and what has another value than an empty one.
+    /// Required attributes, and those that are not empty.
     Brief,
-    /// Everything that only a configuration sets.
+    /// Every attribute that only a configuration can set.
     Full,
-    /// Also what the provider sets where the configuration does not.
+    /// Also the optional attributes that the provider fills in.
     Whole,
 }
 
-/// Configurations of an object, the shortest first. Which of them its provider takes for the same
-/// object nobody knows but the provider.
+/// Returns candidate configurations for an object, shortest first. Only the provider can tell which
+/// of them leaves the object unchanged.
 pub fn configurations(block: &Block, object: &Data) -> [Data; 3] {
     [Extent::Brief, Extent::Full, Extent::Whole].map(|extent| {
         let keeps =
@@ -76,7 +76,7 @@ fn is_named(attribute: &Attribute, value: &Data, extent: Extent) -> bool {
     }
 }
 
-/// Whether it is the value that old plugins store for what nobody set.
+/// Returns true for the zero value that old plugins store for an unset attribute.
 fn is_blank(value: &Data) -> bool {
     match value {
         Data::Null => true,
@@ -90,8 +90,8 @@ fn is_blank(value: &Data) -> bool {
     }
 }
 
-/// A configuration as somebody would write it down, without what is null, and without its sensitive
-/// values; answers where these have to be set.
+/// Returns a configuration as a user would write it, without nulls and sensitive values, and the
+/// paths of the sensitive values that were left out.
 pub fn written(block: &Block, config: &Data) -> (Data, Vec<AttributePath>) {
     let secrets = sensitive(block, config);
     let mut shown = config.clone();

@@ -1,8 +1,8 @@
-//! A running plugin and its calls.
+//! The client for a running plugin.
 //!
-//! A call that was begun is never broken off: when the caller's future is dropped it runs on to
-//! its end, since a plugin that is told to give up in the middle of a create leaves things that
-//! nobody knows of. Calls have no time limit. At most 64 are in flight at once.
+//! A call is never aborted. If the caller drops its future, the call still runs to the end, because
+//! a plugin that gives up in the middle of a create leaves unrecorded objects. Calls have no
+//! timeout, and at most 64 run at once.
 
 mod answer;
 mod data;
@@ -27,11 +27,12 @@ use tokio::sync::{OnceCell, Semaphore};
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
-/// Calls in flight. More gain nothing and cost the plugin memory.
+/// The maximum number of concurrent calls. More gain nothing and cost the plugin memory.
 const IN_FLIGHT: usize = 64;
-/// How long a broken connection waits for the end of the process, to tell how it ended.
+/// The time to wait for the process to exit after its connection broke, so that the error can say
+/// how it ended.
 const END_SEEN: Duration = Duration::from_secs(1);
-/// How long a plugin may take to end when asked.
+/// The time that a plugin has to exit when asked.
 const GRACE: Duration = Duration::from_secs(2);
 
 /// A running plugin. Copies share the process; when the last one is dropped it is killed.
@@ -67,7 +68,7 @@ impl Client {
     /// holds the plugin: the plugin is killed when the runtime ends.
     ///
     /// # Errors
-    /// When the plugin does not start, is none, or is not ready within 60 s.
+    /// Fails if the program does not start, is not a plugin, or is not ready within 60 s.
     pub async fn launch(located: &Located, options: &LaunchOptions) -> Result<Self, LaunchError> {
         let launched = launch::launch(located, options).await?;
         let plugin = located.source.to_string();
@@ -87,13 +88,13 @@ impl Client {
         Ok(client)
     }
 
-    /// The version of the protocol that the plugin speaks.
+    /// Returns the version of the protocol that the plugin speaks.
     pub fn protocol(&self) -> Protocol {
         self.0.protocol
     }
 
-    /// Measures the memory of the process that answers, in bytes, where the system tells it. That
-    /// may be a child of the one that was started.
+    /// Measures the memory in bytes of the process that serves the calls, if the system reports it.
+    /// That may be a child of the one that was started.
     pub fn memory(&self) -> Option<u64> {
         launch::memory::of_process(self.0.peer?)
     }
@@ -103,7 +104,7 @@ impl Client {
         self.0.process.wait().await
     }
 
-    /// How the process ended, if it did.
+    /// Returns how the process ended, or `None` if it is running.
     pub fn ended(&self) -> Option<Ended> {
         self.0.process.ended()
     }
@@ -113,8 +114,8 @@ impl Client {
         self.0.process.kill();
     }
 
-    /// Ends the process: asks it to, and kills it when it is still there after 2 s. Calls in
-    /// flight are lost, so wait for them first. A plugin that ran before runs on.
+    /// Asks the process to exit, and kills it after 2 s. Calls in flight are lost, so wait for them
+    /// first. A reattached plugin keeps running.
     pub async fn close(&self) -> Ended {
         if self.0.process.is_foreign() {
             return Ended {
@@ -179,7 +180,7 @@ impl Client {
         }
     }
 
-    /// What a status means. One with a cause did not come from the plugin: the connection broke.
+    /// Converts a gRPC status to an error. A status with a source means that the connection broke.
     async fn explain(&self, name: &str, status: Status) -> CallError {
         let plugin = self.0.plugin.clone();
         if status.source().is_some() {
@@ -219,8 +220,8 @@ impl Client {
         }
     }
 
-    /// Reads what the provider prints by itself, for ever: a plugin whose prints nobody reads
-    /// stops. The stream answers nothing before the first print, so nobody waits for it.
+    /// Keeps reading the plugin's stdio stream, because a plugin blocks if nobody reads it. The
+    /// stream sends nothing before the first output, so this does not wait for it.
     fn drain_prints(&self, log: bool) {
         let channel = self.0.channel.clone();
         let plugin = self.0.plugin.clone();

@@ -1,8 +1,8 @@
-//! What a plugin must not do. The checks are pure; they say where and what, never with a value,
-//! which may be secret.
+//! Checks a plugin's responses against the rules of the protocol. The checks are pure, and name
+//! paths but never values, which may be secret.
 //!
-//! Plugins made with the older kit break the rules of plans and of results by design. They say so
-//! in their answers (`legacy`): what they break there is logged, not refused.
+//! Plugins built with the legacy SDK break the rules for plans and results by design, and say so in
+//! their responses (`legacy`). Their violations are only logged.
 
 mod applied;
 mod equal;
@@ -20,9 +20,9 @@ use std::fmt;
 /// A rule that a plugin broke.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Where in the object; without steps it is the object itself.
+    /// The path in the object. Empty for the object itself.
     pub path: AttributePath,
-    /// What is wrong there.
+    /// The problem.
     pub problem: String,
 }
 
@@ -39,7 +39,7 @@ impl fmt::Display for Violation {
 /// The block of a schema, and its implied type.
 pub type Typed<'a> = (&'a pravo_state::Block, &'a pravo_state::Type);
 
-/// Collects what is wrong.
+/// Collects violations.
 #[derive(Default)]
 struct Report(Vec<Violation>);
 

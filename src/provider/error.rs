@@ -1,4 +1,4 @@
-//! Why a call brought no answer.
+//! The errors of plugin calls.
 
 use crate::launch::Ended;
 use pravo_proto::ValueError;
@@ -6,16 +6,16 @@ use pravo_proto::schema::SchemaError;
 use pravo_state::{Diagnostic, Severity};
 use std::fmt;
 
-/// Why a call of a plugin brought no answer that can be used.
+/// The reason why a plugin call gave no usable response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CallError {
-    /// The plugin answered with errors, perhaps with warnings among them.
+    /// The plugin returned errors, and perhaps warnings.
     Diagnostics(Vec<Diagnostic>),
-    /// The plugin's process or its connection ended before the answer came.
+    /// The plugin's process or connection ended before it responded.
     Lost {
         /// The provider.
         plugin: String,
-        /// How it ended; nothing when the process was still alive and only the connection broke.
+        /// The way in which it ended, or `None` if only the connection broke.
         end: Option<Ended>,
     },
     /// The plugin refused the call with a text, without diagnostics.
@@ -36,14 +36,14 @@ pub enum CallError {
     Breach {
         /// The provider.
         plugin: String,
-        /// What it did, without any value.
+        /// The violation, without any value.
         problem: String,
     },
     /// The plugin's schema breaks the protocol's rules: a bug of the plugin.
     Schema {
         /// The provider.
         plugin: String,
-        /// What is wrong.
+        /// The problem.
         error: SchemaError,
     },
     /// The plugin has no type or function of that name. No call was made.
@@ -57,16 +57,16 @@ pub enum CallError {
     },
     /// A value of ours does not fit the plugin's schema. No call was made.
     Value {
-        /// What the value is, such as `the configuration`.
+        /// The name of the value, such as `the configuration`.
         what: &'static str,
-        /// Where and why it does not fit.
+        /// The path and the problem.
         error: ValueError,
     },
     /// A recorded object was written by a newer version of the provider. No call was made.
     Newer {
         /// The plugin.
         plugin: String,
-        /// What is newer, such as `the record`.
+        /// The thing that is newer, such as `the record`.
         what: &'static str,
         /// The type of the resource.
         kind: String,
@@ -85,8 +85,7 @@ pub enum CallError {
 }
 
 impl CallError {
-    /// Whether something may have happened although no answer came: after such an error of an
-    /// apply nobody knows what exists.
+    /// Returns true if the call may have had an effect although there was no response.
     pub fn is_outcome_unknown(&self) -> bool {
         matches!(
             self,
@@ -94,8 +93,8 @@ impl CallError {
         )
     }
 
-    /// What a person is told: the plugin's own diagnostics, or one error, whose details are what
-    /// the plugin wrote at its end.
+    /// Returns the diagnostics to show: the plugin's own, or one error with the plugin's last
+    /// output as its detail.
     pub fn diagnostics(self) -> Vec<Diagnostic> {
         if let Self::Diagnostics(all) = self {
             return all;
@@ -159,7 +158,7 @@ impl fmt::Display for CallError {
 
 impl std::error::Error for CallError {}
 
-/// A diagnostic in one line.
+/// Formats a diagnostic on one line.
 fn line(diagnostic: &Diagnostic) -> String {
     let mut text = match &diagnostic.attribute {
         Some(path) => format!("{path}: {}", diagnostic.summary),

@@ -1,7 +1,6 @@
-//! Where the plugin of a provider lies on this machine: a running one that somebody attaches, then
-//! `dev_overrides`, the version that the lock file names, filesystem mirrors of the CLI
-//! configuration, the plugins that the own binary holds, and the folders that are mirrors where
-//! nothing is configured. What comes from servers is installed before, by another room.
+//! Finds the plugin of a provider on this machine. The order is: a reattached plugin,
+//! `dev_overrides`, the version in the lock file, configured filesystem mirrors, the bundled
+//! plugins, and the default mirror directories. `pravo-install` downloads plugins beforehand.
 
 pub mod config;
 pub(crate) mod hcl;
@@ -23,7 +22,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// A plugin that the own binary holds.
+/// A plugin that is bundled in the pravo binary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bundled {
     /// The type of the provider, such as `random`; its namespace is `hashicorp`.
@@ -32,14 +31,14 @@ pub struct Bundled {
     pub version: String,
 }
 
-/// What a search needs to know; the caller reads the environment.
+/// The options of a search. The caller reads them from the environment.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Where the CLI configuration may lie.
+    /// The possible locations of the CLI configuration.
     pub config: ConfigPlaces,
-    /// The own binary, started as `BINARY plugin serve NAME` for a bundled plugin.
+    /// The pravo binary, which is started as `BINARY plugin serve NAME` for a bundled plugin.
     pub own_binary: PathBuf,
-    /// The plugins that the own binary holds.
+    /// The bundled plugins.
     pub bundled: Vec<Bundled>,
     /// The value of `TF_REATTACH_PROVIDERS`.
     pub reattach: Option<String>,
@@ -49,10 +48,10 @@ pub struct Options {
     pub checksums: Option<PathBuf>,
 }
 
-/// Where a plugin was found.
+/// The kind of location in which a plugin was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// In the own binary.
+    /// In the pravo binary.
     Bundled,
     /// In a folder that the CLI configuration names for this provider.
     DevOverrides,
@@ -60,7 +59,7 @@ pub enum Origin {
     Mirror,
     /// Among the plugins that `init` installed below the root.
     Installed,
-    /// It runs already: `TF_REATTACH_PROVIDERS` names it.
+    /// A running plugin that `TF_REATTACH_PROVIDERS` names.
     Attached,
 }
 
@@ -81,7 +80,7 @@ impl fmt::Display for Origin {
 pub struct Located {
     /// The provider.
     pub source: Source,
-    /// Where the plugin was found.
+    /// The kind of location.
     pub origin: Origin,
     /// Its version; empty where it has none, as in `dev_overrides`.
     pub version: String,
@@ -91,9 +90,9 @@ pub struct Located {
     pub arguments: Vec<OsString>,
     /// Its package, which is compared with the lock file before the plugin is started.
     pub package: Option<Arc<Package>>,
-    /// How to reach it where it runs already.
+    /// The address of a reattached plugin.
     pub running: Option<Running>,
-    /// What it offers, as it was kept for these very files: if it allows that, it is not asked
+    /// Its schema, as cached for exactly these files. If the plugin allows it, it is not requested
     /// again.
     pub known: Option<Arc<ProviderSchema>>,
 }
@@ -114,10 +113,10 @@ impl Located {
     }
 }
 
-/// Why no plugin was found.
+/// The reason why no plugin was found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FindError {
-    /// The source or the version constraint is none.
+    /// The source or the version constraint is invalid.
     Invalid(String),
     /// `TF_REATTACH_PROVIDERS` does not say how to reach the plugin.
     Reattach(String),
@@ -125,14 +124,14 @@ pub enum FindError {
     Config {
         /// The file.
         file: PathBuf,
-        /// What is wrong, with the line.
+        /// The problem, with its line.
         problem: String,
     },
     /// The lock file cannot be used.
     Lock {
         /// The file.
         file: PathBuf,
-        /// What is wrong.
+        /// The problem.
         problem: String,
     },
     /// The lock file names a version that does not meet the constraint.
@@ -141,7 +140,7 @@ pub enum FindError {
         source: Source,
         /// The version in the lock file.
         version: String,
-        /// What the specification asks for.
+        /// The constraint in the specification.
         constraint: String,
     },
     /// A folder of `dev_overrides` holds no executable of the provider.
@@ -151,11 +150,11 @@ pub enum FindError {
         /// The folder.
         folder: PathBuf,
     },
-    /// The provider is nowhere.
+    /// The provider was not found anywhere.
     Nowhere {
         /// The provider.
         source: Source,
-        /// The places that were looked at, and what was there, a line each.
+        /// The locations that were searched, and what was found there, one line each.
         looked: Vec<String>,
     },
 }
@@ -208,7 +207,7 @@ impl std::error::Error for FindError {}
 /// registries, `registry.opentofu.org` and `registry.terraform.io`, name the same providers.
 ///
 /// # Errors
-/// When it is nowhere, or where it should be found is described wrongly.
+/// Fails if it is not found, or if the configuration is invalid.
 pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located, FindError> {
     let source = Source::parse(source).map_err(FindError::Invalid)?;
     let wanted = Constraint::parse(constraint).map_err(FindError::Invalid)?;
@@ -232,8 +231,8 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
     found.ok_or(FindError::Nowhere { source, looked })
 }
 
-/// The plugin that lies on this machine for a provider that no lock file names: in a mirror that
-/// somebody configured, in the own binary, or in a folder that is a mirror for want of any.
+/// Finds the plugin of a provider that the lock file does not name: in a configured mirror, among
+/// the bundled plugins, or in a default mirror.
 pub fn on_machine(
     source: &Source,
     wanted: &Constraint,
@@ -255,11 +254,11 @@ pub fn on_machine(
     mirrored(source, wanted, after, looked)
 }
 
-/// The plugin that somebody names for a provider, whatever its version: a running one, or one in a
-/// folder of `dev_overrides`.
+/// Returns the plugin that the user has named explicitly, whatever its version: a reattached one,
+/// or one in `dev_overrides`.
 ///
 /// # Errors
-/// A variable that names none, or a folder without the executable.
+/// Fails if the variable is invalid, or the directory lacks the executable.
 pub fn given(
     source: &Source,
     config: &Config,
@@ -290,7 +289,7 @@ pub fn given(
     }
 }
 
-/// The version that the lock file names, among the installed plugins or in a mirror.
+/// Returns the version that the lock file names, among the installed plugins or in a mirror.
 fn chosen(
     source: &Source,
     locked: &Locked,
@@ -317,7 +316,7 @@ fn chosen(
     Some(located)
 }
 
-/// The newest version in a mirror that meets the constraint.
+/// Returns the newest version in a mirror that meets the constraint.
 fn mirrored(
     source: &Source,
     wanted: &Constraint,
@@ -358,10 +357,10 @@ fn unpacked(source: &Source, origin: Origin, version: &Version, folder: &Path) -
     Some(Located::new(source, origin, version.to_string(), path))
 }
 
-/// The plugin that the own binary holds for a provider.
+/// Returns the bundled plugin of a provider.
 ///
 /// # Errors
-/// Why there is none, as a line for whoever wonders.
+/// Returns a line that says why there is none.
 pub fn bundled(source: &Source, wanted: &Constraint, options: &Options) -> Result<Located, String> {
     let mut plugins = options.bundled.iter();
     let plugin = plugins.find(|plugin| plugin.name == source.kind);

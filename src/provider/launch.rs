@@ -29,31 +29,31 @@ use tempfile::TempDir;
 use tokio::io::BufReader;
 use tokio::process::{ChildStdout, Command};
 
-/// How long a plugin may take to print its handshake.
+/// The time that a plugin has to print its handshake.
 const HANDSHAKE: Duration = Duration::from_secs(60);
 
-/// The longest folder of sockets, in bytes: a socket's path may have 103 on every system, and
-/// plugins add a name of up to 25.
+/// The maximum length in bytes of the socket directory. A socket's path may have 103 on every
+/// system, and plugins add a name of up to 25.
 const SOCKET_FOLDER: usize = 75;
 
-/// How a plugin is started.
+/// The options for starting a plugin.
 #[derive(Clone, Debug)]
 pub struct LaunchOptions {
     /// The working directory of the plugin: the root of the specification.
     pub cwd: PathBuf,
     /// The whole environment of the person; plugins find credentials there.
     pub env: Vec<(OsString, OsString)>,
-    /// Whether the plugin's log is wanted, as `tracing` events of the target `pravo::plugin`.
+    /// True to emit the plugin's log as `tracing` events with the target `pravo::plugin`.
     pub log: bool,
-    /// Whether the plugin may ask on the terminal. It must be false where this program does not
-    /// stand in the terminal's foreground.
+    /// True if the plugin may prompt on the terminal. It must be false unless pravo is in the
+    /// terminal's foreground.
     pub terminal: bool,
-    /// How long the plugin may take to print its handshake; 60 s unless a test says otherwise.
+    /// The time that the plugin has to print its handshake. It is 60 s except in tests.
     pub handshake: Duration,
 }
 
 impl LaunchOptions {
-    /// A start in a folder, with an environment, quiet.
+    /// Creates options for a directory and an environment, without logging.
     pub fn new(cwd: impl Into<PathBuf>, env: Vec<(OsString, OsString)>) -> Self {
         Self {
             cwd: cwd.into(),
@@ -65,29 +65,29 @@ impl LaunchOptions {
     }
 }
 
-/// Why a plugin did not start.
+/// The error for a plugin that did not start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaunchError {
     /// The executable.
     pub path: PathBuf,
-    /// What went wrong.
+    /// The cause.
     pub kind: LaunchFailure,
 }
 
-/// What went wrong in a start.
+/// The reason why a plugin did not start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LaunchFailure {
-    /// The system did not start the program, or has no place for its socket.
+    /// The program could not be started, or its socket directory could not be created.
     Start(String),
     /// Its files are not those that the lock file names.
     Changed(String),
     /// The process ended before it was ready.
     Ended(Ended),
-    /// It was not ready in time.
+    /// The plugin was not ready in time.
     Slow(Duration),
-    /// It is no plugin, or one that this program does not speak with.
+    /// The program is not a plugin, or speaks an unsupported protocol.
     Handshake(String),
-    /// It was ready, but could not be connected to.
+    /// The plugin was ready, but the connection failed.
     Connect(String),
 }
 
@@ -131,7 +131,7 @@ pub(crate) struct Launched {
 /// Starts a plugin and connects to it.
 ///
 /// # Errors
-/// When it does not start, is no plugin, or takes too long. Its process is gone then.
+/// Fails if it does not start, is not a plugin, or takes too long. Its process has then ended.
 pub(crate) async fn launch(
     located: &Located,
     options: &LaunchOptions,
@@ -188,7 +188,7 @@ pub(crate) async fn launch(
         Ok(connection) => connection.map_err(|e| failed(LaunchFailure::Connect(e)))?,
         Err(_) => return Err(failed(LaunchFailure::Slow(options.handshake))),
     };
-    // There is no second connection, and whoever kills this program leaves nothing behind.
+    // No second connection is made, so removing the socket now leaves nothing behind after a kill.
     drop(sockets);
     Ok(Launched {
         protocol: handshake.protocol,
@@ -215,7 +215,7 @@ async fn attach(running: &Running, limit: Duration) -> Result<Launched, LaunchFa
     })
 }
 
-/// Waits for the line that the plugin prints when it is ready; reads on after it, for ever.
+/// Waits for the plugin's handshake line, and keeps draining its output afterwards.
 async fn shake_hands(
     process: &Process,
     stdout: ChildStdout,
@@ -241,8 +241,8 @@ async fn shake_hands(
     handshake::parse(&String::from_utf8_lossy(&line)).map_err(LaunchFailure::Handshake)
 }
 
-/// A new folder, of this person only, for the socket of a plugin: in the folder for temporary
-/// files, or in `/tmp` where that has too long a name.
+/// Creates a private directory for a plugin's socket, in the temporary directory, or in `/tmp` if
+/// that path is too long.
 fn socket_folder(options: &LaunchOptions) -> std::io::Result<TempDir> {
     let named = options.env.iter().find(|(name, _)| name == "TMPDIR");
     let parent = named

@@ -1,13 +1,13 @@
-//! PLUGINS: finds provider plugins, starts them and calls them.
+//! Finds provider plugins, starts them and calls them. Start with [`Client`].
 //!
-//! - [`find()`]: where the plugin of a provider lies, and its version.
-//! - [`lock`] and [`package`]: which version was chosen, and what its files have to be.
-//! - [`Client`]: a running plugin; one method a call, versions 5 and 6 of the protocol alike.
-//! - [`contract`]: what a plugin must not do, as pure checks of its answers.
-//! - [`object`]: values that blocks have where nobody wrote any.
+//! - [`find()`] locates the plugin of a provider.
+//! - [`lock`] and [`package`] handle the chosen version and the checksums of its files.
+//! - [`Client`] is a running plugin, with one method for each call of protocol 5 or 6.
+//! - [`contract`] checks a plugin's responses against the protocol's rules.
+//! - [`object`] fills in the values of absent blocks.
 //!
-//! No type of the wire leaves this room: values are [`pravo_state::Data`], types and schemas those
-//! of `pravo-state`. It reads no environment and prints nothing.
+//! No wire type leaves this crate: values are [`pravo_state::Data`]. It reads no environment
+//! variables and prints nothing.
 
 pub mod client;
 pub mod contract;
@@ -33,7 +33,7 @@ pub use request::{
     Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 
-/// What a plugin offers: its schema and what it can do. Read from its answer.
+/// The schema and capabilities of a plugin.
 pub use pravo_proto::schema::{Capabilities, Offer, SchemaError};
 
 /// Values in the JSON form that records hold, and their one form under a type.

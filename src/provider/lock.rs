@@ -10,12 +10,12 @@ use std::path::Path;
 /// The name of the lock file in the root of a specification.
 pub const LOCK_FILE: &str = "pravo.lock.hcl";
 
-/// What a lock file says of one provider.
+/// The entry of one provider in a lock file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Locked {
     /// The version that was chosen.
     pub version: Version,
-    /// What was asked of the version when it was chosen.
+    /// The constraint at the time it was chosen.
     pub constraint: Constraint,
     /// Checksums of the package, each with its scheme: `h1:` over the files, `zh:` over the
     /// archive. There may be those of other platforms.
@@ -27,10 +27,10 @@ pub struct Locked {
 pub struct Lock(BTreeMap<Source, Locked>);
 
 impl Lock {
-    /// Reads the lock file of a root; where there is none it is empty.
+    /// Reads the lock file of a root. A missing file counts as empty.
     ///
     /// # Errors
-    /// A file that cannot be read or says something that no lock file says.
+    /// Fails if the file is unreadable or invalid.
     pub fn read(root: &Path) -> Result<Self, FindError> {
         let file = root.join(LOCK_FILE);
         let wrong = |problem| FindError::Lock {
@@ -44,10 +44,10 @@ impl Lock {
         }
     }
 
-    /// Understands the text of a lock file.
+    /// Parses a lock file.
     ///
     /// # Errors
-    /// What is wrong with it, with the line or the provider.
+    /// Returns the problem, with its line or provider.
     pub fn parse(text: &str) -> Result<Self, String> {
         let root = hcl::read(text)?;
         let mut all = BTreeMap::new();
@@ -66,7 +66,7 @@ impl Lock {
         Ok(Self(all))
     }
 
-    /// What is locked for a provider.
+    /// Returns the entry of a provider.
     pub fn get(&self, source: &Source) -> Option<&Locked> {
         let same = || self.0.iter().find(|(other, _)| other.same(source));
         self.0.get(source).or_else(|| Some(same()?.1))
@@ -82,12 +82,12 @@ impl Lock {
         self.0.insert(source.clone(), locked);
     }
 
-    /// Keeps the providers for which the answer is yes.
+    /// Keeps the providers that pass a test.
     pub fn retain(&mut self, mut keep: impl FnMut(&Source) -> bool) {
         self.0.retain(|source, _| keep(source));
     }
 
-    /// Whether nothing is locked.
+    /// Returns true if nothing is locked.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

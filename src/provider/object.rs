@@ -1,14 +1,14 @@
-//! Values that blocks have where nobody wrote any.
+//! Fills in the values of absent blocks and attributes.
 
 use pravo_state::{Block, Data, Entries, NestedBlock, Nesting};
 
-/// The value of a block that nobody wrote: attributes null, blocks that occur often empty.
+/// Returns the value of an absent block: null attributes, and empty lists of blocks.
 pub fn empty(block: &Block) -> Data {
     complete(block, Data::Map(Entries::new()))
 }
 
-/// A configuration with everything that nobody wrote: null attributes, empty blocks. What is null
-/// or unknown as a whole stays so.
+/// Completes a configuration with null attributes and empty blocks. A value that is null or unknown
+/// as a whole is unchanged.
 pub fn complete(block: &Block, config: Data) -> Data {
     let Data::Map(mut entries) = config else {
         return config;
@@ -23,7 +23,7 @@ pub fn complete(block: &Block, config: Data) -> Data {
     Data::Map(entries)
 }
 
-/// The value of a nested block, filled where it is absent, and its blocks by `inner`.
+/// Fills in an absent nested block, and maps its objects with `inner`.
 fn fill(nested: &NestedBlock, value: Data, inner: &dyn Fn(&Block, Data) -> Data) -> Data {
     let block = &nested.block;
     match (nested.nesting, value) {
@@ -46,9 +46,8 @@ fn fill(nested: &NestedBlock, value: Data, inner: &dyn Fn(&Block, Data) -> Data)
     }
 }
 
-/// An object as plugins of the older kit read it, in the form that the schema means: blocks that
-/// are null become empty, blocks that are unknown as a whole become one block of unknown values.
-/// Objects of other plugins stay as they are.
+/// Normalises an object from a legacy plugin: null blocks become empty, and an unknown list of
+/// blocks becomes one block of unknown values. Objects from other plugins are unchanged.
 pub fn normalise(block: &Block, value: Data) -> Data {
     let Data::Map(mut entries) = value else {
         return value;

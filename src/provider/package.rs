@@ -14,7 +14,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-/// Where the installed plugins of a root lie, from the root: `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH`.
+/// The directory of a root's installed plugins, which are in `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH`.
 pub const INSTALLED: &str = ".pravo/providers";
 
 /// An unpacked package whose checksum has to be one of a lock file.
@@ -26,7 +26,7 @@ pub struct Package {
     pub hashes: BTreeSet<String>,
     /// The directory for [`cached_checksum`].
     cache: Option<PathBuf>,
-    /// What a first look found; nobody looks twice.
+    /// The result of the check, which runs only once.
     checked: OnceLock<Result<(), String>>,
 }
 
@@ -41,11 +41,10 @@ impl Package {
         }
     }
 
-    /// Compares the files with the checksums. Where there is none of a known scheme anything is
-    /// right.
+    /// Compares the files with the checksums. If none has a known scheme, any content is accepted.
     ///
     /// # Errors
-    /// A sentence that names the folder and says what to do.
+    /// Returns a sentence that names the directory and says what to do.
     pub fn check(&self) -> Result<(), String> {
         let look = || {
             let known = |hash: &String| hash.starts_with("h1:") || hash.starts_with("zh:");
@@ -66,10 +65,10 @@ impl Package {
     }
 }
 
-/// The checksum over the files of an unpacked package, with its scheme `h1:`.
+/// Returns the checksum over the files of an unpacked package, with its scheme `h1:`.
 ///
 /// # Errors
-/// A file that cannot be read, or a name that no checksum can hold.
+/// Fails if a file can't be read, or has a name that the scheme does not allow.
 pub fn checksum(folder: &Path) -> io::Result<String> {
     let mut sums = Vec::new();
     for (name, path) in files(folder)? {
@@ -100,10 +99,10 @@ fn files(folder: &Path) -> io::Result<Vec<(String, PathBuf)>> {
     Ok(files)
 }
 
-/// The checksum over names and the SHA-256 of what they hold, with its scheme `h1:`.
+/// Returns the checksum over names and the SHA-256 of what they hold, with its scheme `h1:`.
 ///
 /// # Errors
-/// A name with a line break.
+/// Fails if a name contains a line break.
 pub fn checksum_of(mut files: Vec<(String, [u8; 32])>) -> io::Result<String> {
     files.sort();
     let mut lines = String::new();
@@ -117,10 +116,10 @@ pub fn checksum_of(mut files: Vec<(String, [u8; 32])>) -> io::Result<String> {
     Ok(format!("h1:{}", BASE64_STANDARD.encode(sum)))
 }
 
-/// The SHA-256 of everything that can be read.
+/// Returns the SHA-256 of everything that can be read.
 ///
 /// # Errors
-/// When reading fails.
+/// Fails if reading fails.
 pub fn sha256(mut from: impl Read) -> io::Result<[u8; 32]> {
     let mut context = digest::Context::new(&digest::SHA256);
     let mut buffer = vec![0; 1 << 16];
@@ -137,19 +136,19 @@ pub fn sha256(mut from: impl Read) -> io::Result<[u8; 32]> {
     Ok(sum)
 }
 
-/// Bytes as small hexadecimal digits.
+/// Formats bytes as lower-case hexadecimal digits.
 pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// The folders of a provider in a mirror: one for each host that names the same providers.
+/// Returns the folders of a provider in a mirror: one for each host that names the same providers.
 pub fn folders(mirror: &Path, source: &Source) -> Vec<PathBuf> {
     let of = |host| mirror.join(host).join(&source.namespace).join(&source.kind);
     source.hosts().into_iter().map(of).collect()
 }
 
-/// The versions of a provider that a mirror holds unpacked for this machine, each with the folder
-/// of its package.
+/// Returns the versions of a provider that a mirror holds unpacked for this machine, each with the
+/// folder of its package.
 pub fn unpacked(mirror: &Path, source: &Source) -> Vec<(Version, PathBuf)> {
     let version = |entry: fs::DirEntry| {
         let version = Version::parse(entry.file_name().to_str()?)?;
@@ -162,7 +161,7 @@ pub fn unpacked(mirror: &Path, source: &Source) -> Vec<(Version, PathBuf)> {
     entries.flatten().flatten().filter_map(version).collect()
 }
 
-/// The first file of a package folder, by name, that is the executable of a provider:
+/// Returns the first file of a package folder, by name, that is the executable of a provider:
 /// `terraform-provider-TYPE`, alone or followed by `_` or `.` and anything.
 pub fn executable(folder: &Path, kind: &str) -> Option<PathBuf> {
     let wanted = format!("terraform-provider-{kind}");
@@ -178,7 +177,7 @@ pub fn executable(folder: &Path, kind: &str) -> Option<PathBuf> {
         .min()
 }
 
-/// The name of this machine's kind in packages, such as `linux_amd64`.
+/// Returns the name of this machine's kind in packages, such as `linux_amd64`.
 pub fn platform() -> String {
     let system = match std::env::consts::OS {
         "macos" => "darwin",

@@ -1,11 +1,11 @@
-//! What calls take and what they answer.
+//! The requests and responses of plugin calls.
 
 use pravo_state::{AttributePath, Data, Diagnostic, Entries, json};
 use std::fmt;
 use std::time::SystemTime;
 
-/// What tells an object from all others, beside its state. Plugins that know it must get back
-/// what they gave.
+/// The resource identity of an object. A plugin that supports identities must get back the one that
+/// it gave.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// The version of its schema.
@@ -14,25 +14,25 @@ pub struct Identity {
     pub data: Data,
 }
 
-/// A request to read an object as it is.
+/// A request to read the current state of an object.
 #[derive(Clone, Debug, Default)]
 pub struct ReadRequest {
     /// The type of the resource.
     pub kind: String,
     /// The object as it was last known.
     pub state: Data,
-    /// What the plugin gave to be kept beside it.
+    /// The plugin's private data.
     pub private: Vec<u8>,
     /// Its identity, where it has one.
     pub identity: Option<Identity>,
 }
 
-/// An object as it is.
+/// The current state of an object.
 #[derive(Clone, Debug)]
 pub struct Read {
     /// The object; null when it is gone.
     pub state: Data,
-    /// Replaces what was kept, also when it is empty.
+    /// The new private data, which replaces the old even if it is empty.
     pub private: Vec<u8>,
     /// Replaces its identity.
     pub identity: Option<Identity>,
@@ -51,7 +51,7 @@ pub struct PlanRequest {
     pub proposed: Data,
     /// The configuration; null for a delete.
     pub config: Data,
-    /// What the plugin gave to be kept beside the prior object.
+    /// The plugin's private data for the prior object.
     pub private: Vec<u8>,
     /// The identity of the prior object.
     pub identity: Option<Identity>,
@@ -62,13 +62,13 @@ pub struct PlanRequest {
 pub struct Planned {
     /// The object after the change, as far as it is known; null for a delete.
     pub planned: Data,
-    /// Goes to the apply.
+    /// The private data to pass to the apply.
     pub private: Vec<u8>,
-    /// Goes to the apply.
+    /// The identity to pass to the apply.
     pub identity: Option<Identity>,
     /// Attributes whose change needs a new object. They may be unchanged.
     pub requires_replace: Vec<AttributePath>,
-    /// The plugin is made with the older kit, whose plans break rules; breaches are logged only.
+    /// True if the plugin uses the legacy SDK, so that violations are only logged.
     pub legacy: bool,
     /// Warnings.
     pub warnings: Vec<Diagnostic>,
@@ -85,22 +85,22 @@ pub struct ApplyRequest {
     pub planned: Data,
     /// The configuration, wholly known; null for a delete.
     pub config: Data,
-    /// What the plan gave.
+    /// The private data from the plan.
     pub private: Vec<u8>,
-    /// What the plan gave.
+    /// The identity from the plan.
     pub identity: Option<Identity>,
 }
 
-/// The answer to a change. Errors and an object may come together: the object exists then.
+/// The result of an apply call. An object may come together with errors, and then it exists.
 #[derive(Clone, Debug)]
 pub struct Applied {
     /// The object after the change; null when there is none, or none is known because of errors.
     pub state: Data,
-    /// Replaces what was kept, also when it is empty.
+    /// The new private data, which replaces the old even if it is empty.
     pub private: Vec<u8>,
     /// Replaces its identity.
     pub identity: Option<Identity>,
-    /// The plugin is made with the older kit; see [`Planned::legacy`].
+    /// True if the plugin uses the legacy SDK. See [`Planned::legacy`].
     pub legacy: bool,
     /// Errors and warnings.
     pub diagnostics: Vec<Diagnostic>,
@@ -122,9 +122,9 @@ pub struct Upgraded {
 pub struct Imported {
     /// The type of the resource.
     pub kind: String,
-    /// What is known of it; it has to be read.
+    /// The partial object, which still has to be read.
     pub state: Data,
-    /// To be kept beside it.
+    /// The plugin's private data.
     pub private: Vec<u8>,
     /// Its identity.
     pub identity: Option<Identity>,
@@ -132,7 +132,7 @@ pub struct Imported {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// What a data source answered.
+/// The result of reading a data source.
 #[derive(Clone, Debug)]
 pub struct ReadData {
     /// The value; never null, wholly known.
@@ -146,9 +146,9 @@ pub struct ReadData {
 pub struct Opened {
     /// Its value; wholly known.
     pub result: Data,
-    /// Goes to renewals and to the close.
+    /// The private data to pass to the renew and close calls.
     pub private: Option<Vec<u8>>,
-    /// When it has to be renewed.
+    /// The time at which it has to be renewed.
     pub renew_at: Option<SystemTime>,
     /// Warnings.
     pub warnings: Vec<Diagnostic>,
@@ -157,18 +157,18 @@ pub struct Opened {
 /// An ephemeral resource that was renewed.
 #[derive(Clone, Debug)]
 pub struct Renewed {
-    /// Replaces what the open gave.
+    /// The new private data.
     pub private: Option<Vec<u8>>,
-    /// When it has to be renewed again.
+    /// The time of the next renewal.
     pub renew_at: Option<SystemTime>,
     /// Warnings.
     pub warnings: Vec<Diagnostic>,
 }
 
-/// What names an existing object for an import.
+/// Identifies an existing object for an import.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ImportKey {
-    /// A text whose form the type of resource defines.
+    /// An id, whose format depends on the resource type.
     Id(String),
     /// Attributes of its identity. Optional ones may be left out.
     Identity(Entries),
@@ -202,7 +202,7 @@ pub struct MoveRequest {
     pub schema_version: i64,
     /// The recorded attributes.
     pub attributes: serde_json::Value,
-    /// What the old provider kept beside them.
+    /// The old provider's private data.
     pub private: Vec<u8>,
     /// The recorded identity.
     pub identity: Option<Identity>,

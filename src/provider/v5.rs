@@ -1,4 +1,4 @@
-//! What is different in version 5 of the protocol: names of calls, and the schema.
+//! The parts that are specific to protocol 5: the names of calls, and the schema.
 
 use crate::wire::{self, Names};
 use pravo_proto::{schema, tfplugin5, tfplugin6};

@@ -1,4 +1,4 @@
-//! What is different in version 6 of the protocol: names of calls, and the schema.
+//! The parts that are specific to protocol 6: the names of calls, and the schema.
 
 use crate::wire::{self, Names};
 use pravo_proto::tfplugin6;

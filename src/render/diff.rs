@@ -11,21 +11,21 @@ use std::collections::BTreeSet;
 /// Attributes that tell which object a change is about, so they are shown even if unchanged.
 const IDENTIFYING: [&str; 2] = ["id", "name"];
 
-/// What happens to the part of a value that a line stands for.
+/// The change that a line shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Glyph {
-    /// It stays.
+    /// The value is unchanged.
     None,
-    /// It appears.
+    /// The value is added.
     Add,
-    /// It changes.
+    /// The value changes.
     Change,
-    /// It goes.
+    /// The value is removed.
     Remove,
 }
 
 impl Glyph {
-    /// The three columns of the glyph.
+    /// Returns the three columns of the glyph.
     pub(crate) fn columns(self) -> &'static str {
         match self {
             Self::None => "   ",
@@ -39,20 +39,20 @@ impl Glyph {
 /// One line of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Line {
-    /// What happens to it.
+    /// Its kind of change.
     pub(crate) glyph: Glyph,
-    /// How many levels it goes in.
+    /// Its indentation level.
     pub(crate) depth: usize,
     /// Its content.
     pub(crate) text: String,
 }
 
-/// What a schema says of the part of a value that is being rendered.
+/// The schema of the part of a value that is being rendered.
 #[derive(Clone, Copy)]
 pub(crate) enum Shape<'a> {
-    /// Nothing.
+    /// The schema says nothing about it.
     Plain,
-    /// That there is none: the keys are the user's own, and one that is null is there.
+    /// It has no schema, so its keys are the user's own, and a null entry counts as present.
     Free,
     /// The attributes and blocks of a type.
     Block(&'a Block),
@@ -75,7 +75,7 @@ impl<'a> Shape<'a> {
         matches!(self, Self::Attribute(attribute) if attribute.write_only)
     }
 
-    /// Whether the value is a set, whose elements have no place.
+    /// Returns true if the value is a set, whose elements have no index.
     fn is_set(self) -> bool {
         match self {
             Self::Attribute(attribute) => matches!(
@@ -88,7 +88,7 @@ impl<'a> Shape<'a> {
         }
     }
 
-    /// The shape of the entry or attribute of that name.
+    /// Returns the shape of the entry or attribute of that name.
     pub(crate) fn field(self, name: &str) -> Shape<'a> {
         match self {
             Self::Block(block) => block_field(block, name),
@@ -112,7 +112,7 @@ impl<'a> Shape<'a> {
         }
     }
 
-    /// The shape of an element of a list or set.
+    /// Returns the shape of an element of a list or set.
     pub(crate) fn element(self, index: usize) -> Shape<'a> {
         match self {
             Self::Attribute(attribute) => match &attribute.kind {
@@ -135,19 +135,19 @@ fn block_field<'a>(block: &'a Block, name: &str) -> Shape<'a> {
     block.nested(name).map_or(Shape::Plain, Shape::Blocks)
 }
 
-/// Where a value stands: what the schema says of it, its path in CUE's form, how far it goes in,
-/// and what stands before it (`name: `) and behind it (a comma) on its line.
+/// The context of a value: its schema, its path, its indentation, and the text before it (`name: `)
+/// and after it (a comma).
 #[derive(Clone, Copy)]
 pub(crate) struct Place<'p, 'a> {
-    /// What the schema says of it.
+    /// Its schema.
     pub(crate) shape: Shape<'a>,
     /// Its path below the node.
     pub(crate) path: &'p str,
-    /// How many levels it goes in.
+    /// Its indentation level.
     pub(crate) depth: usize,
-    /// What stands before it.
+    /// The text before it.
     pub(crate) head: &'p str,
-    /// What stands behind it.
+    /// The text after it.
     pub(crate) tail: &'p str,
 }
 
@@ -157,7 +157,7 @@ pub(crate) struct Differ {
     pub(crate) lines: Vec<Line>,
     /// Paths that force a replacement, in CUE's form, that no line has named yet.
     pub(crate) replace: BTreeSet<String>,
-    /// Whether equal fields of the object itself are left out.
+    /// True if equal fields of the object itself are left out.
     pub(crate) hide_equal: bool,
     /// If true, unchanged parts are shown however long or empty they are.
     pub(crate) verbose: bool,
@@ -168,9 +168,9 @@ pub(crate) struct Differ {
 /// The value before and after; an absent side is a creation or a removal.
 #[derive(Clone, Copy)]
 pub(crate) struct Pair<'a> {
-    /// What is there now.
+    /// The current value.
     pub(crate) before: Option<&'a Data>,
-    /// What will be there.
+    /// The planned value.
     pub(crate) after: Option<&'a Data>,
 }
 
@@ -208,7 +208,7 @@ impl<'a> Pair<'a> {
         names
     }
 
-    /// What the line of this pair shows in its glyph.
+    /// Returns the glyph for this pair.
     pub(crate) fn glyph(self) -> Glyph {
         match (self.before.map(plain), self.after.map(plain)) {
             (None, _) => Glyph::Add,
@@ -222,7 +222,7 @@ impl<'a> Pair<'a> {
     }
 }
 
-/// The value behind a dynamic attribute.
+/// Returns the value behind a dynamic attribute.
 pub(crate) fn plain(data: &Data) -> &Data {
     match data {
         Data::Dynamic(_, inner) => plain(inner),
@@ -417,7 +417,7 @@ impl Differ {
         );
     }
 
-    /// The words of a line whose path forces a replacement; each path is named once.
+    /// Returns the words of a line whose path forces a replacement; each path is named once.
     pub(crate) fn suffix(&mut self, path: &str) -> &'static str {
         if self.replace.remove(path) {
             " # forces replacement"
@@ -432,7 +432,7 @@ impl Differ {
     }
 }
 
-/// The names on a path, without indexes.
+/// Returns the names on a path, without indexes.
 fn names(path: &AttributePath) -> Vec<String> {
     let steps = path.0.iter().filter_map(|step| match step {
         PathStep::Attribute(name) | PathStep::Key(name) => Some(name.clone()),
@@ -441,7 +441,7 @@ fn names(path: &AttributePath) -> Vec<String> {
     steps.collect()
 }
 
-/// Whether the names of a value are keys of the user's own.
+/// Returns true if the names of a value are keys of the user's own.
 pub(crate) fn is_map(shape: Shape<'_>) -> bool {
     match shape {
         Shape::Attribute(attribute) => matches!(
@@ -455,7 +455,7 @@ pub(crate) fn is_map(shape: Shape<'_>) -> bool {
     }
 }
 
-/// The path of a field: `path.name`, or `path["name"]` for the key of a map.
+/// Returns the path of a field: `path.name`, or `path["name"]` for the key of a map.
 pub(crate) fn join(path: &str, name: &str, in_map: bool) -> String {
     match (path.is_empty(), in_map) {
         (true, _) => text::label(name),

@@ -9,9 +9,9 @@ use super::diff::{Differ, Glyph, Pair, Place, is_map, plain};
 use super::text;
 use pravo_state::Data;
 
-/// How many lines an unchanged part may take before it is counted instead of shown.
+/// The maximum number of lines of an unchanged part before it is counted instead of shown.
 pub(crate) const MAX_UNCHANGED_LINES: usize = 8;
-/// How many characters a line may have.
+/// The maximum number of characters in a line.
 const WIDTH: usize = 100;
 
 /// A list before and after.
@@ -20,7 +20,7 @@ pub(crate) struct Lists<'a> {
     pub(crate) before: &'a [Data],
     /// The elements after.
     pub(crate) after: &'a [Data],
-    /// Whether the elements have no order.
+    /// True if the elements have no order.
     pub(crate) set: bool,
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn whole<'a>(differ: &mut Differ, glyph: Glyph, value: &'a Data, plac
     }
 }
 
-/// The pair that gives every line of a value the same glyph.
+/// Returns the pair that gives every line of a value the same glyph.
 fn one_sided<'a>(glyph: Glyph, value: &'a Data) -> Pair<'a> {
     match glyph {
         Glyph::Remove => Pair {

@@ -10,7 +10,7 @@ const STYLES: [&str; 8] = [
 /// Puts colours around text, or not.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Paint {
-    /// Whether colours are printed.
+    /// True if colours are printed.
     pub on: bool,
 }
 

@@ -9,7 +9,7 @@ use pravo_state::policy::{PolicyChange, Rule};
 use pravo_state::{Address, Data, Step};
 use std::collections::BTreeSet;
 
-/// How a plan is rendered.
+/// The options for rendering a plan.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Style {
     /// The colours.
@@ -27,7 +27,7 @@ impl Style {
     }
 }
 
-/// The text of a plan.
+/// Returns the text of a plan.
 pub fn plan(plan: &Plan, style: Style) -> String {
     let mut out = String::new();
     if plan.shows_anything() {
@@ -161,7 +161,7 @@ fn push_change(out: &mut String, change: &Change, destroy: bool, style: Style) {
     out.push('\n');
 }
 
-/// Tells which objects are destroyed that others took the place of.
+/// Lists the deposed objects that are destroyed.
 fn push_deposed(out: &mut String, change: &Change, paint: Paint) {
     for id in &change.extras.deposed {
         let heading = format!(

@@ -46,7 +46,7 @@ pub fn label(name: &str) -> String {
     out
 }
 
-/// A value without structure on one line; nothing for a list or map with content.
+/// A value without structure on one line; `None` for a list or map with content.
 pub fn scalar(value: &Data) -> Option<String> {
     Some(match value {
         Data::Null => "null".to_owned(),
@@ -78,7 +78,7 @@ fn push_value(out: &mut String, data: &Data, depth: usize) {
     }
 }
 
-/// Whether a string is written as a `"""` block: two lines or more.
+/// Returns true if a string is written as a `"""` block: two lines or more.
 pub fn is_block(text: &str) -> bool {
     text.trim_end_matches('\n').contains('\n')
 }

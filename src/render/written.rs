@@ -17,7 +17,7 @@ pub(super) fn with_written<'a>(object: Option<&'a Data>, set: &[Path]) -> Option
     Some(Cow::Owned(object))
 }
 
-/// What stands there is never shown.
+/// Sets the value at a path to a placeholder, which is never shown.
 fn put(object: &mut Data, path: &[PathStep]) {
     let Some((step, rest)) = path.split_first() else {
         *object = Data::Bool(true);

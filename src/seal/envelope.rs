@@ -1,4 +1,4 @@
-//! One sealed object: encrypted with the store key, bound to its place, and signed.
+//! One sealed object: encrypted with the store key, bound to its key in the state, and signed.
 
 use crate::identity::Proof;
 use crate::roster::Keys;
@@ -54,7 +54,7 @@ pub fn is_envelope(bytes: &[u8]) -> bool {
     epoch(bytes).is_some()
 }
 
-/// The epoch of an object; nothing for one in the clear.
+/// Returns the epoch of an object; `None` for one in the clear.
 pub(crate) fn epoch(bytes: &[u8]) -> Option<usize> {
     Some(json::parse::<Envelope>(bytes).ok()?.seal?.epoch)
 }
@@ -185,7 +185,7 @@ impl Keys {
         XChaCha20Poly1305::new(&self.epochs[epoch - 1].into())
     }
 
-    /// The data that is authenticated and not encrypted.
+    /// Returns the data that is authenticated and not encrypted.
     fn associated(&self, key: &str, header: &Envelope, epoch: usize, signer: &str) -> Vec<u8> {
         let fields = (
             &self.roster.lineage,

@@ -4,7 +4,7 @@ use crate::{Identity, Readers};
 use age::armor::{ArmoredReader, ArmoredWriter, Format};
 use std::io::{self, Read, Write};
 
-/// Whether the bytes are such a file.
+/// Returns true if the bytes are such a file.
 pub fn is_sealed(bytes: &[u8]) -> bool {
     bytes.starts_with(b"-----BEGIN AGE ENCRYPTED FILE-----")
 }
@@ -26,7 +26,7 @@ pub(crate) fn seal(readers: &Readers, clear: &[u8]) -> io::Result<Vec<u8>> {
 /// Decrypts such a file.
 ///
 /// # Errors
-/// The rest of a sentence that begins with the file's name.
+/// Returns the rest of a sentence that begins with the file's name.
 pub fn open(identity: &Identity, sealed: &[u8]) -> Result<Vec<u8>, String> {
     let decrypt = || -> Result<Vec<u8>, age::DecryptError> {
         // The unbuffered form parses the header again after every few bytes.

@@ -21,7 +21,7 @@ impl Identity {
     /// Makes new keys.
     ///
     /// # Errors
-    /// A name that a line of the readers file can't hold.
+    /// Fails if the name can't be written in the readers file.
     pub fn generate(name: &str) -> Result<Self, String> {
         if name.is_empty()
             || name.contains(|c: char| c.is_whitespace() || c.is_control() || c == '#')
@@ -48,7 +48,7 @@ impl Identity {
         })
     }
 
-    /// The text of its file, which is a secret.
+    /// Returns the text of its file, which is a secret.
     pub fn to_text(&self) -> String {
         let (signing, decrypting) = (
             to_base64(self.signing.as_bytes()),
@@ -61,7 +61,7 @@ impl Identity {
         )
     }
 
-    /// Its public keys.
+    /// Returns its public keys.
     pub fn member(&self) -> Member {
         Member {
             name: self.name.clone(),
@@ -71,7 +71,7 @@ impl Identity {
         }
     }
 
-    /// The public key that verifies its signatures.
+    /// Returns the public key that verifies its signatures.
     pub fn key(&self) -> String {
         format!("ed25519:{}", to_base64(self.signing.verifying_key()))
     }
@@ -128,7 +128,8 @@ impl Proof {
     }
 }
 
-/// The bytes that are signed. The purpose keeps a signature from standing for something else.
+/// Returns the bytes that are signed. The purpose keeps a signature from standing for something
+/// else.
 fn message(purpose: &str, parts: &[&[u8]]) -> Vec<u8> {
     let digest = parts
         .iter()

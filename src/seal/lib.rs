@@ -1,11 +1,12 @@
-//! SEAL: encrypts and signs a state. `docs/sealed-format.md` gives the bytes.
+//! Encrypts and signs a state. `docs/sealed-format.md` describes the format. Start with [`Sealed`].
 //!
-//! - [`Identity`]: the secret keys of a person or job. [`Readers`]: the public ones, with roles.
-//! - The roster, an object in the state, wraps the store keys for all readers. It counts only if an
-//!   admin of the checkout's readers file has signed it.
-//! - [`Sealed`]: a place for objects that seals what it writes to another, and opens what it reads.
-//! - [`Seen`] and the signed list of policies: by these, older objects are refused.
-//! - [`protect`]: seals a state, changes its keys, or unseals it.
+//! - [`Sealed`] is a backend that seals what it writes to another, and opens what it reads.
+//! - [`Identity`] has the secret keys of a person or job, and [`Readers`] the public ones with
+//!   their roles.
+//! - The keyring, an object in the state, wraps the store keys for all readers. It is trusted only
+//!   if an admin in the checkout's readers file has signed it.
+//! - [`Seen`] and the signed list of policies detect objects that were rolled back.
+//! - [`protect`] seals, rekeys and unseals a state.
 
 mod envelope;
 pub mod file;

@@ -15,8 +15,8 @@ impl Sealed {
         summary.key = Some(identity.key());
     }
 
-    /// The member who stored a plan. A key outside of the roster would let its holder approve the
-    /// plan as somebody else.
+    /// Returns the member who stored a plan. A key outside of the roster would let its holder
+    /// approve the plan as somebody else.
     ///
     /// # Errors
     /// Fails unless a present member has signed it.
@@ -51,10 +51,10 @@ impl Sealed {
         })
     }
 
-    /// The member who gave an approval.
+    /// Returns the member who gave an approval.
     ///
     /// # Errors
-    /// The reason why it does not count.
+    /// Returns the reason why it does not count.
     pub fn approver(&self, summary: &Summary, approval: &Approval) -> Result<Member, &'static str> {
         let member = self
             .member(&approval.key)

@@ -20,7 +20,7 @@ use pravo_store::{
     Ending, Error, Locker, META, OUTPUTS, POLICIES, Purpose, RECORDS, Refusal, State, Written,
 };
 
-/// How many objects are rewritten at once.
+/// The number of objects that are rewritten concurrently.
 const AT_ONCE: usize = 16;
 
 /// The work to do.
@@ -45,7 +45,7 @@ pub struct Outcome {
     pub removed: Vec<Member>,
 }
 
-/// Does the work on a state, whose objects the locker has as they lie in their place.
+/// Does the work on a state. The locker must access its objects as stored.
 ///
 /// # Errors
 /// Fails before anything is written if the identity is no admin or would not stay one.
@@ -63,7 +63,7 @@ pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome
     let roster = next_roster(state, access, old.as_ref(), work)?;
     let keys = Keys::write(state, roster, access, old.as_ref().map(|old| &old.version)).await?;
     write_head(state, Some(&keys)).await?;
-    // A command that takes its locks from now on sees the new head before it changes anything.
+    // A command that takes its locks from now on sees the new metadata before it changes anything.
     refuse_running(locker, work).await?;
 
     let mut outcome = Rewriter {
@@ -248,7 +248,7 @@ fn without_signer(key: &str, clear: Vec<u8>) -> Vec<u8> {
     }
 }
 
-/// Marks the head as sealed under a roster, or as clear.
+/// Marks the metadata as sealed under a roster, or as clear.
 async fn write_head(state: &State, keys: Option<&Keys>) -> Result<(), Error> {
     let head = state
         .objects()
@@ -300,7 +300,7 @@ impl Rewriter<'_> {
         Ok(outcome)
     }
 
-    /// Rewrites an object unless it is as it should be; whether it did.
+    /// Rewrites an object unless it is already as it should be. Returns true if it was rewritten.
     async fn one(&self, key: &str) -> Result<bool, Refusal> {
         let (state, keys) = (self.locker.state(), self.keys);
         let broken = |problem| state.broken(key, problem);

@@ -26,7 +26,7 @@ pub struct Member {
 }
 
 impl Member {
-    /// Its line for the readers file, without the role.
+    /// Returns its line for the readers file, without the role.
     pub fn line(&self) -> String {
         format!("name:{} enc:{} sig:{}", self.name, self.recipient, self.key)
     }
@@ -88,7 +88,7 @@ impl Readers {
     /// Reads the text of the file. Where no line has a role, every key is an admin.
     ///
     /// # Errors
-    /// A wrong line, or a name or key that stands twice.
+    /// Fails on an invalid line, or a duplicate name or key.
     pub fn parse(text: &str) -> Result<Self, String> {
         let lines = || {
             text.lines()
@@ -116,12 +116,12 @@ impl Readers {
         Ok(Self(members))
     }
 
-    /// The members who are admins.
+    /// Returns the members who are admins.
     pub fn admins(&self) -> impl Iterator<Item = &Member> {
         self.0.iter().filter(|member| member.role == Role::Admin)
     }
 
-    /// The member with that verifying key.
+    /// Returns the member with that verifying key.
     pub fn find(&self, key: &str) -> Option<&Member> {
         self.0.iter().find(|member| member.key == key)
     }

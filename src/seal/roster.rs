@@ -18,7 +18,7 @@ pub struct Access {
     pub identity: Identity,
     /// The readers file of the checkout.
     pub readers: Readers,
-    /// What this machine has seen of the state.
+    /// The versions that this machine has seen of the state.
     pub seen: Option<Seen>,
     /// The file that keeps it, for messages.
     pub seen_file: String,
@@ -162,8 +162,9 @@ impl Keys {
         }
     }
 
-    /// The member with a key, in the weaker of its roles in the roster and in the readers file. So
-    /// an edit of the file takes rights away at once, and gives them only through an admin.
+    /// Returns the member with a key, in the weaker of its roles in the roster and in the readers
+    /// file. So an edit of the file takes rights away at once, and gives them only through an
+    /// admin.
     pub(crate) fn member(&self, readers: &Readers, key: &str) -> Option<Member> {
         let member = self.roster.members.find(key)?;
         Some(Member {

@@ -1,4 +1,4 @@
-//! A place that seals what it writes to another place, and opens what it reads from there.
+//! A backend that seals what it writes to another backend, and opens what it reads from there.
 
 mod objects;
 mod policies;
@@ -25,15 +25,15 @@ pub(crate) const LOG: &str = "txn/";
 /// The folders whose objects are sealed, as the outputs and the list of policies are.
 pub(crate) const FOLDERS: [&str; 4] = [RECORDS, POLICIES, "plans/", LOG];
 
-/// How many objects one thread opens at a time.
+/// The number of objects that one thread opens at a time.
 const PIECE: usize = 512;
 
 /// A sealed state, opened by one identity.
 pub struct Sealed {
-    /// The state as it lies in its place.
+    /// The state as it is stored.
     stored: State,
     pub(crate) access: Access,
-    /// The keys, and the version of the head at which they were read.
+    /// The keys, and the version of the metadata at which they were read.
     current: Mutex<(Arc<Keys>, Option<Version>)>,
     /// All that is known of the policies, and the records that this command saw change.
     news: Mutex<Seen>,
@@ -84,15 +84,15 @@ impl Sealed {
         })
     }
 
-    /// The member that acts, if it has at least that role.
+    /// Returns the member that acts, if it has at least that role.
     ///
     /// # Errors
-    /// Says which role it has.
+    /// Fails with the role that it has.
     pub fn acting_as(&self, role: Role) -> Result<Member, Error> {
         acting_as(&self.stored, self.member(&self.access.identity.key()), role)
     }
 
-    /// Says where the state is not yet as the readers file has it.
+    /// Returns a warning if the state does not match the readers file yet.
     pub fn warning(&self) -> Option<String> {
         let keys = self.keys();
         let (sealed_for, listed) = (&keys.roster.members.0, &self.access.readers.0);
@@ -153,7 +153,7 @@ impl Sealed {
         Arc::clone(&self.current().0)
     }
 
-    /// Reads the roster again if the head changed, which it does with every roster. So an apply
+    /// Reads the roster again if the metadata changed, which it does with every roster. So an apply
     /// that runs through a rekey writes nothing more that a removed reader can open.
     async fn newest_keys(&self) -> Result<Arc<Keys>, Error> {
         let head = self
@@ -183,7 +183,7 @@ impl Sealed {
             .map_err(|problem| self.stored.broken(key, problem))
     }
 
-    /// Reads so many of the newest transactions, and returns those whose seals hold.
+    /// Reads up to `limit` of the newest transactions, and returns those with valid seals.
     async fn open_log(&self, limit: usize) -> Result<Vec<Opened>, Error> {
         let (names, keys) = (self.stored.keys(LOG, ".json").await?, self.keys());
         let names = &names[names.len().saturating_sub(limit)..];

@@ -1,4 +1,4 @@
-//! What a machine remembers of a sealed state, so that it can refuse anything older.
+//! The versions that a machine remembers of a sealed state, so that it can refuse anything older.
 
 use crate::policy_list::PolicyList;
 use pravo_state::{Time, json};
@@ -46,7 +46,7 @@ impl Seen {
     }
 }
 
-/// Whether a record was still there.
+/// Says if a record still existed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Presence {

@@ -1,4 +1,4 @@
-//! What the specification says about one node, taken out of the evaluator: a tree of plain parts.
+//! The body of a node, extracted from the evaluator as a tree of plain values.
 
 use crate::{Position, SpecErrors};
 use pravo_state::Number;
@@ -12,22 +12,22 @@ pub(crate) enum Body {
     Bool(bool),
     /// A number.
     Number(Number),
-    /// A text.
+    /// A string.
     String(String),
     /// A list.
     List(Vec<Item>),
     /// A struct: its regular fields, and the required ones that are missing.
     Struct(Vec<Entry>),
-    /// Not concrete, and why.
+    /// A value that is not concrete, with the reason.
     Open(Open),
-    /// Something no provider takes, in words: `bytes`.
+    /// A value of a type that no provider accepts, such as `bytes`.
     Foreign(&'static str),
-    /// Taken from something that is not known yet and never of the type that is wanted here: only
-    /// null fits both, and nobody wrote null.
+    /// A reference to an unknown value of the wrong type. Only null would fit both types, and
+    /// nobody wrote null.
     Unfit {
-        /// The path it is taken from, as the specification names it.
+        /// The path that it refers to.
         on: String,
-        /// What that is, in words: `number`.
+        /// The name of that value's type, such as `number`.
         found: &'static str,
     },
 }
@@ -35,9 +35,9 @@ pub(crate) enum Body {
 /// An element of a list.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Item {
-    /// What it says.
+    /// Its value.
     pub body: Body,
-    /// Where it says so.
+    /// Its source position.
     pub position: Option<Position>,
 }
 
@@ -46,7 +46,7 @@ pub(crate) struct Item {
 pub(crate) struct Entry {
     /// The label, without quotes.
     pub label: String,
-    /// What it says; nothing when the field is required and missing.
+    /// Its value, or `None` if the field is required and missing.
     pub body: Option<Body>,
     /// True if the value is open and the user's own constraint does not allow null.
     pub rejects_null: bool,
@@ -54,32 +54,32 @@ pub(crate) struct Entry {
     pub is_bare_type: bool,
     /// True if the value is open although the field is marked with `!`.
     pub is_required: bool,
-    /// Where it says so.
+    /// Its source position.
     pub position: Option<Position>,
 }
 
-/// Why a value is not concrete.
+/// The reason why a value is not concrete.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Open {
     /// It refers to a node, so it may become known with an apply.
     Node,
     /// It refers to nothing: the provider picks the value.
     Nothing,
-    /// It is a reference to a part of a node that is known, and null.
+    /// It refers to an attribute of a node that is known to be null.
     Null,
     /// It depends on something else that is not concrete.
     Depends {
         /// The path it depends on, as the specification names it.
         on: String,
-        /// Whether that takes its value from the command line.
+        /// True if that path is a tag.
         tag: bool,
     },
-    /// The evaluation says why.
+    /// Its evaluation fails with these errors.
     Fails(SpecErrors),
 }
 
 impl Body {
-    /// The fields of a struct; none for anything else.
+    /// Returns the fields of a struct; none for anything else.
     pub(crate) fn entries(&self) -> &[Entry] {
         match self {
             Self::Struct(entries) => entries,
@@ -87,7 +87,7 @@ impl Body {
         }
     }
 
-    /// What a value is, in words, for messages.
+    /// Returns the name of the value's type, for messages.
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Null => "null",

@@ -1,4 +1,4 @@
-//! From a body to the configuration object a provider takes (known, unknown or null throughout).
+//! Converts the body of a node to the configuration object that its provider takes.
 
 mod dynamic;
 mod path;
@@ -11,25 +11,25 @@ use pravo_state::{
 };
 use std::collections::{BTreeMap, HashMap};
 
-/// What is being converted.
+/// The node or provider that is being converted.
 pub(crate) struct Subject<'a> {
     /// Its path in the specification, with which messages begin.
     pub name: &'a str,
-    /// Where it is declared.
+    /// The position of its declaration.
     pub position: Option<&'a Position>,
-    /// Whether it is a copy of another node: then it may hold what the provider computed for that
-    /// one, which is no part of its configuration.
+    /// True if it is a copy of another node. It may then contain attributes that the provider
+    /// computed for the original, which are not part of its configuration.
     pub copy: bool,
     /// True if a provider plans or reads it, and so may pick the values that it leaves open.
     pub has_answer: bool,
 }
 
-/// Converts a body under the schema of its type: every attribute and block, absent ones as null or
-/// empty. Fields that begin with `$` are not the provider's.
+/// Converts a body using the schema of its type. Absent attributes and blocks become null or empty,
+/// and fields that begin with `$` are skipped.
 ///
 /// # Errors
-/// Every place where the body does not fit: not concrete, missing, unknown to the schema, of
-/// another type, set although only the provider sets it, too few or too many blocks.
+/// Reports every value that is not concrete, missing, not in the schema, of the wrong type or
+/// read-only, and every block that occurs too few or too many times.
 pub(crate) fn convert(
     subject: &Subject<'_>,
     block: &Block,
@@ -51,13 +51,13 @@ pub(crate) fn convert(
     conversion.finish(data)
 }
 
-/// The form of the errors about required fields: the place is the one of the subject, as no line
-/// of the specification lacks more than that.
+/// Builds the error for missing required fields. It uses the position of the subject, because a
+/// missing field has none.
 pub(crate) fn missing_fields(lines: Vec<String>) -> SpecErrors {
     SpecErrors::with_detail("evaluating .:", lines.join("\n"))
 }
 
-/// The lines about one required field that is missing.
+/// Formats the lines for one missing required field.
 pub(crate) fn missing_line(path: &str, position: Option<&Position>) -> String {
     match position {
         Some(position) => format!("{path}: field is required but not present:\n    {position}"),
@@ -129,7 +129,7 @@ impl Conversion<'_> {
         data
     }
 
-    /// Fields that the schema does not know.
+    /// Reports the fields that the schema does not have.
     fn strangers(&mut self, entries: &[&Entry], left: &HashMap<&str, &Entry>) {
         for entry in entries {
             if left.contains_key(entry.label.as_str()) {
@@ -176,7 +176,7 @@ impl Conversion<'_> {
         data
     }
 
-    /// A nested object or block, as often as its nesting says.
+    /// Converts a nested object or block according to its nesting mode.
     fn repeated(
         &mut self,
         nesting: Nesting,
@@ -362,7 +362,7 @@ impl Conversion<'_> {
         Entries::from_iter(data)
     }
 
-    /// Reports an open value in a place where no provider fills one in.
+    /// Reports an open value that no provider will fill in.
     fn not_concrete(&mut self, place: &str, position: Option<&Position>) -> Data {
         let what = format!("value is not concrete, and no provider picks one for {place}; set it");
         self.fail(&what, position.or(self.subject.position));
@@ -401,7 +401,7 @@ impl Conversion<'_> {
     }
 }
 
-/// A list as it is; a set without what occurs twice, in the order of values.
+/// Builds a list unchanged, or a set sorted and without duplicates.
 fn collection(set: bool, mut items: Vec<Data>) -> Data {
     if set {
         items.sort();
@@ -418,7 +418,7 @@ fn blocks(count: u64) -> String {
     }
 }
 
-/// How a value of one kind is written where another is wanted.
+/// Returns advice on converting a value from one type to another.
 fn conversion(wanted: &str, found: &str, on: &str) -> Option<String> {
     Some(match (wanted, found) {
         ("string", "number" | "int" | "bool") => format!("\"\\({on})\""),

@@ -1,4 +1,4 @@
-//! Finds what a specification declares: every struct with `$kind`, by walking plain data.
+//! Finds everything that a specification declares, by searching it for structs with `$kind`.
 
 mod gaps;
 
@@ -11,7 +11,7 @@ use pravo_state::{Address, Diagnostic};
 
 pub(crate) use gaps::Gap;
 
-/// What a struct with `$kind` is.
+/// The value of `$kind`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Resource,
@@ -46,7 +46,7 @@ impl Kind {
         })
     }
 
-    /// The words for it in messages.
+    /// Returns its name for messages.
     pub(crate) fn words(self) -> &'static str {
         match self {
             Self::Resource => "a resource",
@@ -63,12 +63,12 @@ impl Kind {
         }
     }
 
-    /// Whether it is a node: what has a record.
+    /// Returns true for a resource or data source, which has a record.
     pub(crate) fn is_node(self) -> bool {
         matches!(self, Self::Resource | Self::Data)
     }
 
-    /// Whether it is a transient: what has a value only while a command runs, and no record.
+    /// Returns true for an ephemeral value, which exists only while a command runs.
     pub(crate) fn is_transient(self) -> bool {
         matches!(
             self,
@@ -88,33 +88,33 @@ pub(crate) struct Found {
     pub path: Path,
     /// The same as an address.
     pub address: Address,
-    /// What it is.
+    /// Its kind.
     pub kind: Kind,
-    /// Where it is declared.
+    /// The position of its declaration.
     pub position: Option<Position>,
 }
 
-/// The field that says what a struct is.
+/// The field that marks a struct as a resource, provider, output and so on.
 pub(crate) const KIND: &str = "$kind";
 
 /// The top-level field that is not searched.
 const SETTINGS: &str = "$settings";
 
-/// What a package declares.
+/// The declarations of a package.
 pub(crate) struct Discovery {
     /// Every struct with `$kind`.
     pub found: Vec<Found>,
-    /// Where it is not decided what there is.
+    /// The paths at which the content is undecided.
     pub gaps: Vec<Gap>,
     /// The paths of plain values that are not concrete.
     pub open: Vec<Path>,
 }
 
-/// Finds every struct with `$kind`, in the order of printed fields: below fields, structs and list
-/// elements; not in definitions, hidden or optional fields or `$settings`.
+/// Finds every struct with `$kind`, in printing order. It searches regular fields and list
+/// elements, but not definitions, hidden or optional fields, or `$settings`.
 ///
 /// # Errors
-/// A `$kind` that is not known; a found struct inside another; what pravo does not do yet.
+/// Fails on an unknown `$kind`, on one such struct inside another, and on unsupported fields.
 pub(crate) fn discover(view: &mut View) -> Result<Discovery, SpecErrors> {
     let (discovery, errors) = discover_despite_errors(view);
     errors.into_result().map(|()| discovery)
@@ -161,8 +161,8 @@ pub(crate) fn discover_despite_errors(view: &mut View) -> (Discovery, SpecErrors
     (Discovery { found, gaps, open }, errors)
 }
 
-/// A value that is built from a type that its provider does not have. The language takes it for a
-/// field that may still come; nobody will ever add it.
+/// Reports a value that is built from a type which its provider lacks. To CUE that is only a field
+/// that may still be added.
 fn type_that_is_not_there(view: &mut View, path: &[Label], v: VId) -> SpecErrors {
     if view.shape(v) != Shape::Open || !view.lacks_type(path) {
         return SpecErrors::default();
@@ -171,7 +171,7 @@ fn type_that_is_not_there(view: &mut View, path: &[Label], v: VId) -> SpecErrors
     error.map_or_else(SpecErrors::default, |error| view.errors_of(v, error))
 }
 
-/// The regular fields or elements below a struct or list, in no order that counts.
+/// Returns the regular fields or elements of a struct or list, in any order.
 fn children(view: &View, path: &[Label], v: VId) -> Vec<(Path, VId)> {
     below(view, path, view.children(v))
 }
@@ -231,7 +231,7 @@ fn read(view: &mut View, path: Path, v: VId, kind: Kind) -> Result<Found, SpecEr
     })
 }
 
-/// What must not be inside a found struct, and what of it pravo does not do yet.
+/// Checks a found struct for nested declarations and unsupported fields.
 fn check(view: &mut View, path: &[Label], v: VId, kind: Kind) -> Result<(), SpecErrors> {
     let name = view.text(path);
 
@@ -258,13 +258,14 @@ fn check(view: &mut View, path: &[Label], v: VId, kind: Kind) -> Result<(), Spec
     errors.into_result()
 }
 
-/// Whether the last step is a field of pravo's own, such as `$depends_on`.
+/// Returns true if the last step is one of pravo's own fields, such as `$depends_on`.
 fn is_own(view: &View, path: &[Label]) -> bool {
     let label = path.last().map(|label| view.label(*label));
     label.is_some_and(|label| label.starts_with('$'))
 }
 
-/// Fields of pravo's own that it does not act on yet: accepted, they would be broken promises.
+/// Rejects those of pravo's fields that it does not implement, so that they are not silently
+/// ignored.
 fn refuse_fields(view: &mut View, path: &[Label], v: VId, errors: &mut SpecErrors) {
     let Some(inner) = view.composite(v) else {
         return;

@@ -1,30 +1,29 @@
-//! What is wrong with a specification: the errors of a load, an evaluation or a conversion.
+//! The errors from loading, evaluating or converting a specification.
 
 use pravo_state::Diagnostic;
 pub use pravo_state::Position;
 use std::fmt;
 
-/// One error or several, of one stage. A command that meets them ends with exit code 6, or with 1
-/// where the text is right and the environment is not.
+/// One or more errors from one stage. They give exit code 6, or 1 if the environment is at fault.
 ///
-/// Printed, each is `Error: ` and its summary, then its detail lines as they stand.
+/// Each is printed as `Error: ` and its summary, followed by its detail lines.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SpecErrors(pub Vec<Diagnostic>, bool);
 
 impl SpecErrors {
-    /// One error of one sentence.
+    /// Creates an error with only a summary.
     pub fn one(summary: impl Into<String>) -> Self {
         Self(vec![Diagnostic::error(summary)], false)
     }
 
-    /// One error of one sentence, with lines below it.
+    /// Creates an error with a summary and detail lines.
     pub fn with_detail(summary: impl Into<String>, detail: impl Into<String>) -> Self {
         let mut error = Diagnostic::error(summary);
         error.detail = detail.into();
         Self(vec![error], false)
     }
 
-    /// One error of one sentence, and below it the place it is about, where there is one.
+    /// Creates an error with a summary and an optional source position.
     pub fn at(summary: impl Into<String>, position: Option<&Position>) -> Self {
         let Some(position) = position else {
             return Self::one(summary);
@@ -34,13 +33,12 @@ impl SpecErrors {
         errors
     }
 
-    /// One error about what the command was started with, as [`Self::at`] makes one.
+    /// Like [`Self::at`], for an error in the environment or the command line.
     pub fn outside(summary: impl Into<String>, position: Option<&Position>) -> Self {
         Self(Self::at(summary, position).0, true)
     }
 
-    /// Whether not the text of the specification is at fault, but what the command was started
-    /// with.
+    /// Returns true if the environment or the command line is at fault, not the specification.
     pub fn is_outside(&self) -> bool {
         self.1
     }
@@ -53,10 +51,10 @@ impl SpecErrors {
         self.0.append(&mut other.0);
     }
 
-    /// Nothing when there is no error, else the errors.
+    /// Converts the list to a result.
     ///
     /// # Errors
-    /// The errors themselves.
+    /// Returns the errors unless there are none.
     pub fn into_result(self) -> Result<(), Self> {
         if self.0.is_empty() {
             return Ok(());

@@ -1,4 +1,5 @@
-//! Takes the body of a node out of the evaluator and says of each value why it is not concrete.
+//! Extracts the body of a node from the evaluator, with the reason for each value that is not
+//! concrete.
 
 use crate::SpecErrors;
 use crate::body::{Body, Entry, Item, Open};
@@ -14,23 +15,22 @@ use pravo_cue::eval::vertex::VId;
 use pravo_state::Number;
 use rustc_hash::FxHashSet;
 
-/// How deep a value may be nested. What providers take is far flatter; a limit keeps the recursion
-/// over it bounded.
+/// The maximum nesting depth of a value, which bounds the recursion. Providers accept far less.
 const MAX_DEPTH: usize = 256;
 
-/// Takes bodies out of a specification.
+/// Extracts bodies from a specification.
 pub(crate) struct Extract<'a> {
     view: &'a mut View,
     graph: &'a mut Graph<Label>,
-    /// The node that is looked at: references to itself are none.
+    /// The node that is being extracted. References to itself are ignored.
     this: Option<usize>,
-    /// Its address: what it leaves open is not unknown to itself.
+    /// Its address. The attributes that it leaves open are not unknown to itself.
     own: Option<AddressId>,
-    /// What was met on the way.
+    /// The obstacles that were found.
     pub met: Met,
 }
 
-/// What an extraction met that another evaluation may remove.
+/// Obstacles in an extraction that evaluating again may remove.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Met {
     /// An unknown that waits for the node itself.
@@ -40,7 +40,7 @@ pub(crate) struct Met {
 }
 
 impl<'a> Extract<'a> {
-    /// Prepares to take values out of a node, by its number, or out of something that is none.
+    /// Prepares to extract values from the node with this number, or from outside any node.
     pub(crate) fn new(
         view: &'a mut View,
         graph: &'a mut Graph<Label>,
@@ -55,7 +55,7 @@ impl<'a> Extract<'a> {
         }
     }
 
-    /// The body of a struct with `$kind`, without pravo's own fields.
+    /// Extracts the body of a struct with `$kind`, without pravo's own fields.
     pub(crate) fn body(&mut self, path: &[Label], v: VId) -> Result<Body, SpecErrors> {
         let mut path = path.to_vec();
         match self.view.shape(v) {
@@ -71,7 +71,7 @@ impl<'a> Extract<'a> {
         }
     }
 
-    /// The error about a struct with `$kind` of which nothing can be said.
+    /// Builds the error for a struct with `$kind` that is open as a whole.
     fn shapeless(&self, path: &[Label], open: &Open) -> SpecErrors {
         let what = format!("{}: which attributes it has", self.view.text(path));
         errors(open, &what).unwrap_or_else(|| {
@@ -81,7 +81,7 @@ impl<'a> Extract<'a> {
         })
     }
 
-    /// The value at a path.
+    /// Extracts the value at a path.
     pub(crate) fn value_at(&mut self, path: &[Label], v: VId) -> Result<Body, SpecErrors> {
         self.value(&mut path.to_vec(), v, 0)
     }
@@ -219,7 +219,8 @@ impl<'a> Extract<'a> {
         Ok(Body::List(items))
     }
 
-    /// What a null is taken from, where that is not known yet and can't be of the type wanted here.
+    /// Returns the source of a null, if that source is unknown and can't have the type that is
+    /// needed here.
     fn unfit(&mut self, path: &[Label], v: VId) -> Option<Body> {
         if self.view.is_default(v) {
             return None;
@@ -261,7 +262,7 @@ impl<'a> Extract<'a> {
         Open::Depends { on, tag: false }
     }
 
-    /// Why the value at a path is not concrete.
+    /// Returns the reason why the value at a path is not concrete.
     fn open(&mut self, path: &[Label], v: VId) -> Open {
         let open = match self.view.ev.stored_unknown(v) {
             Some(unknown) => match self.beside_unknown(path, v, unknown) {
@@ -298,7 +299,7 @@ impl<'a> Extract<'a> {
         }
         let others: Vec<_> = hits.iter().filter(|h| Some(h.node) != this).collect();
         if let Some(first) = others.first() {
-            // All that it reads is known: what is left open is null there.
+            // Everything that it reads is known, so whatever is still open there is null.
             let state = self.view.ev.string_label(STATE);
             // `$state` has every null, so what is missing there does not exist.
             if others.iter().all(|hit| hit.rest.first() == Some(&state))
@@ -317,8 +318,8 @@ impl<'a> Extract<'a> {
                     tag: false,
                 });
         }
-        // A value that names itself says nothing; one that waits for another part of its own node
-        // waits for ever.
+        // A reference to itself is harmless, but one to another open part of its own node would
+        // wait forever.
         if let Some(hit) = hits.iter().find(|hit| !self.is_at(hit, path)) {
             let on = self.name(hit);
             return Open::Depends { on, tag: false };
@@ -348,8 +349,8 @@ impl<'a> Extract<'a> {
         hits
     }
 
-    /// The error of a value that reads a field which will never be there. Other references of the
-    /// value, which wait for an apply, say nothing about that one.
+    /// Returns the error for a value that reads a field which will never exist, even if its other
+    /// references wait for an apply.
     fn undefined(&mut self, references: &[Reference<Label>], v: VId) -> Option<SpecErrors> {
         let whole = self.view.unmade(v)?;
         let mut errors = match references.len() {
@@ -362,7 +363,7 @@ impl<'a> Extract<'a> {
         if absent.is_empty() {
             return None;
         }
-        // The reference itself may stand in plain data that the value takes.
+        // The reference may be inside plain data that the value uses.
         let paths = self.graph.plain_reads(references.to_vec(), self.view);
         let mut reasons = self.reasons();
         let undefined = |(_, field): &(ErrId, Label)| {

@@ -19,7 +19,7 @@ pub(crate) const STATE: &str = "$state";
 /// A value to put into the specification.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Filling {
-    /// Nothing known: the place stays as it is.
+    /// Nothing is filled in here.
     Open,
     /// The provider does not know it yet.
     Unknown,
@@ -29,7 +29,7 @@ pub(crate) enum Filling {
     Bool(bool),
     /// A number.
     Number(Number),
-    /// A text.
+    /// A string.
     String(String),
     /// A list.
     List(Vec<Filling>),
@@ -126,7 +126,7 @@ impl Overlay {
         }
     }
 
-    /// Does [`Self::value`] one step further down.
+    /// Calls [`Self::value`] for a part one step further down.
     fn part(
         &mut self,
         step: impl FnOnce() -> PathStep,
@@ -492,7 +492,7 @@ fn has_allowed_count(nested: &NestedBlock, data: &Data) -> bool {
     count >= nested.min_items && (nested.max_items == 0 || count <= nested.max_items)
 }
 
-/// A value with nothing of the specification beside it.
+/// Converts a value for which the specification writes nothing.
 pub(crate) fn known(data: &Data) -> Filling {
     match data {
         Data::Unknown => Filling::Unknown,

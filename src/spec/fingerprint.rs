@@ -1,4 +1,4 @@
-//! What identifies the text of a specification.
+//! Computes the fingerprint of a specification's files.
 
 use pravo_state::hash::sha256_hex;
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 /// The SHA-256 of each file of a root, and of all together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Fingerprint {
-    /// By the path in the module.
+    /// The digest of each file, by its path in the module.
     pub(crate) files: BTreeMap<String, String>,
     /// The digest of the sorted lines `HASH  PATH`.
     pub(crate) whole: String,

@@ -1,9 +1,9 @@
-//! The CUE package of a provider, from its schema, and the package `pravo.dev/pravo` itself.
+//! Generates the CUE package of a provider from its schema, and holds the built-in packages.
 //!
-//! A package is a folder below `cue.mod/gen`: CUE texts, formatted as `cue fmt` formats, and beside
-//! them the schema as JSON, so that a run with nothing to do starts no provider. Each type has a
-//! text of its own, which a run reads only when the specification refers to the type. Definitions
-//! are closed: an attribute that the schema does not list is a conflict.
+//! A package is a directory below `cue.mod/gen`. It has formatted CUE files, and the schema as JSON
+//! so that a run with nothing to do starts no provider. Each type has its own file, which is read
+//! only if the specification refers to the type. Definitions are closed, so an attribute that the
+//! schema lacks is an error.
 
 mod body;
 mod names;
@@ -45,7 +45,7 @@ const BUILT_IN: [(&str, &str); 2] = [
 /// that were generated without it are still in use.
 pub(crate) const NULLABLE: &str = "nullable";
 
-/// Where generated packages lie, relative to a root.
+/// The directory of generated packages, relative to a module.
 const FOLDER: &str = "cue.mod/gen";
 
 /// The file of a schema, beside the CUE text.
@@ -60,10 +60,10 @@ pub struct GeneratedFile {
     pub bytes: Vec<u8>,
 }
 
-/// A provider's schema as it is kept beside its CUE package.
+/// A provider's schema as it is stored beside its CUE package.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredSchema {
-    /// The version of this form; 1.
+    /// The format version, which is 1.
     pub format: u32,
     /// The provider's source address, with host.
     pub source: String,
@@ -73,7 +73,7 @@ pub struct StoredSchema {
     pub schema: ProviderSchema,
 }
 
-/// The version of the form of a stored schema.
+/// The format version of a stored schema.
 const FORMAT: u32 = 1;
 
 /// Returns the files of the built-in packages, for editors and the `cue` command.
@@ -94,12 +94,13 @@ pub(crate) fn built_in_packages<P: From<&'static str>, T: From<&'static str>>() 
         .into()
 }
 
-/// The files of a provider's package: the CUE texts, first that of the provider, last the schema.
+/// Generates the files of a provider's package. The provider's own file is first, and the schema is
+/// last.
 ///
-/// `source` is the source address with host, such as `registry.opentofu.org/hashicorp/random`.
+/// `source` includes the host, as in `registry.opentofu.org/hashicorp/random`.
 ///
 /// # Errors
-/// The sentence of the error, when the source is no source address.
+/// Fails if `source` is not a valid source address.
 pub fn generate(
     source: &str,
     version: Option<&str>,
@@ -124,10 +125,10 @@ pub fn generate(
     Ok(files.map(file).collect())
 }
 
-/// The path, relative to a root, of the file that keeps a provider's schema.
+/// Returns the path of a provider's stored schema, relative to the module.
 ///
 /// # Errors
-/// The sentence of the error, when the source is no source address.
+/// Fails if `source` is not a valid source address.
 pub fn schema_path(source: &str) -> Result<String, String> {
     Ok(format!("{}/{SCHEMA_FILE}", folder(source)?))
 }
@@ -151,7 +152,7 @@ pub fn generated_sources(module: &Path) -> Vec<String> {
 /// Reads a schema as [`generate`] wrote it.
 ///
 /// # Errors
-/// The sentence of the error, when the bytes are no such file or one of a newer form.
+/// Fails if the bytes are not a stored schema, or have a newer format.
 pub fn read_schema(bytes: &[u8]) -> Result<StoredSchema, String> {
     read(bytes)
 }
@@ -172,8 +173,7 @@ pub enum Category {
     Function,
 }
 
-/// The schemas of a provider's types, as [`generate`] wrote them: each is looked at only when it is
-/// asked for.
+/// A stored schema whose types are parsed on demand.
 #[derive(Debug, Deserialize)]
 pub struct StoredTypes {
     /// The version of the plugin that gave the schema, if it is known.
@@ -194,7 +194,7 @@ struct RawTypes {
 }
 
 impl StoredTypes {
-    /// Takes the file of a schema apart.
+    /// Splits a stored schema into its types.
     ///
     /// # Errors
     /// As for [`read_schema`].
@@ -202,7 +202,7 @@ impl StoredTypes {
         read(bytes)
     }
 
-    /// The schema of a type; nothing where the provider has no such type.
+    /// Returns the schema of a type; `None` if the provider has no such type.
     ///
     /// # Errors
     /// As for [`read_schema`].
@@ -247,7 +247,7 @@ impl StoredTypes {
         }
     }
 
-    /// The schema of an ephemeral resource or of the calls of a function; nothing where the
+    /// Returns the schema of an ephemeral resource or of the calls of a function; `None` if the
     /// provider has none of that name.
     ///
     /// # Errors

@@ -1,6 +1,7 @@
-//! References become edges: through plain fields, containers and the configurations of providers.
+//! Turns references into dependency edges, following them through plain fields, containers and
+//! provider configurations.
 //!
-//! A path is a list of steps of any type; in a specification they are the evaluator's labels.
+//! A path is a list of steps of any type. In a specification they are the evaluator's labels.
 
 mod cycle;
 mod index;
@@ -17,19 +18,19 @@ pub(crate) use cycle::cycles;
 /// A reference in the specification.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Reference<S> {
-    /// What it refers to, from the root of the package.
+    /// The target, as a path from the root of the package.
     pub path: Vec<S>,
-    /// Where it stands.
+    /// Its source position.
     pub position: Pos,
-    /// Whether the value itself is the reference, or is built from it; false where only a part of
-    /// the value refers to something.
+    /// True if the value is the reference or is built from it, and false if only a part of the
+    /// value has it.
     pub own: bool,
-    /// Whether only the names of its fields count, or how many elements it has.
+    /// True if only the target's field names or length are read.
     pub shape: bool,
 }
 
 impl<S> Reference<S> {
-    /// Returns a reference for a read that no place in the text shows.
+    /// Returns a reference for a read that has no source position.
     pub(crate) fn reading(path: Vec<S>) -> Self {
         Self {
             path,
@@ -40,21 +41,20 @@ impl<S> Reference<S> {
     }
 }
 
-/// Who knows what the value at a path refers to.
+/// Provides the references of the value at a path.
 pub(crate) trait References<S> {
-    /// Every reference in what contributes to the value at a path, in what is written below it
-    /// too.
+    /// Returns every reference that contributes to the value at a path, or to anything below it.
     fn references(&mut self, path: &[S]) -> Vec<Reference<S>>;
 
-    /// The paths of the regular fields or elements at a path.
+    /// Returns the paths of the regular fields or elements at a path.
     fn fields(&self, path: &[S]) -> Vec<Vec<S>>;
 
-    /// Every reference in what decides which fields or elements there are at a path.
+    /// Returns every reference that decides which fields or elements exist at a path.
     fn shape_references(&mut self, path: &[S]) -> Vec<Reference<S>>;
 
-    /// Where else a value comes from that stands at a path because something above it was taken
-    /// from elsewhere as a whole: for `on.id` with `on: net` that is `net.id`. What the first
-    /// `skipped` steps lead to does not count.
+    /// Returns the references that a value inherits because one of its parents is taken from
+    /// elsewhere. For `on.id` with `on: net`, that is `net.id`. The first `skipped` steps are
+    /// ignored.
     fn inherited(&mut self, path: &[S], skipped: usize) -> Vec<Reference<S>>;
 
     /// Returns the references in the arguments of the calls that gave a part of a struct or list,
@@ -63,7 +63,8 @@ pub(crate) trait References<S> {
         Vec::new()
     }
 
-    /// As [`References::references`], but counting the parts of a struct or list reads no value.
+    /// Like [`References::references`], but without references that only count the parts of a
+    /// struct or list.
     fn value_references(&mut self, path: &[S]) -> Vec<Reference<S>> {
         self.references(path)
     }
@@ -78,60 +79,60 @@ pub(crate) trait References<S> {
         false
     }
 
-    /// Whether a step names a hidden field or a definition.
+    /// Returns true if a step names a hidden field or a definition.
     fn hides(&self, step: &S) -> bool;
 
-    /// Whether there is nothing at a path, but regular fields may come to be there.
+    /// Returns true if a path does not exist yet, but may become a regular field.
     fn may_come(&self, path: &[S]) -> bool;
 
-    /// Whether a step names the definitions of a provider that nodes are built from, such as
-    /// `#Resource`.
+    /// Returns true if a step names the definitions of a provider that nodes are built from, such
+    /// as `#Resource`.
     fn builds(&self, step: &S) -> bool;
 }
 
-/// What a step of a path must be able to do.
+/// The traits that a path step needs.
 pub(crate) trait Step: Clone + Eq + Hash + Ord {}
 
 impl<S: Clone + Eq + Hash + Ord> Step for S {}
 
-/// What discovery found at a path, as far as references care.
+/// The thing that discovery found at a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
-    /// A node, by its number: references end there.
+    /// A node, by its number. References end there.
     Node(usize),
-    /// A provider, by its number: who refers to it reads what its configuration reads.
+    /// A provider, by its number. A reference to it depends on what its configuration reads.
     Provider(usize),
-    /// A place where it is not decided what there is, by its number.
+    /// A gap, by its number.
     Gap(usize),
 }
 
-/// What a reference leads to in the end.
+/// The final target of a reference.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct Hit<S> {
     /// The node; numbers from [`Graph::nodes`] on are those of gaps.
     pub node: usize,
-    /// What of it is read, below its address; empty for the whole of it.
+    /// The path that is read below its address. Empty for the whole node.
     pub rest: Vec<S>,
-    /// Whether it is read by the configuration of a provider.
+    /// True if it is read by the configuration of a provider.
     pub by_provider: bool,
 }
 
-/// Where references lead, with what is known already kept.
+/// Resolves references to nodes, and caches the results.
 pub(crate) struct Graph<S> {
     index: Index<S>,
     /// The paths of the nodes, then those of the gaps.
     nodes: Vec<Vec<S>>,
-    /// How many of them are nodes.
+    /// The number of those paths that are nodes.
     count: usize,
     providers: Vec<Vec<S>>,
     /// For each provider, the paths that its configuration reads without a reference that shows it.
     provider_reads: FxHashMap<usize, Vec<Vec<S>>>,
     plain: Known<S>,
-    /// The same for what values flow from.
+    /// The same cache for the flow of values.
     flowing: Known<S>,
 }
 
-/// What paths lead to, each as a whole or, by the second part, only its shape.
+/// The cached targets of each path. The flag is true if only the shape is read.
 type Known<S> = FxHashMap<(Vec<S>, bool), Arc<[Hit<S>]>>;
 
 /// References that values flow from. Of a shape only the computed labels count.
@@ -174,7 +175,7 @@ impl<S> References<S> for Flowing<'_, S> {
 }
 
 impl<S: Step> Graph<S> {
-    /// A graph over what was found.
+    /// Creates a graph of the found nodes and providers.
     pub(crate) fn new(found: &[(Vec<S>, Target)]) -> Self {
         let mut index = Index::default();
         let (mut nodes, mut providers) = (Vec::new(), Vec::new());
@@ -201,8 +202,7 @@ impl<S: Step> Graph<S> {
         }
     }
 
-    /// Adds a place where it is not decided what there is; what follows a reference hits it like a
-    /// node.
+    /// Adds a gap. References end there as they do at a node.
     pub(crate) fn add_gap(&mut self, path: &[S]) {
         let number = self.nodes.len() - self.count;
         self.index.insert(path, Target::Gap(number));
@@ -218,34 +218,34 @@ impl<S: Step> Graph<S> {
         }
     }
 
-    /// The node or gap that a path leads into, by its number.
+    /// Returns the node or gap that a path leads into, by its number.
     pub(crate) fn node_of(&self, path: &[S], source: &dyn References<S>) -> Option<usize> {
         let hit = self.hit(self.place(path, source), path, false)?;
         Some(hit.node)
     }
 
-    /// Whether a path is that of a node or leads into one.
+    /// Returns true if a path is that of a node or leads into one.
     pub(crate) fn is_in_node(&self, path: &[S]) -> bool {
         matches!(self.index.place(path), Place::Node(..))
     }
 
-    /// How many nodes there are; the number of a gap follows theirs.
+    /// Returns the number of nodes. Gaps are numbered after them.
     pub(crate) fn nodes(&self) -> usize {
         self.count
     }
 
-    /// The path of a node or gap; its number is that of a hit.
+    /// Returns the path of a node or gap; its number is that of a hit.
     pub(crate) fn node(&self, number: usize) -> &[S] {
         &self.nodes[number]
     }
 
-    /// Whether a struct or list at a path holds nodes and is none.
+    /// Returns true if the struct or list at a path contains nodes without being one.
     pub(crate) fn is_container(&self, path: &[S]) -> bool {
         self.index.is_container(path)
     }
 
-    /// What the value at a path reads, sorted; and for each node, where the first reference stands
-    /// that leads to it.
+    /// Returns what the value at a path reads, sorted, and the position of the first reference to
+    /// each node.
     pub(crate) fn reads(
         &mut self,
         path: &[S],
@@ -255,13 +255,13 @@ impl<S: Step> Graph<S> {
         self.lead(references, source)
     }
 
-    /// What values flow to a path from, sorted.
+    /// Returns the nodes from which values flow to a path, sorted.
     pub(crate) fn sources(&mut self, path: &[S], source: &mut dyn References<S>) -> Vec<Hit<S>> {
         let references = Flowing(source).references(path);
         self.sources_of(references, source)
     }
 
-    /// The nodes that values come from through these references, sorted.
+    /// Returns the nodes from which values flow through these references, sorted.
     pub(crate) fn sources_of(
         &mut self,
         references: Vec<Reference<S>>,
@@ -273,12 +273,12 @@ impl<S: Step> Graph<S> {
         hits
     }
 
-    /// The paths of the gaps.
+    /// Returns the paths of the gaps.
     pub(crate) fn gaps(&self) -> &[Vec<S>] {
         &self.nodes[self.count..]
     }
 
-    /// What references lead to, as [`Graph::reads`] answers.
+    /// Resolves references, with the same result as [`Graph::reads`].
     pub(crate) fn lead(
         &mut self,
         references: Vec<Reference<S>>,
@@ -338,8 +338,8 @@ impl<S: Step> Graph<S> {
         }
     }
 
-    /// The provider instances that the value at a path is built through, sorted, and whether it is
-    /// built from another node.
+    /// Returns the provider instances that the value at a path is built from, sorted, and true if
+    /// it is built from another node.
     pub(crate) fn instances(
         &self,
         path: &[S],
@@ -374,7 +374,7 @@ impl<S: Step> Graph<S> {
         (found.into_iter().collect(), copy)
     }
 
-    /// The plain paths that a value reads, directly or through each other, nearest first.
+    /// Returns the plain paths that a value reads, directly or through each other, nearest first.
     pub(crate) fn plain_reads(
         &self,
         references: Vec<Reference<S>>,
@@ -384,7 +384,7 @@ impl<S: Step> Graph<S> {
         let mut order = Vec::new();
         let mut queue = VecDeque::from([references]);
         while let Some(references) = queue.pop_front() {
-            // Of what a loop ranges over only the names count, and these are known.
+            // A loop reads only the field names of its source, and these are known.
             for reference in references.into_iter().filter(|r| !r.shape) {
                 let plain = matches!(self.place(&reference.path, source), Place::Plain);
                 let helper = self.helper(&reference.path, source);
@@ -398,8 +398,9 @@ impl<S: Step> Graph<S> {
         order
     }
 
-    /// Whether a value that is made of this reference may hold nodes: it is built from a provider's
-    /// definitions, or is a copy of nodes. Nothing where that depends on what stands at the path.
+    /// Returns true if a value made from this reference may contain nodes, because it uses a
+    /// provider's definitions or copies nodes. Returns `None` if that depends on the value at the
+    /// path.
     pub(crate) fn makes_nodes(&self, path: &[S], source: &dyn References<S>) -> Option<bool> {
         if built_through(path, source).is_some() {
             return Some(true);
@@ -412,8 +413,8 @@ impl<S: Step> Graph<S> {
         }
     }
 
-    /// What a path leads to. A provider that was handed into a node, as in `x.#on.#Resource.t`, is
-    /// no part of the node.
+    /// Classifies a path. A provider that was passed into a node, as in `x.#on.#Resource.t`, is not
+    /// part of the node.
     fn place(&self, path: &[S], source: &dyn References<S>) -> Place {
         let place = match self.index.place(path) {
             Place::Gap(..) if !source.may_come(path) => Place::Plain,
@@ -425,9 +426,9 @@ impl<S: Step> Graph<S> {
         }
     }
 
-    /// How many steps come before the hidden field or definition of a node that a path leads into.
-    /// Such a helper is no attribute: the node does not wait for what it reads, so its readers
-    /// must.
+    /// Returns the number of steps before the hidden field or definition of a node that a path
+    /// leads into. Such a helper is not an attribute: the node does not wait for what it reads, so
+    /// its dependents must.
     fn helper(&self, path: &[S], source: &dyn References<S>) -> Option<usize> {
         let at = path.iter().position(|step| source.hides(step))?;
         matches!(self.place(path, source), Place::Node(..)).then_some(at)
@@ -440,7 +441,7 @@ impl<S: Step> Graph<S> {
         }
     }
 
-    /// The hit of a path that leads to a node, or to what may stand in a gap.
+    /// Returns the hit for a path into a node or a gap.
     fn hit(&self, place: Place, path: &[S], by_provider: bool) -> Option<Hit<S>> {
         let (held, length) = match place {
             Place::Node(number, length) => (Held::Node(number), length),
@@ -454,8 +455,8 @@ impl<S: Step> Graph<S> {
         })
     }
 
-    /// Where one path leads, or only its shape. Plain paths are followed without recursion: what
-    /// each refers to is asked once, and an answer for a path is kept for all who refer to it.
+    /// Resolves one path, or only its shape. Plain paths are followed without recursion, and each
+    /// result is cached.
     fn follow(&mut self, read: &(Vec<S>, bool), source: &mut dyn References<S>) -> Arc<[Hit<S>]> {
         if let Some(hit) = self.hit(self.place(&read.0, source), &read.0, false)
             && self.helper(&read.0, source).is_none()
@@ -581,7 +582,7 @@ impl<S: Step> Graph<S> {
         reads
     }
 
-    /// What a plain value, or only its shape, comes from.
+    /// Returns the references behind a plain value, or behind its shape.
     fn behind(&self, path: &[S], shape: bool, source: &mut dyn References<S>) -> Vec<Reference<S>> {
         let mut references = match shape {
             true => source.shape_references(path),
@@ -600,8 +601,8 @@ impl<S: Step> Graph<S> {
     }
 }
 
-/// The path before the first step that names a provider's definitions: the provider, or what
-/// stands for it.
+/// Returns the path before the first step that names a provider's definitions: the provider, or
+/// what stands for it.
 fn built_through<'a, S>(path: &'a [S], source: &dyn References<S>) -> Option<&'a [S]> {
     let at = path.iter().position(|step| source.builds(step))?;
     (at > 0).then(|| &path[..at])

@@ -1,14 +1,15 @@
-//! NODES: from the CUE files of a root to nodes, edges and what each node wants.
+//! Turns the CUE files of a root into nodes, edges and configurations. Start with
+//! [`Specification`].
 //!
-//! - [`Specification`]: a loaded, evaluated root. Finds nodes by `$kind`, answers which depend on
-//!   which, converts the body of a node into the data a provider takes, and takes known values
-//!   back ([`Specification::fill`]) so that whatever reads them becomes concrete.
-//! - [`generate`]: the CUE package of a provider, from its schema.
-//! - [`Remembered`]: the same, kept from one command to the next while nothing of it changed.
-//! - [`SpecErrors`]: what is wrong with a specification, ready to print.
+//! - [`Specification`] is a loaded and evaluated root. It finds nodes by `$kind`, computes their
+//!   dependencies and converts them to provider data. [`Specification::fill`] puts a provider's
+//!   result (its *answer*) back, so that whatever reads it becomes concrete.
+//! - [`Remembered`] wraps it with the evaluation cache.
+//! - [`generate`] writes the CUE package of a provider from its schema.
+//! - [`SpecErrors`] holds errors that are ready to print.
 //!
-//! Nothing here asks a provider, reads the state or prints. What the language allows and this room
-//! does not do yet is refused by name ([`SpecErrors`]), never ignored.
+//! Nothing here calls a provider, reads the state or prints. Unsupported features are reported by
+//! name, never ignored.
 
 mod body;
 mod desired;

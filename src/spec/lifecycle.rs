@@ -1,4 +1,4 @@
-//! Reads `$lifecycle`: what a resource is promised beyond its configuration.
+//! Reads the `$lifecycle` of a resource.
 
 use crate::view::{Path, Shape, View};
 use crate::{NodeDecl, SpecErrors};
@@ -17,25 +17,25 @@ pub(crate) const FIELDS: [&str; 6] = [
     TRIGGERS,
 ];
 
-/// The field of a resource that names the existing object it is.
+/// The field with the id of an existing object to import.
 pub(crate) const IMPORT: &str = "$import";
 
-/// The field that names what a resource is replaced for.
+/// The field with the values that trigger a replacement.
 pub(crate) const TRIGGERS: &str = "replace_triggered_by";
 
-/// What `$lifecycle` says of a resource, without its refresh age. A promise that it does not name
-/// is nothing here, so that the record can answer for it.
+/// The `$lifecycle` of a resource, without its refresh age. A setting that is not written is
+/// `None`, and the record decides it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lifecycle {
-    /// Whether it must not be destroyed.
+    /// The value of `prevent_destroy`.
     pub prevent_destroy: Option<bool>,
-    /// Whether its object is destroyed with it, or forgotten.
+    /// The value of `destroy`. If false, the object is forgotten instead of destroyed.
     pub destroy: Option<bool>,
-    /// Whether the new object of a replacement is made before the old one is destroyed.
+    /// The value of `create_before_destroy`.
     pub create_before_destroy: Option<bool>,
-    /// What may change on its own.
+    /// The value of `ignore_changes`.
     pub ignored: Ignored,
-    /// A name for each value that it is replaced for, such as `net.id`.
+    /// A name for each value of `replace_triggered_by`, such as `net.id`.
     pub triggers: Vec<String>,
 }
 
@@ -66,8 +66,8 @@ impl Default for Ignored {
 }
 
 impl Lifecycle {
-    /// What is promised: by the specification where it says something, else by the record. So a
-    /// line that is deleted lifts nothing; the opposite has to be written.
+    /// Returns the effective settings: those that are written, and else the recorded ones. So
+    /// deleting a line does not remove a protection; the opposite has to be written.
     pub fn promises(&self, record: Option<&Record>) -> Promises {
         let kept = record.map(Record::promises).unwrap_or_default();
         Promises {
@@ -78,7 +78,7 @@ impl Lifecycle {
         }
     }
 
-    /// The ignored parts, as the schema has them.
+    /// Returns the ignored parts, as the schema has them.
     pub fn ignored(&self, block: &Block) -> Vec<AttributePath> {
         match &self.ignored {
             Ignored::All => block.configurable(),
@@ -90,7 +90,7 @@ impl Lifecycle {
 /// Reads the `$lifecycle` of the struct at a path.
 ///
 /// # Errors
-/// A field whose value is not concrete: a plan starts from it.
+/// Fails if a field is not concrete, because a plan needs it from the start.
 pub(crate) fn read(view: &mut View, path: &[Label], v: VId) -> Result<Lifecycle, SpecErrors> {
     let mut lifecycle = Lifecycle::default();
     let Some(fields) = view.composite(v).and_then(|v| view.named(v, "$lifecycle")) else {
@@ -126,7 +126,7 @@ pub(crate) fn read(view: &mut View, path: &[Label], v: VId) -> Result<Lifecycle,
     errors.into_result().map(|()| lifecycle)
 }
 
-/// The path of `replace_triggered_by` in the struct at a path.
+/// Returns the path of `replace_triggered_by` in the struct at a path.
 pub(crate) fn triggers_path(view: &mut View, path: &[Label]) -> Path {
     let names = ["$lifecycle", TRIGGERS].map(|name| view.ev.string_label(name));
     [path, &names].concat()
@@ -175,7 +175,7 @@ fn ignored(view: &View, path: &[Label], field: VId) -> Result<Ignored, SpecError
     Ok(Ignored::Parts(parts))
 }
 
-/// Looks for ignored parts that nobody could set.
+/// Checks that each path in `ignore_changes` names a configurable attribute.
 pub(crate) fn check(
     view: &mut View,
     (path, node): (&[Label], &NodeDecl),

@@ -31,13 +31,13 @@ impl Specification {
     /// Loads and evaluates the package in the root, finds its nodes and their edges.
     ///
     /// # Errors
-    /// Everything that is wrong with the specification, ready to print (exit code 6).
+    /// Returns every error in the specification, ready to print.
     pub fn load(options: &LoadOptions) -> Result<Self, SpecErrors> {
         Self::load_from(&Disk::default(), options)
     }
 
-    /// As [`Specification::load`], with the definitions of all types that the providers offer, and
-    /// not only of those that the specification refers to.
+    /// Like [`Specification::load`], with the definitions of all types that the providers offer,
+    /// and not only of those that the specification refers to.
     ///
     /// # Errors
     /// As for [`Specification::load`].
@@ -45,7 +45,7 @@ impl Specification {
         Self::read(&Disk::default(), options, None)
     }
 
-    /// As [`Specification::load`], and the disk remembers what was asked of it.
+    /// Like [`Specification::load`], but reads through a disk that records each access.
     pub(crate) fn load_from(disk: &Disk, options: &LoadOptions) -> Result<Self, SpecErrors> {
         Self::read(disk, options, Some(member_of))
     }
@@ -81,6 +81,7 @@ pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
     let mut ev = memory::evaluator();
     let (package, _) = package(&mut ev, &Disk::default(), options, Some(member_of))?;
     let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+    view.expect_answers();
     let root = view.root();
     view.ev.finalize(root);
     let config = Config {
@@ -134,9 +135,9 @@ fn package_with(
     }
 }
 
-/// The sources of the providers that the files of a root import, or packages of its module that
-/// these import, sorted, each with the import path it was found by. Works when the specification
-/// does not load: of a file with errors, what can be read counts.
+/// Returns the source of each provider that a root imports, directly or through packages of its
+/// module, with its import path. It works even if the specification does not load, using what can
+/// be read of files with errors.
 pub fn provider_imports(root: &Path) -> BTreeMap<String, String> {
     let root = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
     let imports = pravo_load::imports(&Disk::default(), &root).into_iter();
@@ -145,8 +146,7 @@ pub fn provider_imports(root: &Path) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// The folder of the module that a root belongs to, where generated packages lie: the root itself
-/// where there is no other.
+/// Returns the directory of the module that a root belongs to, or the root itself if there is none.
 pub fn module_folder(root: &Path) -> PathBuf {
     let absolute = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
     match pravo_load::module_root(&Disk::default(), &absolute) {
@@ -155,7 +155,7 @@ pub fn module_folder(root: &Path) -> PathBuf {
     }
 }
 
-/// The name of the package in a root, from the first file that has one.
+/// Returns the name of the package in a root, from the first file that has one.
 pub fn root_package(root: &Path) -> Option<String> {
     let heads = pravo_load::heads(&Disk::default(), root).into_iter();
     heads.filter(Head::takes_part).find_map(|head| head.package)
@@ -174,7 +174,8 @@ pub fn formatted(text: &str) -> String {
     }
 }
 
-/// Every file of a root is of one package. The one most files have counts, the first among equals.
+/// Checks that all files of a root have the same package. The most common package counts as the
+/// right one, and the first breaks a tie.
 fn one_package(heads: &[Head]) -> Result<(), SpecErrors> {
     let mut counts: Vec<(&str, usize)> = Vec::new();
     let files = || heads.iter().filter(|h| h.takes_part());
@@ -215,7 +216,7 @@ fn one_package(heads: &[Head]) -> Result<(), SpecErrors> {
     Err(SpecErrors::with_detail("loading .:", lines.join("\n")))
 }
 
-/// Errors of a load, as they are printed.
+/// Formats the errors of a load.
 fn loading(ev: &Evaluator, reports: &[Report], directory: &str) -> SpecErrors {
     let style = ReportStyle {
         directory: Some(directory),
@@ -230,7 +231,7 @@ fn loading(ev: &Evaluator, reports: &[Report], directory: &str) -> SpecErrors {
     errors
 }
 
-/// Fields that refer to themselves, as their labels hide what was meant.
+/// Reports fields that refer to themselves because their labels shadow the intended name.
 fn shadowed(ev: &Evaluator, set: &Set, directory: &str) -> SpecErrors {
     let style = ReportStyle {
         directory: Some(directory),
@@ -256,7 +257,7 @@ fn shadowed(ev: &Evaluator, set: &Set, directory: &str) -> SpecErrors {
     errors
 }
 
-/// Errors of names and literals: the `cue` command finds them while it loads.
+/// Formats the errors in names and literals, which the `cue` command also reports while loading.
 fn built(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
     let advice = hint::of(&reports, &ev.sources);
     let mut errors = evaluating(ev, reports, directory);
@@ -269,8 +270,8 @@ fn built(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
     errors
 }
 
-/// The fingerprint of a root: all its files, those that these tags leave out as well, whatever else
-/// the load read in its module, and the module file; not what is generated.
+/// Computes the fingerprint of a root. It covers all its files (even those that tags exclude), the
+/// other files that were read in its module, and the module file, but nothing that is generated.
 fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> Fingerprint {
     let module = module_folder(root);
     let inside = root.strip_prefix(&module).unwrap_or(Path::new(""));

@@ -1,4 +1,4 @@
-//! What discovery finds: resources and data sources, providers, outputs.
+//! The declarations of resources, data sources, providers and outputs.
 
 mod reads;
 
@@ -16,10 +16,10 @@ pub struct NodeDecl {
     pub address: Address,
     /// Resource or data source.
     pub mode: Mode,
-    /// Its type and provider, which many nodes share. An outline saves them in a table.
+    /// Its type and provider, which many nodes share. The evaluation cache stores them in a table.
     #[serde(skip)]
     pub offered: Arc<Offered>,
-    /// Whether it says which existing object it is: `$import`.
+    /// True if it says which existing object it is: `$import`.
     pub imports: bool,
     /// The position of its declaration.
     pub position: Option<Position>,
@@ -46,10 +46,10 @@ impl Usual for NodeExtras {
     };
 }
 
-/// What is undecided about an [`OpenContainer`].
+/// The kind of thing that is undecided in an [`OpenContainer`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Undecided {
-    /// Which resources exist. The text shows that there may be some.
+    /// The set of resources. The source shows that there may be some.
     Resources,
     /// A value that looks like plain data. A pattern or a type may still make resources of it.
     Data,
@@ -59,10 +59,10 @@ pub enum Undecided {
     Stuck(Obstacle),
 }
 
-/// Why no plan or apply decides a value.
+/// The reason why neither a plan nor an apply can decide a value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Obstacle {
-    /// The reason, as a sentence that names the place.
+    /// The reason, as a sentence that names the path.
     pub why: String,
     /// True if it is a tag without a value.
     pub is_tag: bool,
@@ -70,20 +70,20 @@ pub struct Obstacle {
     pub is_notable: bool,
 }
 
-/// A place of the specification that is not decided yet, so that nodes may appear there.
+/// A part of the specification that is not decided yet, so that nodes may appear in it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenContainer {
-    /// What is undecided.
+    /// The kind of thing that is undecided.
     pub undecided: Undecided,
-    /// The path below which nodes may stand or not; nothing for the whole package.
+    /// The path below which nodes may appear, or `None` for the whole package.
     pub path: Option<Address>,
     /// The nodes whose values decide it, sorted.
     pub waits_for: Vec<Address>,
-    /// The declared nodes that read something that may stand in it, sorted.
+    /// The declared nodes that read something in it, sorted.
     pub readers: Vec<Address>,
-    /// The outputs that read something that may stand in it, sorted.
+    /// The outputs that read something in it, sorted.
     pub outputs: Vec<Address>,
-    /// Where the condition, loop or label stands.
+    /// The position of the condition, loop or label.
     pub position: Option<Position>,
 }
 
@@ -114,7 +114,7 @@ pub struct ProviderDecl {
 pub struct OutputDecl {
     /// Its path in the specification; its text is the name of the output.
     pub address: Address,
-    /// Never shown.
+    /// True if it is sensitive.
     pub sensitive: bool,
     /// The nodes its value reads, sorted.
     pub dependencies: Vec<Address>,
@@ -122,12 +122,12 @@ pub struct OutputDecl {
     pub position: Option<Position>,
 }
 
-/// Something that has a value only while a command runs, and no record.
+/// An ephemeral value: something that exists only while a command runs, and has no record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TransientDecl {
     /// Its path in the specification.
     pub address: Address,
-    /// What it is.
+    /// Its kind.
     pub what: Transient,
     /// The nodes that it reads, sorted.
     pub dependencies: Vec<Address>,
@@ -135,7 +135,7 @@ pub struct TransientDecl {
     pub position: Option<Position>,
 }
 
-/// What a transient is.
+/// The kind of an ephemeral value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Transient {
     /// A secret environment variable, by its name.
@@ -150,7 +150,7 @@ pub enum Transient {
     Unread,
 }
 
-/// The type of a node, an ephemeral resource or a function, and who offers it.
+/// The type of a node, an ephemeral resource or a function, together with its provider.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Offered {
     /// Its type or name: its `$type`.
@@ -161,31 +161,31 @@ pub struct Offered {
     pub provider_key: Name,
 }
 
-/// The transients that are read, directly or through each other: each list has their places in
-/// [`crate::Specification::transients`], of each after those that it reads itself.
+/// The ephemeral values that are read directly or indirectly. Each list has their indexes in
+/// [`crate::Specification::transients`], in dependency order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Needs {
-    /// By each node, in the order of the specification.
+    /// The list of each node, in the order of the specification.
     pub nodes: Vec<Vec<usize>>,
-    /// By each provider likewise.
+    /// The list of each provider.
     pub providers: Vec<Vec<usize>>,
-    /// By each output likewise.
+    /// The list of each output.
     pub outputs: Vec<Vec<usize>>,
 }
 
 impl Transient {
-    /// Whether its value must never be recorded. That of a call may be, unless it is made of one
-    /// that must not.
+    /// Returns true if its value must never be recorded. The result of a call may be, unless it is
+    /// made from such a value.
     pub(crate) fn is_secret(&self) -> bool {
         matches!(self, Self::Variable(_) | Self::Ephemeral(_))
     }
 
-    /// Whether its value must never be shown.
+    /// Returns true if its value must never be shown.
     pub(crate) fn is_hidden(&self) -> bool {
         !matches!(self, Self::Call(_) | Self::Unread)
     }
 
-    /// The words for it in messages.
+    /// Returns its name for messages.
     pub(crate) fn words(&self) -> &'static str {
         match self {
             Self::Variable(_) => "a secret environment variable",
@@ -202,11 +202,11 @@ impl Transient {
 pub struct OutputValue {
     /// The value; unknown parts are those that wait for an apply.
     pub value: Data,
-    /// Never shown.
+    /// True if it is sensitive.
     pub sensitive: bool,
 }
 
-/// What discovery found, by kind.
+/// The number of declarations of each kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
     /// Resources.

@@ -1,4 +1,4 @@
-//! Why a value is not concrete, or a part of one not decided.
+//! Explains why a value is not concrete, or why a part of it is undecided.
 
 use crate::SpecErrors;
 use crate::body::Open;
@@ -13,7 +13,7 @@ use pravo_cue::eval::reference::Undecided;
 use pravo_cue::eval::unknown::Cause;
 use pravo_cue::eval::vertex::VId;
 
-/// Whoever asks for reasons.
+/// The context for finding such reasons.
 pub(crate) struct Reasons<'a> {
     pub view: &'a mut View,
     pub graph: &'a mut Graph<Label>,
@@ -83,7 +83,7 @@ impl Reasons<'_> {
         ))
     }
 
-    /// Returns why it is not decided what stands in a gap.
+    /// Returns the reason why a gap is undecided.
     pub(crate) fn of_gap(&mut self, gap: &Gap) -> Open {
         let error = gap.error();
         if let Some(unknown) = error.filter(|error| self.view.ev.is_unknown(*error)) {
@@ -104,7 +104,7 @@ impl Reasons<'_> {
         })
     }
 
-    /// Whether a path ends at a field that will never be there: what it should be in is decided.
+    /// Returns true if a path ends at a field that will never exist, because its parent is decided.
     pub(crate) fn is_undefined(&mut self, path: &[Label], field: Label) -> bool {
         let Some(at) = path.iter().position(|label| *label == field) else {
             return false;
@@ -123,8 +123,8 @@ impl Reasons<'_> {
             && !self.view.ev.may_get_field(inner, below[0])
     }
 
-    /// What is wrong with the body of a condition that waits for an apply, whatever that brings,
-    /// and with those of the conditions written in it.
+    /// Returns the errors in the body of a waiting condition that hold whatever the apply decides,
+    /// including those of nested conditions.
     pub(crate) fn wrong_bodies(&mut self, part: &Undecided) -> SpecErrors {
         let mut errors = SpecErrors::default();
         let mut stack = vec![*part];
@@ -141,7 +141,7 @@ impl Reasons<'_> {
         errors
     }
 
-    /// What reads fields in a body that will never be there.
+    /// Returns errors for the references in a body to fields that will never exist.
     fn undefined_in(&mut self, body: VId, part: &Undecided) -> SpecErrors {
         let (references, _) = self.view.bringing(part);
         let mut errors = SpecErrors::default();
@@ -158,9 +158,8 @@ impl Reasons<'_> {
         errors
     }
 
-    /// What plain field keeps references from being concrete: the last on the way, one that takes
-    /// its value from the command line before others. Definitions are types, not values, and what
-    /// reads a node waits for that.
+    /// Finds the plain field that keeps references from being concrete: a tag if there is one, and
+    /// else the last field on the way. Definitions and values that wait for a node do not count.
     pub(crate) fn plain(&mut self, references: Vec<Reference<Label>>) -> Option<Open> {
         let reads = self.graph.plain_reads(references, self.view);
         let mut found: Option<Open> = None;
@@ -185,7 +184,7 @@ impl Reasons<'_> {
         found
     }
 
-    /// Whether a plain value is made of no attribute of a node.
+    /// Returns true if a plain value reads no attribute of a node.
     fn reads_nothing(&mut self, plain: &[Label]) -> bool {
         let itself = Reference::reading(plain.to_vec());
         let (hits, _) = self.graph.lead(vec![itself], self.view);
@@ -194,13 +193,14 @@ impl Reasons<'_> {
     }
 }
 
-/// An error that says what depends on a value that is not concrete.
+/// Formats the error for something that depends on a value which is not concrete.
 pub(crate) fn depends(what: &str, on: &str, tag: bool) -> String {
     let hint = if tag { " (is a -t tag missing?)" } else { "" };
     format!("{what} depends on {on}, which is not concrete{hint}")
 }
 
-/// What keeps something open as errors about it; nothing where it only waits for an apply.
+/// Turns the reason why something is open into errors. Returns `None` if it only waits for an
+/// apply.
 pub(crate) fn errors(open: &Open, what: &str) -> Option<SpecErrors> {
     match open {
         Open::Depends { on, tag } => Some(SpecErrors::one(depends(what, on, *tag))),

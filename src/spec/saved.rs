@@ -1,10 +1,9 @@
-//! Saved evaluation: what a specification declares, and proofs of what its nodes want, kept from
-//! one command to the next so that an unchanged specification is not evaluated again.
+//! The evaluation cache. It stores what a specification declares, and digests of its nodes'
+//! configurations, so that an unchanged specification is not evaluated again.
 //!
-//! A saved evaluation belongs to one root with its tags. It is used only while everything that
-//! the load asked of the disk is still answered alike ([`Snapshot`]); whatever it does
-//! not answer is evaluated. No value is in it: a proof is a digest that only whoever has the record
-//! can make again.
+//! An entry belongs to one root with its tags. It is valid while every file that the load accessed
+//! is unchanged ([`Snapshot`]). Anything that it does not cover is evaluated. It holds no values,
+//! only digests that can't be recomputed without the record.
 
 mod cache;
 mod protection;
@@ -27,28 +26,28 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A digest, made of an evaluation's inputs and its outcome: the same inputs have the same outcome.
+/// A digest of an evaluation's inputs and its result. The same inputs always give the same result.
 pub type Proof = [u8; 32];
 
-/// What the proofs are about.
+/// The thing that an input digest is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject<'a> {
-    /// The configuration of a node, by its place in [`Remembered::nodes`].
+    /// The configuration of a node, by its index in [`Remembered::nodes`].
     Node(usize),
     /// An output, by its name.
     Output(&'a str),
 }
 
-/// What an instance of a provider is configured with, as far as it may be kept.
+/// The cached digests of a provider instance's configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Configured {
-    /// The digest of everything it is made of.
+    /// The digest of all its inputs.
     pub inputs: Proof,
-    /// The digest of where it points.
+    /// The digest of the configuration without its secrets.
     pub digest: Option<String>,
 }
 
-/// What a specification declares, without its values.
+/// The declarations of a specification, without their values.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Outline {
     pub(crate) settings: Settings,
@@ -56,12 +55,12 @@ pub(crate) struct Outline {
     pub(crate) provider_dependencies: Vec<Vec<Address>>,
     #[serde(serialize_with = "write_nodes", deserialize_with = "read_nodes")]
     pub(crate) nodes: Vec<Arc<NodeDecl>>,
-    /// Per node, the places of the nodes it depends on.
+    /// For each node, the indexes of its dependencies.
     pub(crate) dependencies: Vec<Vec<u32>>,
     pub(crate) transients: Vec<TransientDecl>,
     pub(crate) needs: Needs,
     pub(crate) reads: AttributeReads,
-    /// What the environment answered.
+    /// The digests of the values from the environment.
     pub(crate) answers: Answers,
     pub(crate) open: Vec<OpenContainer>,
     pub(crate) warnings: Vec<String>,
@@ -71,7 +70,7 @@ pub(crate) struct Outline {
     pub(crate) fingerprint: Fingerprint,
 }
 
-/// Writes each distinct type once, then each node with the place of its type.
+/// Writes each distinct type once, then each node with the index of its type.
 fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
     let (mut types, mut places) = (Vec::new(), FxHashMap::default());
     let mut placed = Vec::with_capacity(nodes.len());
@@ -95,7 +94,7 @@ fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, 
     nodes.ok_or_else(|| serde::de::Error::custom("a node has no type"))
 }
 
-/// What was proved of it.
+/// The cached input digests of a specification.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Proofs {
     nodes: Vec<Option<Proof>>,
@@ -112,7 +111,7 @@ fn changed_in_use() -> SpecErrors {
     SpecErrors::with_detail("loading .:", detail)
 }
 
-/// A specification that is evaluated only where nothing saved stands for it.
+/// A specification that is evaluated only if the evaluation cache does not cover a request.
 pub struct Remembered {
     options: LoadOptions,
     cache: Option<Cache>,
@@ -122,17 +121,18 @@ pub struct Remembered {
     outline: Option<Outline>,
     specification: Option<Specification>,
     proofs: Proofs,
-    /// Something was proved that is not saved.
+    /// True if there are digests that are not saved yet.
     news: bool,
-    /// Whether secrets of the environment are in place once the specification is evaluated.
+    /// True if the secrets from the environment have to be filled in once the specification is
+    /// evaluated.
     has_secrets: bool,
     /// True if only a part was loaded, because the whole has errors.
     is_part: bool,
 }
 
 impl Remembered {
-    /// Takes the saved evaluation of a root where it still holds; evaluates the root otherwise.
-    /// Without a cache nothing is kept.
+    /// Uses the cached evaluation of a root if it is still valid, and otherwise evaluates the root.
+    /// Without a cache nothing is saved.
     ///
     /// # Errors
     /// As for [`Specification::load`].
@@ -160,7 +160,7 @@ impl Remembered {
         Ok(this)
     }
 
-    /// Takes the part that could be loaded of a specification with errors. Nothing of it is kept.
+    /// Wraps the part of a broken specification that could be loaded. It is never cached.
     pub fn of(options: LoadOptions, specification: Specification) -> Self {
         let mut this = Self::empty(options, None);
         this.proofs.nodes.resize(specification.nodes().len(), None);
@@ -205,8 +205,8 @@ impl Remembered {
     /// Returns the specification, and evaluates it if that has not happened yet.
     ///
     /// # Errors
-    /// As for [`Specification::load`], and variables or remote outputs that changed since the saved
-    /// outline was checked.
+    /// Fails like [`Specification::load`], or if variables or remote outputs have changed since the
+    /// cache was checked.
     pub fn specification(&mut self) -> Result<&mut Specification, SpecErrors> {
         if self.specification.is_none() {
             self.evaluate()?;
@@ -246,7 +246,7 @@ impl Remembered {
         self.either(|o| &o.reads, Specification::attribute_reads)
     }
 
-    /// The names of the environment variables that `#Env` read.
+    /// Returns the names of the environment variables that `#Env` read.
     pub fn variables(&self) -> Vec<String> {
         let answers = self.either(|o| &o.answers, Specification::answers);
         let sensitive = self
@@ -320,7 +320,7 @@ impl Remembered {
         self.replace(Ok)
     }
 
-    /// Replaces the specification by one that may have other nodes, and so drops all proofs.
+    /// Replaces the specification by one that may have other nodes, and so drops all input digests.
     fn replace(
         &mut self,
         next: impl FnOnce(Specification) -> Result<Specification, SpecErrors>,
@@ -377,7 +377,7 @@ impl Remembered {
         self.either(|o| o.fingerprint.whole.as_str(), Specification::fingerprint)
     }
 
-    /// The SHA-256 of each file that the fingerprint covers, by its path in the module.
+    /// Returns the SHA-256 of each file that the fingerprint covers, by its path in the module.
     pub fn files(&self) -> &BTreeMap<String, String> {
         &self
             .either(|o| &o.fingerprint, |fresh| &fresh.fingerprint)
@@ -402,7 +402,7 @@ impl Remembered {
         place.map_or_else(Vec::new, |place| self.dependencies_at(place))
     }
 
-    /// As [`Remembered::dependencies`], for the node at a place in [`Remembered::nodes`].
+    /// Like [`Remembered::dependencies`], for the node with this index in [`Remembered::nodes`].
     pub fn dependencies_at(&self, place: usize) -> Vec<Address> {
         let saved = |outline: &Outline| {
             let places = outline.dependencies[place].iter();
@@ -427,7 +427,7 @@ impl Remembered {
         }
     }
 
-    /// What was proved of a subject.
+    /// Returns the cached input digest of a subject.
     pub fn proof(&self, subject: Subject<'_>) -> Option<Proof> {
         match subject {
             Subject::Node(place) => *self.proofs.nodes.get(place)?,
@@ -435,7 +435,7 @@ impl Remembered {
         }
     }
 
-    /// Takes a proof, to be saved.
+    /// Caches an input digest.
     pub fn prove(&mut self, subject: Subject<'_>, proof: Proof) {
         let old = match subject {
             Subject::Node(place) => match self.proofs.nodes.get_mut(place) {
@@ -447,12 +447,12 @@ impl Remembered {
         self.news |= old != Some(proof);
     }
 
-    /// What an instance of a provider was configured with.
+    /// Returns the cached configuration of a provider instance.
     pub fn configured(&self, key: &str) -> Option<&Configured> {
         self.proofs.providers.get(key)
     }
 
-    /// Takes what an instance of a provider is configured with, to be saved.
+    /// Caches the configuration of a provider instance.
     pub fn configure(&mut self, key: &str, configured: Configured) {
         let old = self
             .proofs
@@ -461,10 +461,10 @@ impl Remembered {
         self.news |= old != Some(configured);
     }
 
-    /// Saves what was proved since the last time.
+    /// Saves the new digests.
     ///
     /// # Errors
-    /// What the system said; nothing that was saved before is lost by it.
+    /// Fails if the cache can't be written. Earlier entries are not lost.
     pub fn save(&mut self) -> std::io::Result<()> {
         let (Some(cache), Some(seen), true) = (&self.cache, &self.seen, self.news) else {
             return Ok(());

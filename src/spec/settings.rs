@@ -1,4 +1,4 @@
-//! `$settings`: where the state is and how old a record may be before it is read again.
+//! The `$settings` of a root: the location of the state, and the refresh age.
 
 mod part;
 
@@ -7,14 +7,15 @@ pub use pravo_state::StateLocation;
 
 use serde::{Deserialize, Serialize};
 
-/// How old a record may be before a plan that looks at it reads it from its provider.
+/// The refresh age: the maximum age of a record before a plan that uses it reads the object again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Age {
-    /// Always too old.
+    /// The record is always refreshed.
     Always,
-    /// Never too old.
+    /// The record is never refreshed because of its age.
     Never,
-    /// Too old once its age is greater than so many seconds; the text as it was written.
+    /// The record is refreshed once it is older than this many seconds. The string is the duration
+    /// as written.
     Every(u64, String),
 }
 
@@ -30,7 +31,7 @@ impl Age {
         }
     }
 
-    /// The text as it was written.
+    /// Returns the text as it was written.
     pub fn as_str(&self) -> &str {
         match self {
             Self::Always => "always",
@@ -40,9 +41,8 @@ impl Age {
     }
 }
 
-/// Reads a duration: numbers, each with a unit of `w`, `d`, `h`, `m` or `s`, such as `15m` or
-/// `1h30m`. The answer is in seconds; one beyond 64 bits is the longest there is. Nothing when the
-/// text is no duration.
+/// Parses a duration such as `15m` or `1h30m` into seconds, saturating at 64 bits. The units are
+/// `w`, `d`, `h`, `m` and `s`. Returns `None` for invalid text.
 pub fn parse_duration(text: &str) -> Option<u64> {
     let mut total: u64 = 0;
     let mut number: Option<u64> = None;
@@ -68,9 +68,9 @@ pub fn parse_duration(text: &str) -> Option<u64> {
 /// The settings of a root.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
-    /// `$settings.refresh`; always where it is not set.
+    /// `$settings.refresh`, which defaults to `always`.
     pub refresh: Age,
-    /// `$settings.state`; the directory `pravo.state` where it is not set.
+    /// `$settings.state`, which defaults to the directory `pravo.state`.
     pub state: StateLocation,
 }
 

@@ -51,26 +51,25 @@ use rustc_hash::FxHashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// What to load, and with which values from outside.
+/// The options for loading a root.
 #[derive(Clone, Debug, Default)]
 pub struct LoadOptions {
     /// The folder whose package is loaded; absolute.
     pub root: PathBuf,
     /// Values of `@tag` fields, each `NAME=VALUE` or the short form, as given with `-t`.
     pub tags: Vec<String>,
-    /// The system variables that `-T` injects, by name (`os`, `arch`, …); nothing without `-T`.
+    /// The system variables that `-T` injects, by name (`os`, `arch`, …); `None` without `-T`.
     pub variables: Option<Vec<(String, String)>>,
-    /// Whether resources may lack required fields, because their configuration is about to be
+    /// True if resources may lack required fields, because their configuration is about to be
     /// written.
     pub unfinished: bool,
-    /// Where modules lie that the root's depends on: the cache folder of the real `cue`.
+    /// The module cache of the real `cue`, which holds the root's dependencies.
     pub modules: Option<PathBuf>,
-    /// Where the specification's environment variables come from.
+    /// The source of environment variables and remote outputs.
     pub environment: Environment,
 }
 
-/// Answers the recorded values of a node, with the schema they were taken under; nothing where
-/// there is no record.
+/// Returns the recorded values of a node with their schema, or `None` if it has no record.
 pub type Recorded<'a> = dyn FnMut(&Address) -> Option<(Schema, Data)> + 'a;
 
 /// The specification of one root. It owns the evaluator and can move to another thread.
@@ -85,14 +84,14 @@ pub struct Specification {
     needs: Needs,
     reads: AttributeReads,
     nodes: Vec<Arc<NodeDecl>>,
-    /// What has a value only while a command runs. Their numbers follow those of the nodes.
+    /// The ephemeral values. They are numbered after the nodes.
     transients: Vec<TransientDecl>,
     environment: Environment,
-    /// What the environment answered.
+    /// The digests of the values from the environment.
     answers: Answers,
     numbers: FxHashMap<Address, usize>,
     links: Vec<Links>,
-    /// Where it is not decided which nodes there are, or only recorded values decide it.
+    /// The open containers, including those that only recorded values decide.
     open: Vec<OpenContainer>,
     /// Warnings about valid CUE that is probably a mistake.
     warnings: Vec<String>,
@@ -112,35 +111,37 @@ pub struct Specification {
     schemas: values::Schemas,
 }
 
-/// What is known of a node or transient beside its declaration.
+/// Facts about a node or an ephemeral value beyond its declaration.
 struct Links {
     path: Path,
     dependencies: Vec<Address>,
-    /// It is built from another node, so it may hold what the provider computed for that one.
+    /// True if it is built from another node, so that it may contain attributes computed for that
+    /// one.
     copy: bool,
     /// Its configuration constrains a value that it leaves to the provider.
     has_open_constraints: bool,
-    /// It had values when the nodes were found, so others may exist only because of these.
+    /// True if it had values when the nodes were discovered, so that others may exist only because
+    /// of them.
     decides: bool,
 }
 
 impl Specification {
-    /// The settings.
+    /// Returns the settings.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// The provider instances, in the order of the specification.
+    /// Returns the provider instances, in the order of the specification.
     pub fn providers(&self) -> &[ProviderDecl] {
         &self.providers
     }
 
-    /// Resources and data sources, in the order of the specification.
+    /// Returns the resources and data sources, in the order of the specification.
     pub fn nodes(&self) -> &[Arc<NodeDecl>] {
         &self.nodes
     }
 
-    /// Returns every place that is not decided, so that nodes may appear there.
+    /// Returns the open containers, in which nodes may still appear.
     pub fn open_containers(&self) -> &[OpenContainer] {
         &self.open
     }
@@ -156,39 +157,38 @@ impl Specification {
         &self.alias_warnings
     }
 
-    /// The outputs, in the order of the specification.
+    /// Returns the outputs, in the order of the specification.
     pub fn outputs(&self) -> &[OutputDecl] {
         &self.outputs
     }
 
-    /// The rules of its policies.
+    /// Returns the rules of its policies.
     pub fn rules(&self) -> &Rules {
         &self.rules
     }
 
-    /// Which attributes the edges read.
+    /// Returns the attributes that each edge reads.
     pub fn attribute_reads(&self) -> &AttributeReads {
         &self.reads
     }
 
-    /// What the environment answered to `#Env`.
+    /// Returns the digests of the values that `#Env` read.
     pub(crate) fn answers(&self) -> &Answers {
         &self.answers
     }
 
-    /// What was found, by kind.
+    /// Returns the number of declarations of each kind.
     pub fn counts(&self) -> Counts {
         self.counts
     }
 
-    /// What identifies the text of the specification: 64 hex digits.
+    /// Returns the fingerprint of the specification's files, as 64 hexadecimal digits.
     pub fn fingerprint(&self) -> &str {
         &self.fingerprint.whole
     }
 
-    /// The nodes that a node, or a provider instance, depends on directly, sorted: what it refers
-    /// to through plain fields, what its provider's configuration refers to, and `$depends_on`.
-    /// None for an address that is not declared.
+    /// Returns the direct dependencies of a node or a provider instance, sorted. They come from its
+    /// references, its provider's configuration and `$depends_on`. An undeclared address has none.
     pub fn dependencies(&self, address: &Address) -> &[Address] {
         match self.numbers.get(address) {
             Some(number) => &self.links[*number].dependencies,
@@ -199,7 +199,7 @@ impl Specification {
         }
     }
 
-    /// What is declared, without values.
+    /// Returns the declarations, without their values.
     pub(crate) fn outline(&self) -> Outline {
         let place = |address: &Address| u32::try_from(*self.numbers.get(address)?).ok();
         let places = |links: &Links| links.dependencies.iter().filter_map(place).collect();
@@ -222,14 +222,14 @@ impl Specification {
         }
     }
 
-    /// The declaration of a node.
+    /// Returns the declaration of a node.
     pub fn node(&self, address: &Address) -> Option<&NodeDecl> {
         self.numbers
             .get(address)
             .map(|number| &*self.nodes[*number])
     }
 
-    /// The declaration of a provider instance.
+    /// Returns the declaration of a provider instance.
     pub fn provider(&self, key: &str) -> Option<&ProviderDecl> {
         self.providers.iter().find(|p| p.key == key)
     }

@@ -1,4 +1,4 @@
-//! What several tests read: the data files, schemas, bodies written as JSON.
+//! Helpers that several tests share: data files, schemas, and bodies written as JSON.
 
 mod reader;
 
@@ -10,7 +10,7 @@ use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The folder with the data of this room's tests.
+/// Returns the directory with this crate's test data.
 pub(crate) fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/spec")
 }

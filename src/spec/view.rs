@@ -1,4 +1,5 @@
-//! What this room asks the evaluator: one package, its values by path, their places and references.
+//! The view of the evaluator that this crate uses: one package, with its values, positions and
+//! references by path.
 
 mod advice;
 mod answers;
@@ -32,7 +33,7 @@ use std::cell::{RefCell, RefMut};
 /// A path in the specification, from the root of its package.
 pub(crate) type Path = Vec<Label>;
 
-/// What a value is, without what is below it.
+/// The top level of a value, without its fields or elements.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Shape {
     Null,
@@ -41,7 +42,7 @@ pub(crate) enum Shape {
     String(String),
     Struct(VId),
     List(VId),
-    /// Bytes, functions: concrete, but nothing that leaves the language.
+    /// A concrete value that has no data form, such as bytes or a function.
     Foreign(&'static str),
     /// Not concrete.
     Open,
@@ -58,11 +59,11 @@ pub(crate) struct View {
     directory: String,
     /// Cached, because every extracted attribute needs its file.
     files: RefCell<FxHashMap<FileId, Option<File>>>,
-    /// Whether resources may lack required fields.
+    /// True if resources may lack required fields.
     pub(crate) unfinished: bool,
-    /// False if every undecided place is taken to hold nodes, whatever its text shows.
+    /// False if every undecided path is assumed to hold nodes, whatever its source shows.
     pub(crate) guesses: bool,
-    /// The answers that stand in the package, by the path of their node.
+    /// The answers that are filled in, by the path of their node.
     answers: FxHashMap<Path, Filling>,
     /// For nodes that have any, the parts of their answers that can't be read.
     pub(crate) ambiguous: FxHashMap<Path, Vec<Ambiguous>>,
@@ -72,7 +73,8 @@ pub(crate) struct View {
     built_from: FxHashMap<Path, references::BuiltFrom>,
     /// For structs that were asked about, the references in the calls that they are built from.
     arguments: FxHashMap<Path, Vec<crate::graph::Reference<Label>>>,
-    /// What nodes, outputs and providers were seen to wait for that no reference shows.
+    /// The dependencies of nodes, outputs and providers that were seen in evaluation but have no
+    /// reference.
     pub(crate) seen_reads: SeenReads,
 }
 
@@ -85,12 +87,12 @@ struct File {
 /// The definitions of a provider's package that nodes are built from.
 const BUILDERS: [&str; 4] = ["#Resource", "#Data", "#Ephemeral", "#Function"];
 
-/// Where generated packages lie, as positions name files.
+/// The directory of generated packages, as it appears in positions.
 const GENERATED: &str = "cue.mod/gen/";
 
 impl View {
-    /// A loaded package; `directory` is the absolute path of its root, which positions are
-    /// relative to.
+    /// Wraps a loaded package. Positions are relative to `directory`, the absolute path of its
+    /// root.
     pub(crate) fn new(mut ev: Evaluator, package: PackageId, directory: String) -> Self {
         let id = ev.package_id(package).to_owned();
         let builders = BUILDERS.iter().map(|name| ev.identifier_label(name, &id));
@@ -115,12 +117,12 @@ impl View {
         }
     }
 
-    /// The vertex of the whole package.
+    /// Returns the vertex of the whole package.
     pub(crate) fn root(&self) -> VId {
         self.ev.root(self.package)
     }
 
-    /// Evaluates everything, with all answers; fatal errors are errors.
+    /// Evaluates the whole package with all answers, and fails on any fatal error.
     pub(crate) fn evaluate(&mut self) -> Result<(), SpecErrors> {
         let root = self.root();
         if self.ev.is_fresh() {
@@ -132,13 +134,13 @@ impl View {
         self.check(root)
     }
 
-    /// The folder that positions are relative to.
+    /// Returns the folder that positions are relative to.
     pub(crate) fn directory(&self) -> &str {
         &self.directory
     }
 
     /// # Errors
-    /// Fatal errors at a vertex or below.
+    /// Returns the fatal errors at or below a vertex.
     pub(crate) fn check(&mut self, v: VId) -> Result<(), SpecErrors> {
         let config = Config {
             all: true,
@@ -152,24 +154,25 @@ impl View {
         Err(evaluating(&self.ev, reports, &self.directory))
     }
 
-    /// An error of the evaluation in the words of the `cue` command.
+    /// Formats an evaluation error as the `cue` command does.
     pub(crate) fn errors(&self, error: ErrId) -> SpecErrors {
         evaluating(&self.ev, self.ev.reports(error), &self.directory)
     }
 
-    /// The same for an error of a value, which may not say itself where it is.
+    /// Does the same for the error of a value, adding the value's position if the error has none.
     pub(crate) fn errors_of(&mut self, v: VId, error: ErrId) -> SpecErrors {
         let reports = self.ev.reports_of(v, error);
         let reports = explained(self, reports);
         evaluating(&self.ev, reports, &self.directory)
     }
 
-    /// The vertex at a path.
+    /// Returns the vertex at a path.
     pub(crate) fn vertex(&self, path: &[Label]) -> Option<VId> {
         self.ev.vertex_at(self.root(), path)
     }
 
-    /// The vertex at a path, evaluated where it was not, as an optional field or a let may be.
+    /// Returns the vertex at a path, evaluating it first if needed, as for an optional field or a
+    /// `let`.
     pub(crate) fn evaluated(&mut self, path: &[Label]) -> Option<VId> {
         let found = self.vertex(path);
         if found.is_some_and(|v| self.ev.is_final(v)) {
@@ -179,14 +182,15 @@ impl View {
         self.ev.eval_path(root, path).ok().or(found)
     }
 
-    /// The vertex of a field, by its name.
+    /// Returns the vertex of a field, by its name.
     pub(crate) fn named(&mut self, v: VId, name: &str) -> Option<VId> {
         let label = self.ev.string_label(name);
         let field = self.ev.field(v, label)?;
         (self.ev.arc_type(field) == ArcType::Member).then_some(field)
     }
 
-    /// What the value of a vertex is, defaults taken. It is open while an answer may change it.
+    /// Returns the shape of a vertex with defaults applied. It is open while an answer may change
+    /// it.
     pub(crate) fn shape(&self, v: VId) -> Shape {
         match self.shape_so_far(v) {
             Shape::Error(error) => Shape::Error(error),
@@ -195,7 +199,7 @@ impl View {
         }
     }
 
-    /// What the value of a vertex is without the answers that are still to come.
+    /// Returns the shape of a vertex, ignoring answers that are still to come.
     pub(crate) fn shape_so_far(&self, v: VId) -> Shape {
         let v = self.ev.deref(v);
         self.shape_of(v, self.ev.base(v))
@@ -227,15 +231,15 @@ impl View {
         }
     }
 
-    /// The error that keeps a value from being concrete, where it is one.
+    /// Returns the error that keeps a value from being concrete, where it is one.
     pub(crate) fn incomplete(&self, v: VId) -> Option<SpecErrors> {
         let v = self.ev.deref(v);
         let error = self.ev.error_of_value(v)?;
         Some(self.errors(error))
     }
 
-    /// The error of a value that could not be made as a whole, as something that it is built from
-    /// is missing or not known.
+    /// Returns the error of a value that could not be evaluated, because something that it is built
+    /// from is missing or unknown.
     pub(crate) fn unmade(&self, v: VId) -> Option<ErrId> {
         match self.ev.base(self.ev.deref(v)).data {
             Data::Err(error) if self.ev.error_code(error).is_incomplete() => Some(error),
@@ -244,8 +248,7 @@ impl View {
         }
     }
 
-    /// Whether a value that is not concrete is a struct of which some parts are decided, or only
-    /// what it holds is not.
+    /// Returns true if a value that is not concrete is a struct with some decided parts.
     pub(crate) fn is_partial(&self, v: VId) -> bool {
         let inner = self.ev.deref(v);
         let clause =
@@ -253,7 +256,7 @@ impl View {
         !self.ev.structs(inner).is_empty() && self.ev.undecided(inner).iter().any(clause)
     }
 
-    /// The paths of the regular fields or elements below a value.
+    /// Returns the paths of the regular fields or elements below a value.
     pub(crate) fn below(&self, path: &[Label], v: VId) -> Vec<Path> {
         let with_path = |child: VId| {
             let mut path = path.to_vec();
@@ -263,7 +266,8 @@ impl View {
         self.children(v).into_iter().map(with_path).collect()
     }
 
-    /// The alternatives of a value that are structs or lists, where no single one is chosen.
+    /// Returns the alternatives of a value that are structs or lists, where no single one is
+    /// chosen.
     pub(crate) fn alternatives(&self, v: VId) -> Vec<VId> {
         let v = self.ev.deref(v);
         match self.ev.base(v).data {
@@ -279,14 +283,13 @@ impl View {
         }
     }
 
-    /// Whether there is something at a path.
+    /// Returns true if a path exists.
     pub(crate) fn exists(&self, path: &[Label]) -> bool {
         let found = self.vertex(path);
         found.is_some_and(|v| self.ev.arc_type(v) == ArcType::Member)
     }
 
-    /// What a value will be that is not known yet and may also be null, in words, where that is of
-    /// one kind.
+    /// Returns the type name of a nullable unknown value, if it has only one other type.
     pub(crate) fn open_kind(&self, v: VId) -> Option<&'static str> {
         let v = self.ev.deref(v);
         if self.shape(v) != Shape::Open || self.unmade(v).is_some() {
@@ -299,13 +302,13 @@ impl View {
         }
     }
 
-    /// Whether a value is the default of several that are possible.
+    /// Returns true if a value is the default of a disjunction.
     pub(crate) fn is_default(&self, v: VId) -> bool {
         matches!(self.ev.base(self.ev.deref(v)).data, Data::Disj(_))
     }
 
-    /// The vertex with the fields or elements, of a struct or list; also of one that has an error,
-    /// so that a cycle can be told from what the evaluation makes of it.
+    /// Returns the vertex that holds the fields or elements of a struct or list. This works even if
+    /// it has an error, so that cycles can be diagnosed.
     pub(crate) fn composite(&self, v: VId) -> Option<VId> {
         match self.shape(v) {
             Shape::Struct(inner) | Shape::List(inner) => Some(inner),
@@ -318,7 +321,7 @@ impl View {
         }
     }
 
-    /// The regular fields of a struct or the elements of a list, in printed order.
+    /// Returns the regular fields of a struct or the elements of a list, in printed order.
     pub(crate) fn printed(&self, v: VId) -> Vec<VId> {
         let Some(v) = self.composite(v) else {
             return Vec::new();
@@ -326,7 +329,7 @@ impl View {
         self.present(self.ev.printed_arcs(v))
     }
 
-    /// The same in the order in which they were made, which costs less.
+    /// Returns the same in creation order, which is cheaper.
     pub(crate) fn children(&self, v: VId) -> Vec<VId> {
         let Some(v) = self.composite(v) else {
             return Vec::new();
@@ -355,13 +358,13 @@ impl View {
         arcs
     }
 
-    /// Where a value is declared: the first place outside of generated packages.
+    /// Returns the first position of a value outside generated packages.
     pub(crate) fn position(&self, v: VId) -> Option<Position> {
         let is_written = |pos: &Pos| self.file(*pos).is_some_and(|file| !file.is_generated);
         self.place(self.ev.positions(v).iter().copied().find(is_written)?)
     }
 
-    /// A position as messages name it.
+    /// Converts an evaluator position to one for messages.
     pub(crate) fn place(&self, pos: Pos) -> Option<Position> {
         let location = self.ev.sources.locate(pos)?;
         Some(Position {
@@ -371,7 +374,7 @@ impl View {
         })
     }
 
-    /// The file of a position.
+    /// Returns the file of a position.
     fn file(&self, pos: Pos) -> Option<RefMut<'_, File>> {
         let id = self.ev.sources.file_of(pos)?;
         let shown = || {
@@ -393,7 +396,7 @@ impl View {
         .ok()
     }
 
-    /// The step of a path below another that names a field which the type there does not have.
+    /// Returns the step of a path that names a field which the type there lacks.
     pub(crate) fn lacking(&self, path: &[Label], below: &[Label]) -> Option<Label> {
         let mut v = self.vertex(path)?;
         for label in below {
@@ -409,12 +412,12 @@ impl View {
         None
     }
 
-    /// Whether a field takes its value from the command line.
+    /// Returns true if a field has a `@tag` attribute.
     pub(crate) fn has_tag(&self, v: VId) -> bool {
         self.ev.attributes(v).iter().any(|a| a.name() == "tag")
     }
 
-    /// The address a path stands for; nothing when a step is a definition or hidden.
+    /// Returns the address a path stands for; `None` if a step is a definition or hidden.
     pub(crate) fn address(&self, path: &[Label]) -> Option<Address> {
         let step = |label: &Label| match label.kind() {
             LabelKind::String => Some(Step::Field(label_text(&self.ev.names, *label))),
@@ -425,12 +428,12 @@ impl View {
         steps.map(|steps| Address::from_steps(&steps))
     }
 
-    /// The text of a label, without quotes.
+    /// Returns the text of a label, without quotes.
     pub(crate) fn label(&self, label: Label) -> String {
         label_text(&self.ev.names, label)
     }
 
-    /// The text of a path as the specification names it.
+    /// Returns the text of a path as the specification names it.
     pub(crate) fn text(&self, path: &[Label]) -> String {
         let mut text = String::new();
         for label in path {

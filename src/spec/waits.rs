@@ -12,8 +12,8 @@ use pravo_cue::eval::unknown::Cause;
 use rustc_hash::{FxHashMap, FxHashSet};
 use std::collections::BTreeSet;
 
-/// What earlier discoveries saw. A node that has answered since is no unknown any more, but its
-/// readers still depend on it.
+/// The reads that earlier discoveries saw. A node that has an answer by now is no longer unknown,
+/// but its dependents still depend on it.
 #[derive(Default)]
 pub(crate) struct SeenReads {
     /// For each node, output and provider that was found, the attributes that it read while it was
@@ -44,7 +44,7 @@ type Attribute = (usize, Label);
 /// Finds what values wait for beyond what their references lead to.
 #[derive(Default)]
 pub(crate) struct Waits {
-    /// What the attributes of nodes wait for themselves, as far as it was asked.
+    /// The attributes that each attribute waits for, cached on demand.
     behind: FxHashMap<Attribute, FxHashSet<Attribute>>,
 }
 

@@ -1,4 +1,4 @@
-//! The name of a node: its path in the specification, and the text form of that path.
+//! Node addresses: the path of a node in the specification, and its text form.
 
 use crate::Name;
 use std::fmt;
@@ -20,13 +20,13 @@ pub enum Step {
 pub struct Address(Name);
 
 impl Address {
-    /// Whether it is this path, or lies below it.
+    /// Returns true if this address is `path` or is nested under it.
     pub fn is_in(&self, path: &str) -> bool {
         let rest = self.as_str().strip_prefix(path);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     }
 
-    /// Makes an address of its steps.
+    /// Builds an address from its steps.
     pub fn from_steps(steps: &[Step]) -> Self {
         let mut text = String::new();
         for step in steps {
@@ -35,10 +35,10 @@ impl Address {
         Self(text.into())
     }
 
-    /// Takes a text that is an address already, as a record or a command line holds it.
+    /// Parses an address, as found in a record or on the command line.
     ///
     /// # Errors
-    /// The text, when it is not a path in CUE's form.
+    /// Fails if the text is not a path in CUE syntax.
     pub fn parse(text: &str) -> Result<Self, String> {
         // Most addresses have no quotes and no index, and so only one way to be written.
         if text.split('.').all(is_identifier) {
@@ -48,22 +48,22 @@ impl Address {
         Ok(Self::from_steps(&steps))
     }
 
-    /// Takes back a text that [`Address::as_str`] gave.
+    /// Rebuilds an address from the result of [`Address::as_str`], without checking it.
     pub(crate) fn restored(text: &str) -> Self {
         Self(text.into())
     }
 
-    /// The text form.
+    /// Returns the text form.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The steps of the path.
+    /// Returns the steps of the path.
     pub fn steps(&self) -> Vec<Step> {
         parse_steps(&self.0).expect("an address is made of steps or parsed")
     }
 
-    /// The last step as a record's `name` has it: a label, or an index as digits.
+    /// Returns the last step, which is the `name` of a record: a label, or an index as digits.
     pub fn name(&self) -> String {
         if let Some(last) = self.0.rsplit('.').next().filter(|last| is_identifier(last)) {
             return last.to_owned();
@@ -114,7 +114,7 @@ pub fn push_step(text: &mut String, step: &Step) {
     }
 }
 
-/// Appends a label as CUE writes it: bare where it is an identifier, quoted where not.
+/// Appends a label in CUE syntax, with quotes unless it is an identifier.
 pub fn push_label(text: &mut String, label: &str) {
     if is_identifier(label) {
         text.push_str(label);
@@ -135,8 +135,9 @@ pub fn push_label(text: &mut String, label: &str) {
     text.push('"');
 }
 
-/// Whether a regular field's label needs no quotes: a letter or `$`, then letters, digits, `_`
-/// and `$`. A bare `_x` would be hidden and a bare `#x` a definition, so those are quoted.
+/// Returns true if the label of a regular field needs no quotes: it is a letter or `$`, followed by
+/// letters, digits, `_` and `$`. A bare `_x` would be hidden and a bare `#x` a definition, so those
+/// are quoted.
 pub fn is_identifier(label: &str) -> bool {
     let mut characters = label.chars();
     let letter = |c: char| c.is_alphabetic() || c == '$';

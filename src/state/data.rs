@@ -7,11 +7,11 @@ pub use entries::Entries;
 
 use crate::Number;
 
-/// A value as a provider sees it, without its type. What a list, set or tuple is, and what a map
-/// or object is, the [`crate::Type`] beside it says.
+/// A provider value without its type. A separate [`crate::Type`] tells lists, sets and tuples
+/// apart, and maps from objects.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub enum Data {
-    /// No value.
+    /// The null value.
     #[default]
     Null,
     /// True or false.
@@ -24,15 +24,15 @@ pub enum Data {
     List(Vec<Data>),
     /// The entries of a map, or the attributes of an object, by name.
     Map(Entries),
-    /// A value of an attribute whose type is only known from the value itself
-    /// (`DynamicPseudoType`): the value and its type.
+    /// A value together with its type, for an attribute that accepts any type
+    /// (`DynamicPseudoType`).
     Dynamic(Box<crate::Type>, Box<Data>),
     /// A value that is known only after an apply.
     Unknown,
 }
 
 impl Data {
-    /// Whether no part of the value is unknown.
+    /// Returns true if no part of the value is unknown.
     pub fn is_wholly_known(&self) -> bool {
         match self {
             Self::Unknown => false,
@@ -43,8 +43,8 @@ impl Data {
         }
     }
 
-    /// Whether two values mean the same. A null is equal to a null of any type, and an unknown
-    /// value to an unknown one: a provider may know the type of what a configuration leaves open.
+    /// Returns true if two values are equivalent. Nulls are equal whatever their types, and so are
+    /// unknown values, because a provider may know a type that the configuration leaves open.
     pub fn means(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Dynamic(one, a), Self::Dynamic(other, b)) => {
@@ -63,12 +63,12 @@ impl Data {
         }
     }
 
-    /// Whether the value is null.
+    /// Returns true if the value is null.
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
     }
 
-    /// The attribute or entry of that name, of a map.
+    /// Returns the attribute or entry with this name, if the value is a map.
     pub fn get(&self, name: &str) -> Option<&Data> {
         match self {
             Self::Map(entries) => entries.get(name),
@@ -77,7 +77,7 @@ impl Data {
         }
     }
 
-    /// The text, of a string.
+    /// Returns the text, if the value is a string.
     pub fn as_str(&self) -> Option<&str> {
         match self {
             Self::String(text) => Some(text),

@@ -1,4 +1,4 @@
-//! What a person is told: an error or a warning, its details and its place.
+//! Errors and warnings, with their details and source positions.
 
 pub mod text;
 
@@ -11,9 +11,9 @@ use std::fmt;
 pub struct Position {
     /// The file as errors name it, relative to the root: `./web.cue`.
     pub file: Name,
-    /// Counted from 1.
+    /// The line, starting at 1.
     pub line: u32,
-    /// Counted from 1, in bytes, as the `cue` command counts.
+    /// The column in bytes, starting at 1, as in the `cue` command.
     pub column: u32,
 }
 
@@ -23,13 +23,13 @@ impl fmt::Display for Position {
     }
 }
 
-/// How grave a diagnostic is.
+/// The severity of a diagnostic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
     /// The command fails.
     Error,
-    /// The command goes on.
+    /// The command continues.
     Warning,
 }
 
@@ -41,7 +41,7 @@ pub struct Diagnostic {
     pub severity: Severity,
     /// One sentence that names the thing and says what was expected.
     pub summary: String,
-    /// Further lines, shown below the summary as they stand; may be empty.
+    /// Further lines, which are printed unchanged below the summary. May be empty.
     pub detail: String,
     /// The path of the attribute that a provider complains about, in CUE's form.
     pub attribute: Option<String>,
@@ -52,12 +52,12 @@ pub struct Diagnostic {
 }
 
 impl Diagnostic {
-    /// An error of one sentence.
+    /// Creates an error with only a summary.
     pub fn error(summary: impl Into<String>) -> Self {
         Self::new(Severity::Error, summary)
     }
 
-    /// A warning of one sentence.
+    /// Creates a warning with only a summary.
     pub fn warning(summary: impl Into<String>) -> Self {
         Self::new(Severity::Warning, summary)
     }
@@ -86,7 +86,7 @@ impl Diagnostic {
     }
 }
 
-/// Writes a word as a shell takes it: in quotes where a character could mean something there.
+/// Quotes a word for a shell if it contains special characters.
 pub fn shell_word(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "_./:=,@%+-".contains(c);
     match !word.is_empty() && word.chars().all(plain) {
@@ -95,7 +95,7 @@ pub fn shell_word(word: &str) -> String {
     }
 }
 
-/// Names the first of some addresses and counts the others.
+/// Lists the first `most` addresses, and says how many more there are.
 pub fn few<'a>(addresses: impl IntoIterator<Item = &'a Address>, most: usize) -> String {
     let mut addresses = addresses.into_iter();
     let named: Vec<&str> = addresses.by_ref().take(most).map(Address::as_str).collect();

@@ -4,7 +4,7 @@ use crate::{Address, Diagnostic, TransactionId};
 use serde::Serialize;
 use std::time::Duration;
 
-/// A call to a provider that takes its time.
+/// A provider call that may take a long time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Operation {
@@ -16,13 +16,13 @@ pub enum Operation {
     Create,
     /// Changes an object in place.
     Update,
-    /// Deletes an object for good.
+    /// Deletes an object that is not replaced.
     Delete,
     /// Deletes an object whose replacement follows.
     DeleteForReplacement,
     /// Creates an object in place of another.
     Replace,
-    /// Takes over an object that exists.
+    /// Imports an existing object.
     Import,
     /// Opens an ephemeral resource.
     Open,
@@ -94,30 +94,30 @@ pub enum Event {
         /// Its version.
         version: String,
     },
-    /// A phase of the command was completed: `load`, `evaluate`, `state`, `plan`, `apply`.
+    /// A phase of the command has finished: `load`, `evaluate`, `state`, `plan`, `apply`.
     PhaseCompleted {
-        /// Its name.
+        /// The name of the phase.
         name: &'static str,
-        /// How long it took.
+        /// The duration of the phase.
         took: Duration,
-        /// What it counted, in order, such as `("managed", 3)`.
+        /// Named counts, such as `("managed", 3)`.
         counts: Vec<(&'static str, u64)>,
     },
     /// The locks of the run were taken.
     LocksAcquired {
-        /// How many.
+        /// The number of locks.
         count: usize,
     },
-    /// An apply is done with one more node.
+    /// An apply has finished another node.
     Advanced {
-        /// The nodes that it is done with.
+        /// The number of finished nodes.
         done: usize,
-        /// All that it works on.
+        /// The number of nodes in the apply.
         total: usize,
     },
     /// The transaction of the run was begun and recorded as running.
     TransactionBegun {
-        /// Its name.
+        /// The id of the transaction.
         txn: TransactionId,
     },
     /// A call was started.
@@ -129,7 +129,7 @@ pub enum Event {
         /// The object's `id`, if it has one that may be shown.
         id: Option<String>,
     },
-    /// A call that was started goes on.
+    /// A call is still running.
     Progressed {
         /// The node.
         addr: Address,
@@ -138,7 +138,7 @@ pub enum Event {
         /// Time since its start.
         elapsed: Duration,
     },
-    /// A call was completed, and its result recorded where it has one.
+    /// A call has succeeded. Its result, if any, is recorded.
     Completed {
         /// The node.
         addr: Address,
@@ -158,21 +158,21 @@ pub enum Event {
         /// Time since its start.
         elapsed: Duration,
     },
-    /// Something was found that a person must be told.
+    /// An error or a warning was reported.
     Diagnosed {
-        /// The node it is about, if one.
+        /// The node that it concerns, if any.
         addr: Option<Address>,
-        /// What to tell.
+        /// The error or warning.
         diagnostic: Diagnostic,
     },
-    /// The person asked the run to stop: no further call starts.
+    /// The user interrupted the run, so no further call will start.
     StopRequested {
         /// The calls that are still running and will be recorded.
         running: usize,
     },
     /// The transaction of the run was closed.
     TransactionClosed {
-        /// Its name.
+        /// The id of the transaction.
         txn: TransactionId,
     },
 }

@@ -1,16 +1,16 @@
-//! Digests: of bytes, and of what a provider was last told.
+//! SHA-256 digests of bytes and of configurations.
 
 use crate::json::{self, Error};
 use crate::{Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting, PathStep};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 
-/// The SHA-256 of some bytes, as 64 lower-case hexadecimal digits.
+/// Returns the SHA-256 of some bytes, as 64 lower-case hexadecimal digits.
 pub fn sha256_hex(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes))
 }
 
-/// Bytes as lower-case hexadecimal digits.
+/// Formats bytes as lower-case hexadecimal digits.
 pub fn hex(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let mut text = String::with_capacity(2 * bytes.len());
@@ -21,13 +21,13 @@ pub fn hex(bytes: &[u8]) -> String {
     text
 }
 
-/// The digest of a wholly known configuration: SHA-256 of its compact JSON with sorted keys, under
-/// the schema of its type. Nulls and empty blocks count, numbers are canonical, sets are sorted,
-/// dynamic values stand with their type, write-only attributes are null. `ignored` paths are left
-/// out (`$lifecycle.ignore_changes`).
+/// Returns the digest of a fully known configuration: SHA-256 of its compact JSON with sorted keys,
+/// under the schema of its type. Nulls and empty blocks count, numbers are canonical, sets are
+/// sorted, dynamic values include their type, write-only attributes are null. `ignored` paths are
+/// left out (`$lifecycle.ignore_changes`).
 ///
 /// # Errors
-/// A part that is unknown or does not fit the schema.
+/// Fails if a value is unknown or does not fit the schema.
 pub fn config_hash(
     config: &Data,
     block: &Block,
@@ -40,18 +40,19 @@ pub fn config_hash(
     Ok(digest(value))
 }
 
-/// The digest of where a provider instance points: as [`config_hash`], over its known, non-null
-/// attributes, without sensitive ones and without empty blocks. Values that come from secrets or
-/// ephemeral resources must be null in `config`. Nothing when nothing is left.
+/// Returns the digest of a provider's configuration, or `None` if there is nothing to hash. It
+/// works like [`config_hash`], but skips unknown, null and sensitive attributes and empty blocks.
+/// Values that come from secrets or ephemeral resources must be null in `config`.
 ///
 /// # Errors
-/// A part that does not fit the schema.
+/// Fails if a value does not fit the schema.
 pub fn provider_config(config: &Data, block: &Block) -> Result<Option<String>, Error> {
     let left = visible_block(config, block)?;
     Ok((!left.is_empty()).then(|| digest(Value::Object(left))))
 }
 
-/// Stands for the digest of a provider configuration that has only secret or sensitive values.
+/// The placeholder for the digest of a provider configuration that has only secret or sensitive
+/// values.
 pub const HIDDEN_CONFIG: &str = "hidden";
 
 /// Returns [`HIDDEN_CONFIG`] if a configuration without a digest sets anything.
@@ -117,7 +118,7 @@ fn nested_value(data: &Data, nested: &NestedBlock) -> Result<Value, Error> {
     }
 }
 
-/// The JSON of one object or of each of them, as the nesting says.
+/// Converts a single object, or each object of a collection, to JSON.
 fn each(
     data: &Data,
     nesting: Nesting,
@@ -192,7 +193,7 @@ fn visible(data: &Data, attributes: &[Attribute]) -> Result<Map<String, Value>, 
     Ok(object)
 }
 
-/// Whether a block has nothing in it, or only blocks that have not.
+/// Returns true if a block is empty, or contains only empty blocks.
 fn is_hollow(value: &Value) -> bool {
     match value {
         Value::Object(entries) => entries.values().all(is_hollow),

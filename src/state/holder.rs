@@ -1,4 +1,4 @@
-//! Who acts: the person, the process and the run behind a lock or a transaction.
+//! Identifies the user, the process and the run behind a lock or a transaction.
 
 use crate::text::one_line;
 use crate::transaction::Commit;
@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
 
-/// The name of a transaction. Those that pravo makes are UUIDs of version 7, so names sort by
-/// time; any text of ASCII letters, digits, `.`, `_` and `-` is accepted.
+/// The id of a transaction. pravo generates version 7 UUIDs, so ids sort by time. Any string of
+/// ASCII letters, digits, `.`, `_` and `-` is accepted.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct TransactionId(Arc<str>);
 
@@ -23,15 +23,15 @@ impl TransactionId {
         Self(id.to_string().into())
     }
 
-    /// Stands for a run that nobody can name any more.
+    /// Returns the placeholder for a run whose id is lost.
     pub fn unknown() -> Self {
         Self("unknown".into())
     }
 
-    /// Takes an id as a file or a person has it.
+    /// Parses an id from a file or the command line.
     ///
     /// # Errors
-    /// The text, when it can't be the name of a transaction.
+    /// Fails if the text is not a valid id.
     pub fn parse(text: &str) -> Result<Self, String> {
         let fits = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
         let named = !text.is_empty() && text.len() <= 100 && !text.starts_with('.');
@@ -42,7 +42,7 @@ impl TransactionId {
         }
     }
 
-    /// The text form.
+    /// Returns the text form.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -67,43 +67,44 @@ impl<'de> Deserialize<'de> for TransactionId {
     }
 }
 
-/// A lineage or another id of version 4: random, without a time.
+/// Returns a random version 4 UUID, such as a lineage.
 pub fn random_id(outside: &dyn Outside) -> String {
     uuid::Builder::from_random_bytes(outside.random())
         .into_uuid()
         .to_string()
 }
 
-/// A machine as far as it is known: `NAME`, `NAME/BOOT` or `NAME/BOOT/NAMESPACE`. Two machines of
-/// one name differ in their boot, two containers in their process namespace.
+/// Identifies a machine as `NAME`, `NAME/BOOT` or `NAME/BOOT/NAMESPACE`. The boot id tells apart
+/// two machines with the same name, and the process namespace two containers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Host(String);
 
 impl Host {
-    /// A machine of which only the name is known, or the whole text form.
+    /// Creates a host from its name, or from its full text form.
     pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
     }
 
-    /// A machine whose running system and process namespace are known.
+    /// Creates a host whose boot id and process namespace are known.
     pub fn known(name: &str, boot: &str, namespace: &str) -> Self {
         Self(format!("{name}/{boot}/{namespace}"))
     }
 
-    /// The name, as people see it.
+    /// Returns the host name.
     pub fn name(&self) -> &str {
         self.0.split('/').next().unwrap_or_default()
     }
 
-    /// Whether process numbers of the two mean the same processes: no part that both know differs.
+    /// Returns true if a process id means the same process on both hosts. Parts that only one of
+    /// them has are ignored.
     pub fn is_same(&self, other: &Self) -> bool {
         let mut parts = self.0.split('/').zip(other.0.split('/'));
         let named = !self.name().is_empty() && self.name() == other.name();
         named && parts.all(|(a, b)| a == b || a.is_empty() || b.is_empty())
     }
 
-    /// The whole text form.
+    /// Returns the whole text form.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -122,15 +123,16 @@ pub struct Holder {
     pub user: String,
     /// The machine.
     pub host: Host,
-    /// The process number there.
+    /// The process id on that machine.
     pub pid: u32,
-    /// When that process started, in the words of its system; guards against a reused number.
+    /// The start time of the process, in the operating system's format. This detects a reused
+    /// process id.
     pub pid_start: Option<String>,
     /// The command line, as it is recorded.
     pub command: String,
-    /// The label of who acts, which nobody verifies.
+    /// The label given with `--actor`. It is not verified.
     pub actor: Option<String>,
-    /// Why.
+    /// The reason given with `--reason`.
     pub reason: Option<String>,
     /// The git commit of its root. Transactions record it, locks don't.
     pub commit: Option<Commit>,
@@ -139,12 +141,13 @@ pub struct Holder {
 }
 
 impl Holder {
-    /// Who acts, for people and for reservations: the actor, else the user.
+    /// Returns the name used in messages and reservations: the actor, or else the user.
     pub fn who(&self) -> &str {
         self.actor.as_deref().unwrap_or(&self.user)
     }
 
-    /// Whose work it is: the actor, else the name of its key in a sealed state, else the user.
+    /// Returns the author of its work: the actor, or else the name of its key in a sealed state, or
+    /// else the user.
     pub fn author<'a>(&'a self, key_name: Option<&'a str>) -> &'a str {
         self.actor.as_deref().or(key_name).unwrap_or(&self.user)
     }
@@ -162,33 +165,34 @@ impl Holder {
     }
 }
 
-/// Whether a process runs.
+/// The result of checking if a process is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Liveness {
-    /// It does.
+    /// The process is running.
     Alive,
-    /// It does not, or its number belongs to another process now.
+    /// The process has exited, or its id now belongs to another process.
     Gone,
-    /// It is on another machine, or nobody can tell.
+    /// The process is on another machine, or can't be checked.
     Unknown,
 }
 
-/// How long a claim that is not renewed counts as held.
+/// The time after which a claim that is not renewed becomes stale.
 pub const STALE_AFTER: std::time::Duration = std::time::Duration::from_secs(600);
 
-/// What a claim with a time of renewal is worth.
+/// The status of a claim that its holder has to renew.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// Somebody holds it.
+    /// The claim is held.
     Live,
-    /// It was left behind; whoever needs it may reclaim it.
+    /// The holder is gone, so anyone may take the claim over.
     Stale,
-    /// Its time lies more than ten minutes ahead, so it can't age; a person has to decide.
+    /// The renewal time is more than ten minutes in the future, so the claim would not expire. A
+    /// person has to decide.
     ClockAhead,
 }
 
-/// Judges a claim by its process. Where nobody can tell whether that runs, the claim is stale when
-/// it was not renewed for ten minutes.
+/// Returns the status of a claim. If its process can't be checked, it is stale after ten minutes
+/// without renewal.
 pub fn standing(renewed_at: Option<Time>, liveness: Liveness, now: Time) -> Standing {
     let renewed_at = match (liveness, renewed_at) {
         (Liveness::Alive, _) => return Standing::Live,

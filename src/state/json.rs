@@ -1,4 +1,4 @@
-//! JSON: the canonical text that everything kept is written in, and provider values as JSON.
+//! Canonical JSON, which all stored objects use, and conversions between provider values and JSON.
 
 mod canonical;
 mod direct;
@@ -17,12 +17,12 @@ pub use types::{type_from_json, type_to_json};
 
 use std::fmt;
 
-/// How deep a kept value may be nested. Readers of JSON stop at 128, and a record holds its values
-/// some levels down.
+/// The maximum nesting depth of a stored value. JSON parsers stop at 128, and a record adds a few
+/// levels around its values.
 pub const MAX_DEPTH: usize = 100;
 
-/// Whether a JSON text is nested deeper than a limit. Most texts have fewer brackets than that,
-/// which is quicker to find out.
+/// Returns true if a JSON text is nested deeper than `limit`. It first counts the brackets, which
+/// is faster and rules out most texts.
 pub(crate) fn is_deeper(text: &str, limit: usize) -> bool {
     memchr::memchr2_iter(b'{', b'[', text.as_bytes())
         .nth(limit)
@@ -30,8 +30,8 @@ pub(crate) fn is_deeper(text: &str, limit: usize) -> bool {
         && depth(text) > limit
 }
 
-/// A value that has no place in JSON or does not fit its type: where, and why. It never shows
-/// the value.
+/// The error for a value that can't be written as JSON or does not fit its type. It gives the path
+/// and the reason, never the value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     path: Vec<String>,
@@ -39,7 +39,7 @@ pub struct Error {
 }
 
 impl Error {
-    /// A problem with the value itself, such as "is not known".
+    /// Creates an error about the value itself, such as "is not known".
     pub fn new(problem: impl Into<String>) -> Self {
         Self {
             path: Vec::new(),
@@ -47,7 +47,7 @@ impl Error {
         }
     }
 
-    /// The same problem, seen from the object or list that holds the value at `name`.
+    /// Prepends `name` to the path of the error.
     #[must_use]
     pub fn below(mut self, name: &str) -> Self {
         self.path.push(name.to_owned());
@@ -67,10 +67,10 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// Reads a stored object. An editor may have put a byte order mark before it.
+/// Parses a stored object, ignoring a byte order mark.
 ///
 /// # Errors
-/// The rest of a sentence that begins with the object's name. It quotes no value.
+/// Returns the rest of a sentence that begins with the object's name. It quotes no value.
 pub fn parse<'a, T: serde::Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
     let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     serde_json::from_slice(bytes).map_err(|error| {

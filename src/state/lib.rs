@@ -1,16 +1,15 @@
-//! NOUNS: the glossary of pravo as types. What every room talks about; it decides nothing.
+//! The data types that all other crates share. Start with [`Record`] and [`Data`].
 //!
-//! - [`Address`]: the name of a node, its path in the specification; [`name`]: as a file name.
-//! - [`Data`]: plain data with unknown values, as providers and records hold it; [`json`]: its
-//!   kept form, with and without a [`Type`]; [`hash`]: digests of it.
-//! - [`Schema`]: what a provider says a type looks like.
-//! - [`AttributePath`]: a place inside a value.
-//! - [`Record`]: what is known of one node; [`Revision`]: which writing of it.
-//! - [`Lock`]: who holds a node; [`Transaction`]: one run; [`Outputs`]: what a root publishes;
-//!   [`Meta`]: the head of a state; [`Holder`]: who acts.
-//! - [`policy`]: rules over plans, and the approvals that they ask for.
-//! - [`Event`]: what happened. [`Diagnostic`]: what a person is told.
-//! - [`Time`]: a moment; [`Outside`]: clock and randomness, named and not read.
+//! - [`Address`] identifies a node, and [`name`] turns it into a file name.
+//! - [`Data`] is a provider value, which may be unknown. [`json`] converts it with or without a
+//!   [`Type`], and [`hash`] computes its digest. An [`AttributePath`] points into it.
+//! - [`Schema`] describes a resource type.
+//! - [`Record`] is the state of one node, and [`Revision`] is its version.
+//! - [`Lock`], [`Transaction`], [`Outputs`] and [`Meta`] are the other objects in a state.
+//!   [`Holder`] says who took a lock or ran a transaction.
+//! - [`policy`] has the rules for plans, and the approvals that they require.
+//! - [`Event`] and [`Diagnostic`] report progress and problems.
+//! - [`Time`] is a timestamp. [`Outside`] provides the clock and random numbers.
 
 pub mod address;
 pub mod data;

@@ -1,4 +1,4 @@
-//! Who holds a node until when: locks and reservations, `locks/A.lock`.
+//! Locks and reservations, which are stored as `locks/ADDRESS.lock`.
 
 use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
@@ -20,28 +20,29 @@ pub enum LockKind {
 pub struct Lock {
     /// The node.
     pub addr: Address,
-    /// Who holds it. The reason is not part of a lock.
+    /// The holder. Its reason is not stored in a lock.
     pub holder: Arc<Holder>,
-    /// Random text that tells one's own lock from any other.
+    /// A random string that identifies this particular lock.
     pub nonce: String,
-    /// When it was taken.
+    /// The time at which it was taken.
     pub since: Time,
     /// Lock or reservation.
     pub kind: LockKind,
-    /// When a reservation ends.
+    /// The time at which a reservation expires.
     pub expires: Option<Time>,
-    /// When its holder last showed that it lives.
+    /// The time of the holder's last heartbeat.
     pub renewed_at: Option<Time>,
-    /// The transaction that writes the node under this lock. A plan's lock or a reservation has
-    /// one only where it took the place of what a stopped apply left.
+    /// The transaction that writes the node under this lock. A plan's lock or a reservation has one
+    /// only if it took over the lock of a stopped apply.
     pub txn: Option<TransactionId>,
-    /// Marks, and fields of a newer pravo. The locks of a large apply share them.
+    /// Create marks, and fields written by a newer pravo. The locks of a large apply share one map.
     pub rest: Arc<Map<String, Value>>,
 }
 
 impl Lock {
-    /// What is left of a lock whose bytes a power cut took. Its command has ended, and nobody knows
-    /// which it was; so the node is read again. Marks are not lost in that way.
+    /// Returns a placeholder for a lock whose content was lost in a power cut. Its command has
+    /// ended but is unknown, so the node has to be read again. Create marks are synced, and can't
+    /// be lost in this way.
     pub fn lost(addr: Address) -> Self {
         let unknown = || "unknown".to_owned();
         Self {
@@ -68,13 +69,13 @@ impl Lock {
         }
     }
 
-    /// Whether it is what [`Lock::lost`] says.
+    /// Returns true if this is a placeholder from [`Lock::lost`].
     pub fn is_lost(&self) -> bool {
         self.nonce.is_empty()
     }
 
-    /// Whether somebody holds it. A reservation ends by its expiry alone; a lock is left behind
-    /// when its process is gone or, where nobody can tell, when it was not renewed for ten minutes.
+    /// Returns the status of the lock. A reservation only ends when it expires. A lock is stale if
+    /// its process is gone or, if that can't be checked, after ten minutes without renewal.
     pub fn standing(&self, liveness: Liveness, now: Time) -> Standing {
         match (self.kind, self.expires) {
             (LockKind::Lock, _) => standing(self.renewed_at.or(Some(self.since)), liveness, now),
@@ -83,7 +84,7 @@ impl Lock {
         }
     }
 
-    /// Whether it reserves the node for the actor, or user, of that name.
+    /// Returns true if this is a reservation of the given actor or user.
     pub fn is_reserved_by(&self, who: &str) -> bool {
         self.kind == LockKind::Reservation && self.holder.who() == who
     }
@@ -97,7 +98,7 @@ impl Lock {
         }
     }
 
-    /// The clause of a refusal that names it: `web is locked by COMMAND (pid P on HOST, HOLDER,
+    /// Describes the lock for an error message: `web is locked by COMMAND (pid P on HOST, HOLDER,
     /// since TIME)` or `web is reserved by WHO (COMMAND until TIME, since TIME)`.
     pub fn refusal(&self) -> String {
         let holder = self.holder.escaped();
@@ -123,7 +124,7 @@ impl Lock {
         }
     }
 
-    /// The warning that the apply which left this lock had begun to create an object.
+    /// Returns the warning that the apply which left this lock had begun to create an object.
     pub fn cut_off_create(&self) -> String {
         let holder = self.holder.escaped();
         format!(
@@ -136,7 +137,7 @@ impl Lock {
         )
     }
 
-    /// The canonical text of the lock.
+    /// Returns the canonical text of the lock.
     pub fn to_text(&self) -> String {
         let holder = &self.holder;
         let mut out = Writer::new();
@@ -164,10 +165,10 @@ impl Lock {
         out.text()
     }
 
-    /// Reads the text of a lock.
+    /// Parses a stored lock.
     ///
     /// # Errors
-    /// What is wrong with the text.
+    /// Fails if the text is invalid.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut fields = Fields::parse(bytes)?;
         let kind = match fields.take::<&str>("kind")? {

@@ -1,4 +1,4 @@
-//! What a state says of itself, `meta.json`.
+//! The metadata of a state, which is stored as `meta.json`.
 
 mod location;
 
@@ -8,30 +8,31 @@ use crate::json::{Fields, Writer};
 use crate::{Outside, Time, holder};
 use serde_json::{Map, Value};
 
-/// The form of a state that this pravo reads and writes. It rises only when an old reader would do
-/// harm.
+/// The state format that this release reads and writes. It is only raised if an older release would
+/// damage a newer state.
 pub const FORMAT: u64 = 1;
 
-/// The form of a sealed state. A reader of the first form would write into it in the clear.
+/// The format of a sealed state. It differs because a release that knows only format 1 would write
+/// plain text into it.
 pub const SEALED_FORMAT: u64 = 2;
 
-/// The head of a state.
+/// The metadata of a state.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Meta {
-    /// The form of the state.
+    /// The format version.
     pub format: u64,
-    /// Names the state for its whole life.
+    /// The random id of the state, which never changes.
     pub lineage: String,
-    /// When it was made.
+    /// The creation time.
     pub created: Time,
-    /// Its contents are sealed.
+    /// True if the state is sealed.
     pub sealed: bool,
-    /// Fields of a newer pravo.
+    /// Fields written by a newer pravo.
     pub rest: Map<String, Value>,
 }
 
 impl Meta {
-    /// The head of a new state, with a lineage of its own.
+    /// Creates the metadata of a new state, with a new lineage.
     pub fn make(outside: &dyn Outside) -> Self {
         Self {
             format: FORMAT,
@@ -42,7 +43,7 @@ impl Meta {
         }
     }
 
-    /// The canonical text.
+    /// Returns the canonical text.
     pub fn to_text(&self) -> String {
         let mut out = Writer::new();
         out.put("format", self.format)
@@ -53,11 +54,11 @@ impl Meta {
         out.text()
     }
 
-    /// Reads the text. The format is read first and alone, since a newer one may differ in the
-    /// rest.
+    /// Parses the metadata. The format is checked first, because the other fields may differ in a
+    /// newer one.
     ///
     /// # Errors
-    /// [`MetaError::Newer`] with the format, or what is wrong with the text.
+    /// Returns [`MetaError::Newer`] for a newer format, and [`MetaError::Wrong`] for invalid text.
     pub fn parse(bytes: &[u8]) -> Result<Self, MetaError> {
         let mut fields = Fields::parse(bytes).map_err(MetaError::Wrong)?;
         let format: u64 = fields.take("format").map_err(MetaError::Wrong)?;
@@ -87,11 +88,11 @@ impl Meta {
     }
 }
 
-/// Why the head of a state can't be used.
+/// The reason why the metadata of a state can't be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MetaError {
     /// The state was written by a newer pravo, in this format.
     Newer(u64),
-    /// The text is wrong.
+    /// The text is invalid.
     Wrong(String),
 }

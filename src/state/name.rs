@@ -2,15 +2,15 @@
 
 use crate::{Address, hash};
 
-/// The longest encoded name that is used as it stands, in bytes.
+/// The maximum length in bytes of an encoded name that is not truncated.
 const LONGEST: usize = 200;
 
-/// How much of a longer name is kept, in bytes.
+/// The number of bytes that are kept of a longer name.
 const KEPT: usize = 150;
 
-/// The name of an address in a store, without its ending: ASCII letters, digits, `.`, `_` and `-`
-/// stay, any other character is `%` and four hexadecimal digits for each of its UTF-16 units. A
-/// name above 200 bytes is cut and ends in a digest of the address.
+/// Encodes an address as a file name without an extension. ASCII letters, digits, `.`, `_` and `-`
+/// are kept. Any other character becomes `%` and four hexadecimal digits for each of its UTF-16
+/// units. A name above 200 bytes is truncated and ends in a digest of the address.
 pub fn encode(address: &Address) -> String {
     let mut name = String::with_capacity(address.as_str().len());
     for character in address.as_str().chars() {
@@ -30,8 +30,8 @@ pub fn encode(address: &Address) -> String {
     name
 }
 
-/// The address of a name; nothing when the name was cut or is the name of no address. What the
-/// object itself says counts.
+/// Decodes a file name. Returns `None` if it was truncated or is not an address. The address inside
+/// the object takes precedence.
 pub fn decode(name: &str) -> Option<Address> {
     let mut units = Vec::new();
     let mut rest = name;

@@ -14,9 +14,8 @@ pub struct Number(Arc<str>);
 const MAX_EXPONENT: i64 = 5000;
 
 impl Number {
-    /// Reads a JSON or CUE decimal such as `12`, `-0.50` or `1e3`.
-    ///
-    /// Returns nothing when the text is no decimal or its exponent is beyond 5000 digits.
+    /// Parses a JSON or CUE decimal such as `12`, `-0.50` or `1e3`. Returns `None` if the text is
+    /// not a decimal, or its exponent is above 5000.
     pub fn parse(text: &str) -> Option<Self> {
         let (negative, rest) = match text.strip_prefix('-') {
             Some(rest) => (true, rest),
@@ -39,36 +38,35 @@ impl Number {
         ))
     }
 
-    /// The number a binary double stands for in its shortest decimal form; nothing for an
-    /// infinity or not-a-number.
+    /// Converts a float using its shortest decimal form. Returns `None` for infinity and NaN.
     pub fn from_f64(value: f64) -> Option<Self> {
         value
             .is_finite()
             .then(|| Self::parse(&format!("{value:e}")))?
     }
 
-    /// The canonical text.
+    /// Returns the canonical text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The number as an integer of 64 bits, when it is one.
+    /// Returns the number as an `i64`, if it is one.
     pub fn as_i64(&self) -> Option<i64> {
         self.0.parse().ok()
     }
 
-    /// The nearest binary double.
+    /// Returns the nearest `f64`.
     pub fn as_f64(&self) -> f64 {
         self.0.parse().expect("canonical text is a decimal")
     }
 
-    /// Whether the number has no fraction.
+    /// Returns true if the number has no fraction.
     pub fn is_integer(&self) -> bool {
         !self.0.contains('.')
     }
 }
 
-/// Text of `0.DIGITS` times ten to the `point`.
+/// Formats `0.DIGITS` multiplied by ten to the power of `point`.
 fn canonical(negative: bool, digits: &str, point: i64) -> String {
     let leading = digits.bytes().take_while(|b| *b == b'0').count();
     let digits = digits[leading..].trim_end_matches('0');

@@ -1,4 +1,4 @@
-//! What a root publishes, `outputs.json`.
+//! The outputs of a root, which are stored as `outputs.json`.
 
 use crate::json::{self, Fields, pretty};
 use crate::{Address, Step};
@@ -15,15 +15,16 @@ const SENSITIVE: &str = "$sensitive";
 pub struct Output {
     /// Its value, as JSON in canonical form.
     pub value: Value,
-    /// Hidden where outputs are listed, and not given to other roots.
+    /// True if it is hidden in listings and withheld from other roots.
     pub sensitive: bool,
 }
 
 impl Output {
-    /// An output of a value.
+    /// Creates an output.
     ///
     /// # Errors
-    /// That the value looks like a sensitive output: a struct whose one key is `$sensitive`.
+    /// Fails if the value is a struct whose only key is `$sensitive`, which would be mistaken for a
+    /// sensitive output.
     pub fn new(value: Value, sensitive: bool) -> Result<Self, String> {
         if hidden(&value).is_some() {
             return Err(format!(
@@ -48,7 +49,7 @@ impl fmt::Debug for Output {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outputs(pub BTreeMap<String, Output>);
 
-/// What one run does to the recorded outputs; the others stay as they are at that moment.
+/// The changes that one run makes to the outputs. All other outputs are left as they are.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct OutputChanges {
     /// New or changed outputs.
@@ -67,7 +68,8 @@ pub struct Published {
 }
 
 impl Outputs {
-    /// The outputs for other roots. One at the top has its label for a name, others their address.
+    /// Returns the outputs for other roots. A top-level output is named by its label, and any other
+    /// by its address.
     pub fn published(self) -> Published {
         let mut published = Published::default();
         for (name, output) in self.0 {
@@ -86,7 +88,7 @@ impl Outputs {
         published
     }
 
-    /// Merges what a run changed.
+    /// Applies the changes of a run.
     pub fn merge(&mut self, changes: &OutputChanges) {
         for name in &changes.removed {
             self.0.remove(name);
@@ -94,7 +96,7 @@ impl Outputs {
         self.0.extend(changes.set.clone());
     }
 
-    /// The outputs as one JSON object of names and bare values, sensitive ones included.
+    /// Returns the outputs as one JSON object of names and bare values, sensitive ones included.
     pub fn bare(&self) -> Value {
         let entries = self.0.iter();
         entries
@@ -102,7 +104,7 @@ impl Outputs {
             .collect()
     }
 
-    /// The canonical text.
+    /// Returns the canonical text.
     pub fn to_text(&self) -> String {
         let entries: Map<String, Value> = self
             .0
@@ -115,10 +117,10 @@ impl Outputs {
         pretty(&Value::Object(entries))
     }
 
-    /// Reads the text.
+    /// Parses the stored outputs.
     ///
     /// # Errors
-    /// What is wrong with the text.
+    /// Fails if the text is invalid.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let entries = Fields::parse(bytes)?.rest();
         if entries
@@ -145,7 +147,7 @@ impl Outputs {
     }
 }
 
-/// The value of a sensitive output in its recorded form.
+/// Returns the value of a sensitive output in its recorded form.
 fn hidden(value: &Value) -> Option<&Value> {
     let object = value.as_object().filter(|object| object.len() == 1)?;
     object.get(SENSITIVE)

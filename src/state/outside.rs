@@ -1,12 +1,12 @@
-//! What rooms may ask of the world around the process, named and not read.
+//! The interface to the clock and to random numbers.
 
 use crate::Time;
 
-/// The clock and randomness, as the command line room hands them to those that wait and make ids.
+/// Provides the current time and random bytes. It is passed in so that tests can control both.
 pub trait Outside: Send + Sync + 'static {
-    /// The present moment.
+    /// Returns the current time.
     fn now(&self) -> Time;
 
-    /// Sixteen random bytes, fit for a nonce that nobody guesses.
+    /// Returns sixteen cryptographically secure random bytes.
     fn random(&self) -> [u8; 16];
 }

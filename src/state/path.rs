@@ -1,4 +1,4 @@
-//! A place inside a value, such as `triggers["stage"]`, and its text form.
+//! Attribute paths such as `triggers["stage"]`, and their text form.
 
 use crate::address::push_label;
 use serde::{Deserialize, Serialize};
@@ -15,27 +15,27 @@ pub enum PathStep {
     Index(usize),
 }
 
-/// A place inside the value of a node, from its root; without steps it is the whole value.
+/// A path into the value of a node. An empty path means the whole value.
 ///
-/// Its text form is CUE's, as far as CUE tells attributes from keys: `subject[0].common_name`,
-/// `triggers["stage"]`, `"odd-name"`. An element of a set has no path: a path ends at the set.
+/// It is written in CUE syntax: `subject[0].common_name`, `triggers["stage"]`, `"odd-name"`.
+/// Elements of a set can't be addressed, so a path ends at the set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct AttributePath(pub Vec<PathStep>);
 
 impl AttributePath {
-    /// The path of one attribute of the root.
+    /// Creates the path of a top-level attribute.
     pub fn attribute(name: impl Into<String>) -> Self {
         Self(vec![PathStep::Attribute(name.into())])
     }
 
-    /// The path, one step deeper.
+    /// Returns the path with one more step.
     pub fn then(&self, step: PathStep) -> Self {
         let mut steps = self.0.clone();
         steps.push(step);
         Self(steps)
     }
 
-    /// Reads the text form; nothing when the text is none.
+    /// Parses a path. Returns `None` if the text is invalid.
     pub fn parse(text: &str) -> Option<Self> {
         let mut steps = Vec::new();
         let mut rest = text;
@@ -85,7 +85,7 @@ fn parse_step(text: &str, first: bool) -> Option<(PathStep, &str)> {
     Some((PathStep::Attribute(name), tail))
 }
 
-/// Appends a text in quotes, with CUE's escapes.
+/// Appends a quoted string with CUE's escapes.
 fn push_quoted(text: &mut String, inner: &str) {
     if crate::address::is_identifier(inner) {
         text.push('"');

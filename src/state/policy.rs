@@ -1,4 +1,4 @@
-//! Rules over plans as the state records them, `policies/A.json`.
+//! Policies, which are stored as `policies/ADDRESS.json`.
 
 mod approvals;
 
@@ -9,7 +9,7 @@ use crate::{Address, Time, TransactionId, hash};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A rule over plans.
+/// A rule that plans must satisfy.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rule {
     /// Its purpose, for people. May be empty.
@@ -36,9 +36,9 @@ pub struct Policy {
     pub digest: String,
     /// The transaction that wrote it.
     pub txn: TransactionId,
-    /// The time of that.
+    /// The time at which it was written.
     pub updated_at: Time,
-    /// Whether the policy was removed. The record stays so that no version is used twice.
+    /// True if the policy was removed. The record is kept so that no version is used twice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub removed: bool,
 }
@@ -47,7 +47,7 @@ pub struct Policy {
 pub type Policies = BTreeMap<Address, Policy>;
 
 impl Policy {
-    /// Its name in messages: `ADDRESS@VERSION`.
+    /// Returns its name in messages: `ADDRESS@VERSION`.
     pub fn name(&self) -> String {
         format!("{}@{}", self.addr, self.version)
     }
@@ -57,7 +57,7 @@ impl Policy {
         !self.removed && self.rule.contains("approvals")
     }
 
-    /// Its rule, unless it was removed.
+    /// Returns its rule, unless it was removed.
     pub fn in_force(&self) -> Option<Rule> {
         (!self.removed).then(|| Rule {
             description: self.description.clone(),
@@ -83,7 +83,7 @@ pub struct PolicyChange {
 }
 
 impl PolicyChange {
-    /// The changes that lead from the recorded policies to the declared ones.
+    /// Returns the changes that turn the recorded policies into the declared ones.
     pub fn between(recorded: &Policies, declared: &Rules) -> Vec<Self> {
         let addrs: BTreeSet<&Address> = recorded.keys().chain(declared.keys()).collect();
         let changes = addrs.into_iter().map(|addr| Self {
@@ -98,7 +98,7 @@ impl PolicyChange {
             .collect()
     }
 
-    /// `added`, `changed` or `removed`.
+    /// Returns `added`, `changed` or `removed`.
     pub fn action(&self) -> &'static str {
         match (&self.before, &self.after) {
             (None, _) => "added",
@@ -107,12 +107,12 @@ impl PolicyChange {
         }
     }
 
-    /// Whether the record is already as the change would leave it.
+    /// Returns true if the record already has this change.
     pub fn is_done(&self, found: Option<&Policy>) -> bool {
         found.and_then(Policy::in_force) == self.after
     }
 
-    /// Says why the change no longer fits the record.
+    /// Returns the reason why the change no longer applies to the record, if there is one.
     pub fn conflict(&self, found: Option<&Policy>) -> Option<String> {
         let (now, Self { addr, version, .. }) = (found.map_or(0, |policy| policy.version), self);
         (now != *version && !self.is_done(found)).then(|| {
@@ -120,7 +120,7 @@ impl PolicyChange {
         })
     }
 
-    /// The record that the change leaves.
+    /// Returns the record after the change.
     pub fn record(&self, txn: &TransactionId, now: Time) -> Policy {
         let Rule {
             description,

@@ -1,4 +1,4 @@
-//! What is known of one resource or data source.
+//! The state of one resource or data source.
 
 mod attributes;
 mod moves;
@@ -19,7 +19,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Whether a node is managed by pravo or only read.
+/// Tells a managed resource from a data source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Mode {
     /// A resource.
@@ -29,7 +29,7 @@ pub enum Mode {
 }
 
 impl Mode {
-    /// The word for it: `managed` or `data`.
+    /// Returns the word for it: `managed` or `data`.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Managed => "managed",
@@ -44,8 +44,8 @@ impl std::fmt::Display for Mode {
     }
 }
 
-/// Which writing of a record is meant: how often it was written, and the transaction that created
-/// it. The count of an address without record is 0.
+/// The version of a record: its number of writes, and the transaction that created it. An address
+/// without a record has the count 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Revision {
     /// Writes so far.
@@ -55,25 +55,25 @@ pub struct Revision {
     pub generation: Option<TransactionId>,
 }
 
-/// How a record stands to what somebody expects of it.
+/// The result of comparing a record's revision with the expected one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fit {
-    /// It is as expected.
+    /// The revision is as expected.
     Same,
-    /// It was written, created or removed since.
+    /// The record has been written, created or removed since.
     Moved,
-    /// It was removed and created again, though it may have the expected count.
+    /// The record was removed and created again. Its count may be the expected one.
     Recreated,
 }
 
 impl Revision {
-    /// No record.
+    /// Returns the revision of an address that has no record.
     pub fn none() -> Self {
         Self::default()
     }
 
-    /// Compares with what was expected. Where one of the two has no generation, only the counts
-    /// are compared.
+    /// Compares with the expected revision. If either has no generation, only the counts are
+    /// compared.
     pub fn fit(&self, expected: &Self) -> Fit {
         match (&self.generation, &expected.generation) {
             (Some(a), Some(b)) if a != b => Fit::Recreated,
@@ -83,28 +83,26 @@ impl Revision {
     }
 }
 
-/// What a resource is promised beyond its configuration: `$lifecycle`, as far as its record keeps
-/// it.
+/// The settings of `$lifecycle` that are stored in a record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Promises {
-    /// It must not be destroyed.
+    /// True if the object must not be destroyed.
     pub prevent_destroy: bool,
-    /// It is forgotten instead of destroyed: `destroy: false`.
+    /// True for `destroy: false`: the record is removed, and the object is kept.
     pub forget: bool,
-    /// Its replacement is created first.
+    /// True if a replacement is created before the old object is destroyed.
     pub create_before_destroy: bool,
 }
 
 impl Promises {
-    /// What differs in others that take the place of these, each as a field of `$lifecycle` with
-    /// its old and its new value.
+    /// Describes each field of `$lifecycle` that differs in `now`, with its old and its new value.
     pub fn changes(self, now: Self) -> Vec<String> {
         self.changed_fields(now)
             .map(|(name, is)| format!("{name}: {} -> {is}", !is))
             .collect()
     }
 
-    /// The fields of `$lifecycle` that differ in `now`, with their values there.
+    /// Returns the fields of `$lifecycle` that differ in `now`, with their new values.
     pub fn changed_fields(self, now: Self) -> impl Iterator<Item = (&'static str, bool)> {
         let fields = [
             ("prevent_destroy", self.prevent_destroy, now.prevent_destroy),
@@ -120,18 +118,18 @@ impl Promises {
     }
 }
 
-/// An object that a replacement took the place of and that is not deleted yet.
+/// An object that has been replaced but not yet destroyed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Deposed {
     /// Eight hexadecimal digits.
     pub key: String,
     /// The attributes of the old object.
     pub attributes: Attributes,
-    /// What its provider keeps with it.
+    /// The provider's private data.
     pub private: Option<Opaque>,
     /// The schema version of the attributes.
     pub schema_version: i64,
-    /// The key of the provider instance that has it; empty where it is the one of the record.
+    /// The key of its provider instance, or empty if that is the same as the record's.
     pub provider_key: Name,
     /// The nodes that it depended on directly, sorted. Earlier releases did not record them.
     pub dependencies: Vec<Address>,
@@ -139,7 +137,7 @@ pub struct Deposed {
     pub txn: TransactionId,
 }
 
-/// One node as the state holds it, `resources/A.json`.
+/// The state of one node, which is stored as `resources/ADDRESS.json`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Record {
     /// The address of the node.
@@ -156,39 +154,39 @@ pub struct Record {
     pub attributes: Attributes,
     /// The nodes it depended on directly when it was applied, sorted.
     pub dependencies: Box<[Address]>,
-    /// The digest of the configuration the provider last saw; empty after an apply that stopped
+    /// The digest of the configuration that was last applied. It is empty if that apply stopped
     /// halfway.
     pub config_hash: String,
-    /// A read found the object gone.
+    /// True if a read found that the object no longer exists.
     pub gone: bool,
     /// Counts the writes of the node.
     pub revision: u64,
     /// The transaction that created the record.
     pub generation: Option<TransactionId>,
-    /// When the provider last reported it; nothing asks for a read whatever its age.
+    /// The time of the last read. `None` forces a read, whatever the refresh age.
     pub refreshed_at: Option<Time>,
-    /// When the object was last created or changed; data sources have none.
+    /// The time at which the object was last created or changed. Data sources have none.
     pub applied_at: Option<Time>,
-    /// When the record was last written.
+    /// The time at which the record was last written.
     pub updated_at: Option<Time>,
     /// The transaction that last wrote it.
     pub txn: Option<TransactionId>,
-    /// The object was not completed and is to be replaced.
+    /// True if the creation failed halfway, so that the object has to be replaced.
     pub tainted: bool,
-    /// It must not be destroyed.
+    /// True if the object must not be destroyed.
     pub prevent_destroy: bool,
-    /// It is forgotten instead of destroyed (`destroy: false` in the file).
+    /// True for `destroy: false`: the record is removed, and the object is kept.
     pub forget: bool,
-    /// Its replacement is created first.
+    /// True if a replacement is created before the old object is destroyed.
     pub create_before_destroy: bool,
     /// The fields that many records do not have.
     pub extras: Rare<RecordExtras>,
 }
 
-/// The type of a recorded object, and the provider that has it.
+/// The type and the provider of a recorded object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Origin {
-    /// The provider's type, such as `local_file`.
+    /// The resource type, such as `local_file`.
     pub kind: Name,
     /// The source of the provider, with its host.
     pub provider: Name,
@@ -203,19 +201,18 @@ pub struct Origin {
 pub struct RecordExtras {
     /// The provider's private data for the object.
     pub private: Option<Opaque>,
-    /// The digest of where the provider instance points, or [`HIDDEN_CONFIG`].
+    /// The digest of the provider's configuration, or [`HIDDEN_CONFIG`].
     pub provider_config: Option<String>,
-    /// Since when reads find it different from its record.
+    /// The time at which drift was first found.
     pub drifted_at: Option<Time>,
     /// The attributes in which reads found a difference since then, sorted.
     pub drifted_in: Vec<String>,
     /// Replaced objects that are not deleted yet.
     pub deposed: Vec<Deposed>,
-    /// What it was replaced for last (`replace_triggered_by`): the digest of each value, by its
-    /// name.
+    /// The digest of each value of `replace_triggered_by` at the last apply, by name.
     pub triggers: BTreeMap<String, String>,
-    /// How the object was named when it was imported, until an apply writes the record. Empty where
-    /// the name is itself a secret, or the record comes from a state file.
+    /// The import id, which is kept until an apply writes the record. It is empty if the id is a
+    /// secret, or if the record comes from a state file.
     pub imported: Option<String>,
     /// True if a plan imported it for a `$import`, and no apply has confirmed that.
     pub is_planned_import: bool,
@@ -233,7 +230,7 @@ pub struct RecordExtras {
     pub sensitive: Vec<String>,
     /// The configured values by path, where the provider stored others.
     pub configured: Option<Attributes>,
-    /// Fields of a newer pravo; they survive a rewrite.
+    /// Fields written by a newer pravo, which survive a rewrite.
     pub rest: Option<Box<Map<String, Value>>>,
 }
 
@@ -259,7 +256,7 @@ impl Usual for RecordExtras {
 }
 
 impl Record {
-    /// A record of an object about to be known: names filled in from the address, nothing else.
+    /// Creates a record that has only its address, mode and type.
     pub fn new(addr: Address, mode: Mode, kind: impl Into<Name>) -> Self {
         let name = addr.name().into();
         let origin = Arc::new(Origin {
@@ -269,7 +266,7 @@ impl Record {
         Self::bare(addr, mode, origin, name, Attributes::default())
     }
 
-    /// Returns its type and provider, to be changed for this record alone.
+    /// Returns a mutable reference to its origin, which is no longer shared with other records.
     pub fn origin_mut(&mut self) -> &mut Origin {
         Arc::make_mut(&mut self.origin)
     }
@@ -305,7 +302,7 @@ impl Record {
         }
     }
 
-    /// Which writing of the record this is.
+    /// Returns the revision of the record.
     pub fn at(&self) -> Revision {
         Revision {
             count: self.revision,
@@ -313,7 +310,7 @@ impl Record {
         }
     }
 
-    /// What it promises.
+    /// Returns its lifecycle settings.
     pub fn promises(&self) -> Promises {
         Promises {
             prevent_destroy: self.prevent_destroy,
@@ -322,14 +319,14 @@ impl Record {
         }
     }
 
-    /// Takes promises in place of those it has.
+    /// Replaces its lifecycle settings.
     pub fn promise(&mut self, promises: Promises) {
         self.prevent_destroy = promises.prevent_destroy;
         self.forget = promises.forget;
         self.create_before_destroy = promises.create_before_destroy;
     }
 
-    /// Its object as one that another takes the place of.
+    /// Returns its current object as a deposed one.
     pub fn deposed_by(&self, txn: &TransactionId) -> Deposed {
         let text = format!("{txn} {}", self.revision);
         Deposed {
@@ -343,7 +340,7 @@ impl Record {
         }
     }
 
-    /// The record as it would be of a deposed object.
+    /// Returns a copy of the record that holds a deposed object instead of the current one.
     pub fn of_deposed(&self, old: &Deposed) -> Self {
         let mut record = self.clone();
         record.attributes = old.attributes.clone();
@@ -369,17 +366,17 @@ impl Record {
         self.dependencies.iter().chain(self.deposed_dependencies())
     }
 
-    /// Whether a read found it changed or gone, and no apply has written it since.
+    /// Returns true if a read found drift, and no apply has written the record since.
     pub fn is_marked(&self) -> bool {
         self.extras.drifted_at.is_some() || self.gone
     }
 
-    /// Whether it comes from a state file, and no apply has written it since.
+    /// Returns true if it comes from a state file, and no apply has written it since.
     pub fn is_from_tfstate(&self) -> bool {
         self.extras.imported.is_some() && self.origin.provider_version.is_empty()
     }
 
-    /// The canonical text of the record.
+    /// Returns the canonical text of the record.
     pub fn to_text(&self) -> String {
         let mut out = Writer::new();
         out.put_text("addr", &self.addr)
@@ -459,10 +456,10 @@ impl Record {
         }
     }
 
-    /// Reads the text of a record.
+    /// Parses a stored record.
     ///
     /// # Errors
-    /// What is wrong with the text; a broken record is never taken for none.
+    /// Fails if the text is invalid. A damaged record is never treated as missing.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut fields = Fields::parse(bytes)?;
         let mode = match fields.take::<&str>("mode")? {
@@ -521,10 +518,10 @@ impl RecordExtras {
             .filter(|_| !self.has_hidden_config())
     }
 
-    /// Reads the fields that are left of a record.
+    /// Takes the remaining fields of a record.
     fn parse(mut fields: Fields<'_>) -> Result<Self, String> {
         let drifted_at: Option<Time> = fields.optional("drifted_at")?;
-        // An earlier release keeps the field when it ends the mark.
+        // Earlier releases keep `drifted_in` when they clear `drifted_at`.
         let drifted_in = drifted_at.and(fields.optional("drifted_in")?);
         let deposed: Option<Vec<&serde_json::value::RawValue>> = fields.optional("deposed")?;
         let deposed = deposed

@@ -1,4 +1,4 @@
-//! What a provider says its types look like.
+//! Provider schemas: types, attributes, blocks and functions.
 
 mod locate;
 mod sensitive;
@@ -19,7 +19,7 @@ pub enum Type {
     Number,
     /// Text.
     String,
-    /// Any type; the value says which.
+    /// Any type. The value carries its actual type.
     Dynamic,
     /// Elements of one type, in order.
     List(Box<Type>),
@@ -27,13 +27,13 @@ pub enum Type {
     Set(Box<Type>),
     /// Entries of one type, by name.
     Map(Box<Type>),
-    /// Attributes by name, each of its own type; the second part names the optional ones.
+    /// Named attributes, each with its own type, and the names of the optional ones.
     Object(BTreeMap<String, Type>, Vec<String>),
     /// A fixed number of elements, each of its own type.
     Tuple(Vec<Type>),
 }
 
-/// How often a nested object or block occurs.
+/// The number of times that a nested object or block may occur.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Nesting {
     /// At most once; absent is null.
@@ -48,7 +48,7 @@ pub enum Nesting {
     Map,
 }
 
-/// What an attribute holds.
+/// The content of an attribute.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AttributeKind {
     /// A value of a type.
@@ -62,7 +62,7 @@ pub enum AttributeKind {
 pub struct Attribute {
     /// Its name.
     pub name: String,
-    /// What it holds.
+    /// Its type, or its nested attributes.
     pub kind: AttributeKind,
     /// The configuration must set it.
     pub required: bool,
@@ -70,13 +70,13 @@ pub struct Attribute {
     pub optional: bool,
     /// The provider may set it.
     pub computed: bool,
-    /// Never shown.
+    /// True if its value is never shown.
     pub sensitive: bool,
-    /// Never recorded.
+    /// True if its value is never recorded.
     pub write_only: bool,
     /// Marked as deprecated.
     pub deprecated: bool,
-    /// What the provider says about it; may be empty.
+    /// The provider's description. May be empty.
     pub description: String,
 }
 
@@ -85,13 +85,13 @@ pub struct Attribute {
 pub struct NestedBlock {
     /// Its name.
     pub name: String,
-    /// How often it occurs.
+    /// The number of times that it may occur.
     pub nesting: Nesting,
-    /// What it holds.
+    /// Its attributes and blocks.
     pub block: Block,
-    /// Fewest occurrences; 0 where the provider says none.
+    /// The minimum number of occurrences, or 0.
     pub min_items: u64,
-    /// Most occurrences; 0 where there is no limit.
+    /// The maximum number of occurrences, or 0 for no limit.
     pub max_items: u64,
 }
 
@@ -102,7 +102,7 @@ pub struct Block {
     pub attributes: Vec<Attribute>,
     /// The nested blocks, sorted by name.
     pub blocks: Vec<NestedBlock>,
-    /// What the provider says about it; may be empty.
+    /// The provider's description. May be empty.
     pub description: String,
     /// Marked as deprecated.
     pub deprecated: bool,
@@ -111,9 +111,9 @@ pub struct Block {
 /// The schema of one type of resource or data source, or of a provider's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schema {
-    /// Counts incompatible changes of the recorded form.
+    /// The schema version, which rises with each incompatible change.
     pub version: i64,
-    /// What it holds.
+    /// Its attributes and blocks.
     pub block: Block,
 }
 
@@ -130,17 +130,18 @@ pub struct ProviderSchema {
     pub ephemerals: BTreeMap<String, Schema>,
     /// Functions, by name.
     pub functions: BTreeMap<String, Function>,
-    /// What else its calls need; nothing where it has to be asked for its schema before them.
+    /// The other facts that calls need. `None` if the plugin must be asked for its schema before
+    /// any call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unasked: Option<Unasked>,
 }
 
-/// What calls of a plugin need besides the types, where it works without being asked for them.
+/// The facts that are needed to call a plugin without asking for its schema first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unasked {
-    /// It wants to plan the end of an object too.
+    /// True if the provider wants to plan destroys too.
     pub plan_destroy: bool,
-    /// The schema of the value that each call carries besides; rarely used.
+    /// The schema of `provider_meta`, which each call carries. It is rarely used.
     pub meta: Option<Schema>,
 }
 
@@ -151,7 +152,7 @@ pub struct Function {
     pub parameters: Vec<Parameter>,
     /// The parameter that takes all further arguments.
     pub variadic: Option<Parameter>,
-    /// The type of the answer.
+    /// The return type.
     pub result: Type,
     /// One sentence; may be empty.
     pub summary: String,
@@ -164,33 +165,33 @@ pub struct Parameter {
     pub name: String,
     /// Its type.
     pub kind: Type,
-    /// Whether null is a valid argument.
+    /// True if null is a valid argument.
     pub allow_null: bool,
-    /// Whether an argument may be, or hold, an unknown value.
+    /// True if an argument may be or contain an unknown value.
     pub allow_unknown: bool,
-    /// What the provider says about it; may be empty.
+    /// The provider's description. May be empty.
     pub description: String,
 }
 
 impl Attribute {
-    /// Whether a configuration can't set it.
+    /// Returns true if only the provider can set it.
     pub fn is_only_computed(&self) -> bool {
         self.computed && !self.optional && !self.required
     }
 }
 
 impl Block {
-    /// The attribute of that name.
+    /// Returns the attribute of that name.
     pub fn attribute(&self, name: &str) -> Option<&Attribute> {
         self.attributes.iter().find(|a| a.name == name)
     }
 
-    /// The nested block of that name.
+    /// Returns the nested block of that name.
     pub fn nested(&self, name: &str) -> Option<&NestedBlock> {
         self.blocks.iter().find(|b| b.name == name)
     }
 
-    /// Whether an attribute of it is write-only, at any depth.
+    /// Returns true if an attribute of it is write-only, at any depth.
     pub fn has_write_only(&self) -> bool {
         fn any(attributes: &[Attribute]) -> bool {
             attributes.iter().any(|attribute| match &attribute.kind {
@@ -201,10 +202,10 @@ impl Block {
         any(&self.attributes) || self.blocks.iter().any(|b| b.block.has_write_only())
     }
 
-    /// The type of an object that holds the block: what the wire and records encode.
+    /// Returns the object type of the block, which is used on the wire and in records.
     ///
-    /// Blocks that occur often and hold an attribute of any type are of any type themselves: their
-    /// elements need not agree.
+    /// A repeated block with a dynamic attribute is dynamic itself, because its elements may have
+    /// different types.
     pub fn implied_type(&self) -> Type {
         let attributes = self
             .attributes
@@ -219,7 +220,7 @@ impl Block {
 }
 
 impl NestedBlock {
-    /// The type of the property that holds the block.
+    /// Returns the type of the property that holds the block.
     pub fn implied_type(&self) -> Type {
         let inner = self.block.implied_type();
         match self.nesting {
@@ -230,7 +231,7 @@ impl NestedBlock {
 }
 
 impl Type {
-    /// Whether a part of the type is known only from a value.
+    /// Returns true if any part of the type is dynamic.
     pub fn has_dynamic(&self) -> bool {
         match self {
             Self::Dynamic => true,
@@ -241,8 +242,8 @@ impl Type {
         }
     }
 
-    /// The type that two types have in common, where an open part takes what the other has there;
-    /// nothing where they differ.
+    /// Returns the common type of two types, in which a dynamic part takes the other's type.
+    /// Returns `None` if they conflict.
     pub fn unify(&self, other: &Self) -> Option<Self> {
         let boxed = |one: &Self, other: &Self| one.unify(other).map(Box::new);
         match (self, other) {
@@ -268,7 +269,7 @@ impl Type {
 }
 
 impl AttributeKind {
-    /// The type of the attribute's value.
+    /// Returns the type of the attribute's value.
     pub fn implied_type(&self) -> Type {
         match self {
             Self::Value(kind) => kind.clone(),

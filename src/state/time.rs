@@ -1,14 +1,14 @@
-//! Moments and spans of time, in the one text form that state, plans and flags use.
+//! Timestamps and durations, in the text form that states, plans and flags share.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-/// A moment in UTC, to the millisecond. Its text is RFC 3339 with `Z`, such as
+/// A timestamp in UTC, to the millisecond. Its text is RFC 3339 with `Z`, such as
 /// `2026-01-01T00:00:00Z`; milliseconds are written only when they are not zero.
 ///
-/// The clock is read in one place of the program; everything else takes `now` as a parameter.
+/// Only the engine reads the clock. Everything else takes `now` as a parameter.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Time(
     /// Milliseconds since `i64::MIN`. Never zero, so that an optional time takes one word.
@@ -19,36 +19,35 @@ impl Time {
     /// The start of 1970.
     pub const EPOCH: Self = Self::at(0);
 
-    /// The last moment whose text can be read again, late in the year 9999.
+    /// The latest timestamp whose text can be parsed again, late in the year 9999.
     const LAST: Self = Self::at(253_402_207_200_000);
 
     const fn at(unix_ms: i64) -> Self {
         Self(NonZeroU64::new(unix_ms.abs_diff(i64::MIN)).expect("no time is that early"))
     }
 
-    /// The moment that many milliseconds after the start of 1970; nothing when it is beyond the
-    /// year 9999.
+    /// Converts milliseconds since 1970. Returns `None` for a time after the year 9999.
     pub fn from_unix_ms(milliseconds: i64) -> Option<Self> {
         jiff::Timestamp::from_millisecond(milliseconds)
             .is_ok()
             .then(|| Self::at(milliseconds))
     }
 
-    /// Milliseconds since the start of 1970.
+    /// Returns the milliseconds since the start of 1970.
     pub fn unix_ms(self) -> i64 {
         i64::MIN.wrapping_add_unsigned(self.0.get())
     }
 
-    /// Reads an RFC 3339 text with any offset; what is finer than milliseconds is cut off.
+    /// Parses an RFC 3339 timestamp with any offset, truncated to milliseconds.
     ///
     /// # Errors
-    /// The text, when it is no time.
+    /// Fails if the text is not a timestamp.
     pub fn parse(text: &str) -> Result<Self, String> {
         let time: jiff::Timestamp = text.parse().map_err(|_| format!("{text:?} is no time"))?;
         Self::from_unix_ms(time.as_millisecond()).ok_or_else(|| format!("{text:?} is no time"))
     }
 
-    /// How long before this moment the other one was; zero when it was not before.
+    /// Returns the time since `earlier`, or zero if that is later.
     pub fn since(self, earlier: Self) -> Duration {
         let milliseconds = self.unix_ms().saturating_sub(earlier.unix_ms());
         Duration::from_millis(u64::try_from(milliseconds).unwrap_or(0))
@@ -58,7 +57,7 @@ impl Time {
 impl std::ops::Add<Duration> for Time {
     type Output = Self;
 
-    /// The moment that much later, at most the end of the year 9999.
+    /// Adds a duration, saturating at the end of the year 9999.
     fn add(self, span: Duration) -> Self {
         let span = i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
         Self::at(self.unix_ms().saturating_add(span)).min(Self::LAST)
@@ -106,7 +105,7 @@ impl<'de> Deserialize<'de> for Time {
     }
 }
 
-/// Units of a span, the largest first: letter and seconds.
+/// The letter and the seconds of each unit of a duration, largest first.
 const UNITS: [(char, u64); 5] = [
     ('w', 604_800),
     ('d', 86_400),
@@ -115,11 +114,11 @@ const UNITS: [(char, u64); 5] = [
     ('s', 1),
 ];
 
-/// Reads a span such as `15m`, `1h`, `7d` or `1h30m`: whole numbers, each with one of `w`, `d`,
-/// `h`, `m` and `s`.
+/// Parses a duration such as `15m`, `1h`, `7d` or `1h30m`. The units are `w`, `d`, `h`, `m` and
+/// `s`.
 ///
 /// # Errors
-/// The text and the form wanted, also when the span does not fit 64 bits of seconds.
+/// Fails if the text is invalid, or the seconds do not fit in 64 bits.
 pub fn parse_span(text: &str) -> Result<Duration, String> {
     let wrong = || format!("{text:?} is no duration: want one such as \"15m\", \"1h\" or \"7d\"");
     let mut seconds: u64 = 0;
@@ -142,7 +141,7 @@ pub fn parse_span(text: &str) -> Result<Duration, String> {
     Ok(Duration::from_secs(seconds))
 }
 
-/// A span as a person reads it, in one unit, cut off: `3s`, `4m`, `2h`, `5d`.
+/// Formats a duration in its largest unit, rounded down: `3s`, `4m`, `2h`, `5d`.
 pub fn brief_span(span: Duration) -> String {
     let seconds = span.as_secs();
     let (letter, size) = UNITS[1..]

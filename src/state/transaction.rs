@@ -1,4 +1,4 @@
-//! One run: who, why, what it touched and how it ended, `txn/ID.json`.
+//! The log entry of one run, which is stored as `txn/ID.json`.
 
 mod authorship;
 
@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// What kind of command a transaction records.
+/// The kind of command that a transaction records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TransactionKind {
@@ -32,7 +32,7 @@ pub enum TransactionKind {
 }
 
 impl TransactionKind {
-    /// The word for it.
+    /// Returns its name in the log.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Plan => "plan",
@@ -44,24 +44,24 @@ impl TransactionKind {
     }
 }
 
-/// How a transaction stands.
+/// The status of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
-    /// It holds its locks and works, or was killed.
+    /// The run is in progress, or was killed.
     Running,
     /// A plan was made.
     Planned,
-    /// All was done.
+    /// Everything was applied.
     Applied,
-    /// A lock or a record that moved stood against it; nothing was changed.
+    /// A lock or a changed record prevented the run, and nothing was changed.
     Rejected,
     /// Something failed.
     Failed,
 }
 
 impl Status {
-    /// The word for it.
+    /// Returns its name in the log.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Running => "running",
@@ -73,7 +73,7 @@ impl Status {
     }
 }
 
-/// What a run did to a node.
+/// The action that a run took on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Created an object.
@@ -92,11 +92,11 @@ pub enum Action {
     Drift,
     /// Removed the record and left the object.
     Forget,
-    /// Took over an object that existed.
+    /// Imported an existing object.
     Import,
-    /// Recorded other edges.
+    /// Updated the recorded dependencies.
     Edges,
-    /// Recorded what `$lifecycle` promises now.
+    /// Updated the recorded `$lifecycle`.
     Lifecycle,
     /// Wrote a record at its new address.
     MoveTo,
@@ -110,11 +110,11 @@ pub enum Action {
     Push,
     /// The record was given another provider source.
     ReplaceProvider,
-    /// Put back a record that a failing state had not taken.
+    /// Restored a record that an earlier run had failed to write.
     Recover,
     /// Wrote a policy; its versions stand for revisions.
     Policy,
-    /// A word of a newer pravo.
+    /// An action that only a newer pravo knows.
     Other(String),
 }
 
@@ -142,7 +142,7 @@ const ACTIONS: [(Action, &str); 19] = [
 ];
 
 impl Action {
-    /// The word for it.
+    /// Returns its name in the log.
     pub fn as_str(&self) -> &str {
         if let Self::Other(word) = self {
             return word;
@@ -151,7 +151,7 @@ impl Action {
         known.expect("every action has a word").1
     }
 
-    /// The action of a word.
+    /// Parses the name of an action.
     pub fn of(word: &str) -> Self {
         let known = ACTIONS.iter().find(|(_, known)| *known == word);
         known.map_or_else(
@@ -172,20 +172,20 @@ impl fmt::Display for Action {
 pub struct Touched {
     /// The node.
     pub addr: Address,
-    /// What was done.
+    /// The action.
     pub action: Action,
     /// The revision before; 0 when there was no record.
     pub before_revision: u64,
     /// The revision after; 0 when there is no record any more.
     pub after_revision: u64,
-    /// Nobody knows whether it was done.
+    /// True if the outcome is unknown.
     pub unknown: bool,
 }
 
 /// The key that signed a transaction in a sealed state.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, Deserialize)]
 pub struct Signer {
-    /// Its name in the roster at that time.
+    /// Its name in the keyring at that time.
     pub name: String,
     /// The public key.
     pub key: String,
@@ -194,17 +194,17 @@ pub struct Signer {
 /// One recorded run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Transaction {
-    /// Its name.
+    /// Its id.
     pub id: TransactionId,
     /// The kind of command.
     pub kind: TransactionKind,
-    /// Who ran it, where and why. The process is recorded only while it runs.
+    /// The user, machine and reason. The process is recorded only while it runs.
     pub holder: Holder,
-    /// When it started.
+    /// The start time.
     pub started: Time,
-    /// When it ended.
+    /// The end time.
     pub finished: Option<Time>,
-    /// How it stands.
+    /// The status.
     pub status: Status,
     /// The counts, as printed; empty while it runs.
     pub summary: String,
@@ -214,9 +214,9 @@ pub struct Transaction {
     pub running: BTreeSet<Address>,
     /// The nodes whose changes failed.
     pub failed: BTreeSet<Address>,
-    /// When it last showed that it lives; only while it runs.
+    /// The time of the last heartbeat. It is set only while the run is in progress.
     pub renewed_at: Option<Time>,
-    /// What went wrong, masked; may be several lines.
+    /// The error message, with secrets masked. It may have several lines.
     pub error: Option<String>,
     /// The plan that was applied: id or digest.
     pub plan: Option<String>,
@@ -224,12 +224,12 @@ pub struct Transaction {
     pub approvals: Vec<Approval>,
     /// The key that signed it, in a sealed state.
     pub signer: Option<Signer>,
-    /// Fields of a newer pravo.
+    /// Fields written by a newer pravo.
     pub rest: Map<String, Value>,
 }
 
 impl Transaction {
-    /// A run that starts.
+    /// Creates a running transaction.
     pub fn new(id: TransactionId, kind: TransactionKind, holder: Holder, now: Time) -> Self {
         Self {
             id,
@@ -261,14 +261,14 @@ impl Transaction {
         self.holder.host = Host::new(self.holder.host.name());
     }
 
-    /// Whether it says it is running though its process is gone or silent. Where a lock of the run
-    /// is live, the run is.
+    /// Returns true if the status is `Running` although the process is gone or has stopped its
+    /// heartbeat. A live lock of the run overrides this.
     pub fn is_interrupted(&self, liveness: Liveness, now: Time) -> bool {
         let renewed_at = self.renewed_at.or(Some(self.started));
         self.status == Status::Running && standing(renewed_at, liveness, now) == Standing::Stale
     }
 
-    /// The canonical text of the transaction.
+    /// Returns the canonical text of the transaction.
     pub fn to_text(&self) -> String {
         let running = self.status == Status::Running;
         let holder = &self.holder;
@@ -313,10 +313,10 @@ impl Transaction {
         out.text_with("changes", &changes)
     }
 
-    /// Reads the text of a transaction.
+    /// Parses a stored transaction.
     ///
     /// # Errors
-    /// What is wrong with the text.
+    /// Fails if the text is invalid.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut fields = Fields::parse(bytes)?;
         let changes: Option<Vec<&RawValue>> = fields.optional("changes")?;
@@ -380,7 +380,7 @@ impl Serialize for Touched {
 }
 
 impl Touched {
-    /// A node and what was done to it.
+    /// Creates an entry for a node.
     pub fn new(addr: Address, action: Action, before: u64, after: u64) -> Self {
         Self {
             addr,

@@ -1,5 +1,5 @@
-//! Files of the cache folder that hold records. Records hold secrets and CI systems upload cache
-//! folders, so these files are encrypted with a key that only the state has.
+//! Encrypts the cache files that hold records. Records contain secrets and CI systems upload
+//! caches, so the key is stored only in the state.
 
 use chacha20poly1305::aead::{AeadInOut, Generate, KeyInit};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
@@ -34,7 +34,7 @@ impl Key {
         Ok(bytes)
     }
 
-    /// Decrypts a value in place; nothing if the bytes are damaged or have another key.
+    /// Decrypts a value in place. Returns `None` if the bytes are damaged or the key is wrong.
     pub fn decrypt<'a, T: serde::Deserialize<'a>>(&self, bytes: &'a mut Vec<u8>) -> Option<T> {
         let nonce = XNonce::from(*bytes.last_chunk::<24>()?);
         bytes.truncate(bytes.len() - nonce.len());
@@ -43,7 +43,7 @@ impl Key {
     }
 }
 
-/// Writes a file of the cache, whole and for its owner alone.
+/// Writes a cache file atomically, readable only by its owner.
 ///
 /// # Errors
 /// Fails if the folder can't be written.

@@ -1,7 +1,7 @@
-//! The suite that every place for objects must pass: what locks and records rely on.
+//! The conformance suite, which checks the guarantees that locks and records need from a backend.
 //!
-//! It says whether a place may be trusted, in tests and for a store that nobody has tried yet: a
-//! place that accepts a condition and ignores it locks nothing.
+//! It runs in tests, and against a store that nobody has tried yet. A store that accepts a
+//! condition but ignores it would make locks useless.
 
 mod alone;
 mod races;
@@ -10,17 +10,17 @@ use crate::{Error, Lasting, Object, Objects, Version, Written};
 use std::fmt;
 use std::sync::Arc;
 
-/// What a place did wrong.
+/// A failure of the conformance suite.
 #[derive(Debug)]
 pub enum Failure {
-    /// It answered otherwise than it must.
+    /// The backend broke a rule.
     Wrong {
-        /// What must hold, in one sentence.
+        /// The rule, in one sentence.
         rule: &'static str,
-        /// What was seen.
+        /// The observed behaviour.
         seen: String,
     },
-    /// It did not answer.
+    /// A request failed.
     Error(Error),
 }
 
@@ -41,11 +41,11 @@ impl From<Error> for Failure {
     }
 }
 
-/// Tries a place that was prepared, on keys in a folder that nobody else uses, and leaves the
-/// folder without objects. Each race has so many racers, and is run at most so many times.
+/// Runs the suite on a prepared backend. It uses keys in a directory that nobody else uses, and
+/// removes them afterwards. `racers` and `rounds` bound each race.
 ///
 /// # Errors
-/// The first rule that does not hold.
+/// Returns the first rule that is broken.
 pub async fn check(
     objects: &Arc<dyn Objects>,
     folder: &str,
@@ -63,7 +63,7 @@ pub async fn check(
     place.clear().await
 }
 
-/// The place under test, with short names for keys.
+/// The backend under test, with short names for keys.
 #[derive(Clone)]
 struct Place {
     objects: Arc<dyn Objects>,
@@ -88,7 +88,7 @@ impl Place {
             .await?)
     }
 
-    /// Makes an object that is known to be absent.
+    /// Creates an object that is known to be absent.
     async fn made(&self, name: &str, bytes: &[u8]) -> Result<Version, Failure> {
         match self.create(name, bytes).await? {
             Written::Done(version) => Ok(version),
@@ -132,7 +132,7 @@ fn wrong<T>(rule: &'static str, seen: impl Into<String>) -> Result<T, Failure> {
     Err(Failure::Wrong { rule, seen })
 }
 
-/// A rule that holds, or what was seen instead.
+/// Returns a failure with the observed behaviour unless a rule holds.
 fn holds(rule: &'static str, as_it_must: bool, seen: impl fmt::Debug) -> Result<(), Failure> {
     if as_it_must {
         return Ok(());

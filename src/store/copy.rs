@@ -1,4 +1,4 @@
-//! Copies a state to another place: `state pull` and `state push`.
+//! Copies a state to another backend, for `state pull` and `state push`.
 
 mod pull;
 mod push;
@@ -8,20 +8,21 @@ use crate::{Error, META, OUTPUTS, Object, Objects, POLICIES, RECORDS, State, Ver
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
 
-/// The folders that a copy has. Locks and stored plans belong to the place they were made in.
+/// The directories that are copied. Locks and stored plans stay in the backend that they were made
+/// in.
 const FOLDERS: [&str; 4] = ["access/", RECORDS, POLICIES, LOG];
 
 const LOG: &str = "txn/";
 
-/// How many objects are written at once.
+/// The number of objects that are written concurrently.
 const AT_ONCE: usize = 16;
 
-/// Whether a copy may go over records that it does not continue.
+/// Says what to do if the target has records that are newer than the source, or unrelated to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Overwrite {
-    /// Such records refuse the copy.
+    /// The copy fails.
     Refuse,
-    /// They are overwritten or removed.
+    /// The records are overwritten or removed.
     Force,
 }
 
@@ -37,19 +38,20 @@ pub struct Copied {
 type Contents = BTreeMap<String, Object>;
 
 impl State {
-    /// Whether a place holds the head of a state.
+    /// Returns true if a backend contains the metadata of a state.
     ///
     /// # Errors
-    /// A head that can't be read.
+    /// Fails if the metadata can't be read.
     pub async fn exists(place: &dyn Objects) -> Result<bool, Error> {
         Ok(read_meta(place).await?.is_some())
     }
 
-    /// Copies the objects byte by byte, without locks, to a place that is empty or holds an earlier
-    /// copy. The head comes last, so no command takes a first copy that was cut off for a state.
+    /// Copies the objects unchanged and without locks, to a backend that is empty or holds an
+    /// earlier copy. The metadata is written last, so that an interrupted first copy is not
+    /// mistaken for a state.
     ///
     /// # Errors
-    /// Fails if the place holds another state or a newer copy, unless that is forced, or if either
+    /// Fails if the target holds another state or a newer copy, unless that is forced, or if either
     /// side can't be read or written.
     pub async fn copy_to(
         &self,
@@ -112,7 +114,8 @@ fn holds(contents: &Contents, key: &str, object: &Object) -> bool {
         .is_some_and(|kept| kept.bytes == object.bytes)
 }
 
-/// Writes what differs and removes what the source lacks. The log only grows.
+/// Writes the objects that differ, and removes those that the source lacks. Nothing is removed from
+/// the log.
 async fn mirror(from: &Contents, to: &Contents, place: &dyn Objects) -> Result<Copied, Error> {
     let differ: Vec<_> = from
         .iter()

@@ -1,10 +1,9 @@
-//! A directory as a place for objects.
+//! The backend for a local directory.
 //!
-//! Whole or not at all: bytes go to `NAME.swap`, are synced, and get their name by a rename, which
-//! for a new object must find the name free; then the folder is synced. A process holds the `.swap`
-//! file by a lock of the file system that ends with the process. So what a crash leaves behind, a
-//! `.swap` file that nobody holds, means nothing: it is never listed, and the next writer removes
-//! it.
+//! Writes are atomic. The bytes go to `NAME.swap`, which is synced and then renamed; for a new
+//! object the rename fails if the name exists. Then the directory is synced. The writer holds a
+//! file lock on the `.swap` file, which ends with its process. A `.swap` file that nobody holds was
+//! left by a crash. It is never listed, and the next writer removes it.
 
 mod blocking;
 mod git;
@@ -28,12 +27,12 @@ use std::sync::Arc;
 pub struct DirObjects(Arc<Root>);
 
 impl DirObjects {
-    /// The directory at a path, which need not exist, and how people are shown it.
+    /// Creates the backend for a path, which need not exist. `shown` is the path for messages.
     pub fn new(path: impl Into<PathBuf>, shown: impl Into<String>) -> Self {
         Self(Arc::new(Root::new(path.into(), shown.into())))
     }
 
-    /// As [`DirObjects::new`], with an index of the records in a cache folder.
+    /// Like [`DirObjects::new`], with an index of the records in a cache folder.
     pub fn with_index(
         path: impl Into<PathBuf>,
         shown: impl Into<String>,
@@ -44,7 +43,7 @@ impl DirObjects {
         Self(Arc::new(root))
     }
 
-    /// Runs file work off the caller's thread.
+    /// Runs file operations on a blocking thread.
     async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Root) -> Result<T, Error> + Send + 'static,

@@ -1,5 +1,5 @@
-//! Changes of a state by hand: records that are imported, removed, moved or put back, under the
-//! locks of their nodes, and recorded in the log.
+//! Manual edits of a state: importing, removing, moving and recovering records. Each edit locks its
+//! nodes and is logged.
 
 mod provider;
 
@@ -13,14 +13,14 @@ use pravo_state::{
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// A record of a copy, and the record whose place it takes.
+/// A record of a copy, and the record that it replaces.
 type Pushed<'a> = (&'a Record, Option<&'a Kept<Record>>);
 
 /// An edit that holds its locks.
 struct Edit {
     locker: Locker,
     txn: TransactionId,
-    /// What it did, for the log.
+    /// Its changes, for the log.
     touched: Vec<Touched>,
     held: Vec<HeldLock>,
     /// The nodes on which an apply that stopped had left its lock.
@@ -63,11 +63,11 @@ impl Locker {
         edit.end(open, done, "pushed").await
     }
 
-    /// Removes records as they were read; their objects stay.
+    /// Removes records, and leaves their objects alone.
     ///
     /// # Errors
-    /// Who holds one of the nodes, a record that another command wrote meanwhile, or a state that
-    /// can't be written.
+    /// Fails if a node is locked, a record was written since it was read, or the state can't be
+    /// written.
     pub async fn remove_records(&self, records: &[Kept<Record>]) -> Result<(), Refusal> {
         let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
@@ -75,12 +75,11 @@ impl Locker {
         edit.end(open, done, "removed").await
     }
 
-    /// Moves records to addresses that have none, in one edit, and with them the recorded edges
-    /// that lead to them.
+    /// Moves records to free addresses in one edit, and updates the recorded dependencies on them.
     ///
     /// # Errors
-    /// Who holds one of the nodes, a record at a new address, one that another command wrote
-    /// meanwhile, or a state that can't be written.
+    /// Fails if a node is locked, a new address has a record, a record was written since it was
+    /// read, or the state can't be written.
     pub async fn move_records(&self, moves: &[(Kept<Record>, Address)]) -> Result<(), Refusal> {
         let moving = Moving::find(self, Moves::confirmed(addresses(moves))).await?;
         let (mut edit, open) =
@@ -89,11 +88,12 @@ impl Locker {
         edit.end(open, done, "moved").await
     }
 
-    /// As [`Locker::move_records`], as a part of the transaction of a plan: the records keep their
-    /// old addresses for other checkouts. What was done is added to `touched`, also after an error.
+    /// Like [`Locker::move_records`], but as part of a plan's transaction, and the records remember
+    /// their old addresses for other checkouts. The moves are added to `touched`, even after an
+    /// error.
     ///
     /// # Errors
-    /// As for [`Locker::move_records`].
+    /// See [`Locker::move_records`].
     pub async fn move_within(
         &self,
         txn: TransactionId,
@@ -108,11 +108,11 @@ impl Locker {
         Ok(done.and(edit.release().await)?)
     }
 
-    /// Puts back what a failing state did not take, as far as the state still holds what the run
-    /// found there; what became of each write.
+    /// Retries the writes in a recovery file, for records that have not changed since. Returns the
+    /// result of each.
     ///
     /// # Errors
-    /// Who holds one of the nodes, or a state that can't be written.
+    /// Fails if a node is locked, or the state can't be written.
     pub async fn recover(&self, recovery: &Recovery) -> Result<Vec<(Address, PutBack)>, Refusal> {
         let addrs = recovery.writes.iter().map(|w| w.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
@@ -123,7 +123,7 @@ impl Locker {
     }
 }
 
-/// Who takes part in a move.
+/// The records that a move affects.
 struct Moving {
     places: Moves,
     /// The records that stay and have an edge to one that moves.
@@ -199,8 +199,8 @@ impl Edit {
         self.touched.push(touched);
     }
 
-    /// The record as this edit writes it. After an apply that stopped it is read by the next plan
-    /// whatever its age, as its lock would have had it.
+    /// Returns the record as this edit writes it. If a stopped apply left its lock, the record is
+    /// marked so that the next plan refreshes it.
     fn next(&self, record: &Record) -> Record {
         let known = !self.left.contains(&record.addr);
         Record {
@@ -259,7 +259,7 @@ impl Edit {
         Ok(records.len())
     }
 
-    /// Moves records, then lets those that stay lead to them.
+    /// Moves records, and then updates those that depend on them.
     async fn relocate_all(
         &mut self,
         moves: &[(Kept<Record>, Address)],
@@ -283,8 +283,8 @@ impl Edit {
         Ok(moves.len())
     }
 
-    /// Whenever this is killed, no object is destroyed for it: while there are two records of one
-    /// object, the old one says that it is to be forgotten.
+    /// Moves one record. A kill at any point destroys no object: while both records exist, the old
+    /// one is marked to be forgotten.
     async fn relocate(
         &mut self,
         from: &Kept<Record>,
@@ -334,7 +334,7 @@ impl Edit {
         Ok(results.iter().filter(done).count())
     }
 
-    /// Ends the edit. What it did not do stays as it was, its locks included.
+    /// Ends the edit. Nodes that it did not change keep their records and any inherited locks.
     async fn end(
         mut self,
         mut open: OpenTransaction,

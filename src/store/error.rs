@@ -1,16 +1,16 @@
-//! What can go wrong with a state.
+//! The errors of the store.
 
 use pravo_state::Address;
 use std::{fmt, io};
 
-/// A state that can't be read or written. The text names the place and what to do.
+/// An error in reading or writing a state. The message names the location and says what to do.
 #[derive(Debug)]
 pub enum Error {
-    /// The system refused something.
+    /// An I/O operation failed.
     Io {
-        /// What was tried, such as `read ./pravo.state/meta.json`.
+        /// The operation, such as `read ./pravo.state/meta.json`.
         what: String,
-        /// The system's answer.
+        /// The underlying error.
         source: io::Error,
     },
     /// The path of the state names a file.
@@ -25,11 +25,11 @@ pub enum Error {
         /// The format it is in.
         format: u64,
     },
-    /// An object that can't be understood. It never counts as absent.
+    /// An object can't be parsed. It is never treated as missing.
     Broken {
         /// Its path.
         file: String,
-        /// What is wrong, such as `is empty`.
+        /// The problem, such as `is empty`.
         problem: String,
     },
     /// A signed object that is older than one that is known to have been written.
@@ -44,9 +44,9 @@ pub enum Error {
         /// Its path.
         file: String,
     },
-    /// The place does not tell upper from lower case, so it can't keep both.
+    /// The backend is case-insensitive, so it can't hold both addresses.
     Collision {
-        /// The address that is there.
+        /// The existing address.
         kept: Address,
         /// The address that was asked for.
         wanted: Address,
@@ -56,16 +56,16 @@ pub enum Error {
         /// Its path.
         file: String,
     },
-    /// The state or its store is not fit for what was asked.
+    /// The state or its backend does not support the operation.
     Unfit {
-        /// The place of the state.
+        /// The location of the state.
         place: String,
         /// The reason, and what to do.
         problem: String,
     },
-    /// Somebody wanted the run to stop before it had all its locks.
+    /// The run was interrupted before it had all its locks.
     Stopped,
-    /// A state that was opened for reading was to be written.
+    /// A write was attempted on a state that was opened for reading.
     ReadOnly {
         /// The path.
         place: String,
@@ -73,7 +73,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns true if the place works and one object in it can't be used.
+    /// Returns true if one object is unusable, as opposed to a failure of the whole backend.
     pub fn is_damage(&self) -> bool {
         matches!(self, Self::Broken { .. } | Self::Outdated { .. })
     }

@@ -1,15 +1,15 @@
-//! BYTES: where records are kept, what is atomic about it, and who holds which lock.
+//! Stores a state, and manages its locks. Start with [`State`] and [`Locker`].
 //!
-//! - [`Objects`]: a place for objects by key, with five conditional operations. [`DirObjects`] is
-//!   a directory, [`MemoryObjects`] is for tests and fails on demand; [`conformance`] is the
-//!   suite that every place must pass.
-//! - [`State`]: the graph of records in such a place: head, records, outputs, transactions.
-//! - [`Locker`]: takes, renews and gives back the locks and reservations of a command.
-//! - [`Locker::remove_records`], [`Locker::move_records`], [`Locker::recover`]: edits by hand.
-//! - [`State::verify`]: compares records and policies with the log.
-//! - [`plans`]: plans that are stored in the state, their claims and their collection.
-//! - [`recovery`]: what a failing place did not take, in a file.
-//! - [`Processes`]: whether the process behind a lock still runs.
+//! - [`Objects`] is the interface of a backend: objects by key, with conditional writes.
+//!   [`DirObjects`] is a directory, and [`MemoryObjects`] is for tests. Every backend must pass
+//!   [`conformance`].
+//! - [`State`] reads and writes the metadata, records, outputs and transactions. [`State::verify`]
+//!   checks them against the log.
+//! - [`Locker`] takes, renews and releases locks and reservations, and makes manual edits such as
+//!   [`Locker::move_records`].
+//! - [`plans`] handles stored plans, their claims and their garbage collection.
+//! - [`recovery`] saves writes that failed to a file.
+//! - [`Processes`] checks if the process behind a lock is still running.
 
 pub mod cache;
 pub mod conformance;
@@ -45,11 +45,10 @@ pub use state::{
     Records, State, Verified, address_of,
 };
 
-/// Runs a piece of asynchronous work to its end on the calling thread, for callers without a
-/// runtime of their own.
+/// Runs a future to completion on the calling thread, for callers without a runtime.
 ///
 /// # Errors
-/// That the system gives no runtime.
+/// Fails if the runtime can't be created.
 pub fn block_on<F: Future>(work: F) -> std::io::Result<F::Output> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()

@@ -1,8 +1,8 @@
-//! Locks and reservations: taken whole or not at all, renewed, given back, reclaimed.
+//! Takes, renews, releases and reclaims locks and reservations.
 //!
-//! A lock is an object that only its maker knows the nonce of. It is made by a create that must
-//! find nothing, and taken over, renewed and released by writes that must find the very bytes
-//! that were read, so of commands that race one wins, and a former holder changes nothing.
+//! A lock is an object with a random nonce. It is created only if none exists, and is taken over,
+//! renewed and released only if it is unchanged since it was read. So exactly one of several racing
+//! commands wins, and a former holder can't change it.
 
 mod all;
 mod by_hand;
@@ -27,24 +27,24 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// How often a running command renews its locks.
+/// The interval at which a running command renews its locks.
 pub const RENEW_EVERY: Duration = Duration::from_secs(120);
 
-/// How old the last confirmation of a lock may be when a provider is called.
+/// The maximum age of a lock's last confirmation when a provider is called.
 pub const CONFIRM_WITHIN: Duration = Duration::from_secs(300);
 
-/// What locks are taken for.
+/// The options for taking locks.
 #[derive(Clone, Debug, Default)]
 pub struct Purpose {
-    /// The transaction that will write the nodes; nothing for the instant of a plan.
+    /// The transaction that will write the nodes. `None` for the brief locks of a plan.
     pub txn: Option<TransactionId>,
-    /// Which locks that a stopped apply left may be taken over.
+    /// The locks of stopped applies that may be taken over.
     pub inherit: Inherit,
-    /// How long to keep trying while somebody holds one.
+    /// The time to keep trying while another command holds a lock.
     pub patience: Duration,
-    /// Set when somebody wants the run to stop: then no more locks are taken.
+    /// Set on an interrupt, after which no more locks are taken.
     pub stopped: Arc<AtomicBool>,
-    /// What the apply tells others about nodes that they may read or destroy.
+    /// The dependencies and destroys that the apply announces to other applies.
     pub intent: Arc<Intent>,
 }
 
@@ -54,7 +54,7 @@ impl Purpose {
     }
 }
 
-/// Which stale locks with a transaction, the trace of an apply that stopped, may be taken over.
+/// Selects the stale locks of stopped applies that may be taken over.
 #[derive(Clone, Debug, Default)]
 pub enum Inherit {
     /// All of them.
@@ -69,7 +69,7 @@ pub enum Inherit {
 pub struct HeldLock {
     /// The lock as it was last written.
     pub lock: Lock,
-    /// What it was taken over from: an own reservation, or what a dead command left.
+    /// The lock that it replaced: a reservation of the same actor, or the lock of a dead command.
     pub previous: Option<Box<Lock>>,
     version: Version,
 }
@@ -81,31 +81,30 @@ impl HeldLock {
     }
 }
 
-/// What becomes of a node when its lock is released.
+/// Says what to restore when a lock is released.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// The work on the node is done: nothing stays. It ends an own reservation.
+    /// The node was applied. Nothing is restored, and a reservation ends.
     Done,
-    /// A plan wrote the node: an own reservation is put back, the trace of a stopped apply is
-    /// gone.
+    /// A plan wrote the node. A reservation is restored, but the lock of a stopped apply is not.
     Written,
-    /// Nothing was done: an own reservation, or the trace of a stopped apply, is put back.
+    /// Nothing was done. A reservation or the lock of a stopped apply is restored.
     Nothing,
 }
 
-/// Why locks were not given.
+/// The reason why locks could not be taken.
 #[derive(Debug)]
 pub enum Refusal {
-    /// Somebody holds one.
+    /// Another command holds a lock.
     Held {
         /// The lock of the smallest address that is held.
         lock: Box<Lock>,
-        /// How many other needed nodes are held as well.
+        /// The number of other needed nodes that are locked too.
         others: usize,
     },
     /// An apply that stopped left its lock on a node, and the plan does not know of it.
     Left {
-        /// That lock.
+        /// The lock that it left.
         lock: Box<Lock>,
     },
     /// The state could not be read or written.
@@ -144,17 +143,17 @@ impl From<Error> for Refusal {
     }
 }
 
-/// Why a held lock can't be counted on any more.
+/// The reason why a held lock can no longer be relied on.
 #[derive(Debug)]
 pub enum LockLost {
-    /// It is not there, or somebody else's.
+    /// The lock is gone, or belongs to another command.
     Lost {
         /// The node.
         addr: Address,
         /// The lock that is there now.
         by: Option<Box<Lock>>,
     },
-    /// The state did not answer, so nobody knows.
+    /// The state did not respond, so it is unknown if the lock is still held.
     Unconfirmed(Error),
 }
 
@@ -178,22 +177,22 @@ impl fmt::Display for LockLost {
 
 impl std::error::Error for LockLost {}
 
-/// Takes and gives back the locks of one command. Cloning it is cheap.
+/// Takes and releases the locks of one command. Cloning it is cheap.
 #[derive(Clone)]
 pub struct Locker {
     state: State,
     pub(crate) processes: Arc<dyn Processes>,
     pub(crate) outside: Arc<dyn Outside>,
     holder: Arc<Holder>,
-    /// The nonces of own locks that may still be there, as the state failed when they were taken
-    /// or given back. Nothing works under them, so they are stale although this process lives.
+    /// The nonces of this command's locks that may still exist, because the state failed while they
+    /// were taken or released. They are treated as stale although this process is alive.
     given_up: Arc<Mutex<BTreeSet<String>>>,
     journals: Arc<Mutex<legacy::Journals>>,
 }
 
 impl Locker {
-    /// The locks of a command on a state that was opened for writing. Host, process number and
-    /// start of the holder are those of this process.
+    /// Creates a locker for a state that is open for writing. The holder gets the host, id and
+    /// start time of this process.
     pub fn new(
         state: State,
         processes: Arc<dyn Processes>,
@@ -217,17 +216,17 @@ impl Locker {
         }
     }
 
-    /// Who holds, with this process filled in.
+    /// Returns the holder, including the details of this process.
     pub fn holder(&self) -> &Holder {
         &self.holder
     }
 
-    /// The state whose nodes are locked.
+    /// Returns the state whose nodes are locked.
     pub fn state(&self) -> &State {
         &self.state
     }
 
-    /// Whether somebody holds the lock, judged by its fields and by the processes of this machine.
+    /// Returns the status of a lock, checking its process if that is on this machine.
     pub fn standing(&self, lock: &Lock) -> Standing {
         if lock.kind == LockKind::Lock && mutex::lock(&self.given_up).contains(&lock.nonce) {
             return Standing::Stale;
@@ -235,7 +234,7 @@ impl Locker {
         lock.standing(self.liveness(&lock.holder), self.outside.now())
     }
 
-    /// Refuses work on the whole state while somebody holds a lock that hinders it.
+    /// Fails if a held lock blocks an operation on the whole state.
     ///
     /// # Errors
     /// Names the first such lock, or one that can't be read.
@@ -278,7 +277,7 @@ impl Locker {
         }
     }
 
-    /// Whether the process of a holder runs.
+    /// Checks if the process of a holder is running.
     pub fn liveness(&self, holder: &Holder) -> Liveness {
         let Holder {
             host,
@@ -289,15 +288,15 @@ impl Locker {
         self.processes.liveness(host, *pid, pid_start.as_deref())
     }
 
-    /// Whether the node is reserved for another actor.
+    /// Returns true if the node is reserved for another actor.
     pub fn is_reserved_by_other(&self, lock: &Lock) -> bool {
         lock.kind == LockKind::Reservation
             && !lock.is_reserved_by(self.holder.who())
             && self.standing(lock) != Standing::Stale
     }
 
-    /// Whether a transaction is recorded as running though nothing of it lives: no lock of it in
-    /// `locks`, and not its process.
+    /// Returns true if a transaction is recorded as running, but has neither a live lock in `locks`
+    /// nor a running process.
     pub fn is_interrupted(
         &self,
         transaction: &pravo_state::Transaction,
@@ -316,8 +315,8 @@ impl Locker {
         transaction.is_interrupted(liveness, self.outside.now())
     }
 
-    /// The apply that stopped and left its trace on the node: in its lock, or in the reservation
-    /// or lock that took its place.
+    /// Returns the stopped apply that a lock names. The lock is either its own, or one that took
+    /// its lock over.
     pub fn trace<'a>(&self, lock: &'a Lock) -> Option<&'a TransactionId> {
         let left = lock.kind == LockKind::Reservation || self.standing(lock) == Standing::Stale;
         lock.txn.as_ref().filter(|_| left)
@@ -329,10 +328,10 @@ impl Locker {
 }
 
 impl State {
-    /// The lock or reservation on a node; nothing when it is free.
+    /// Returns the lock or reservation on a node; `None` if it is free.
     ///
     /// # Errors
-    /// A lock that can't be read or is broken: `state unlock` removes it.
+    /// Fails if the lock is unreadable or damaged. `state unlock` removes such a lock.
     pub async fn lock(&self, addr: &Address) -> Result<Option<Kept<Lock>>, Error> {
         let key = lock_key(addr);
         let Some(object) = self.objects().get(&key).await? else {
@@ -345,10 +344,10 @@ impl State {
         Ok(Some(kept))
     }
 
-    /// All locks and reservations, by address.
+    /// Returns all locks and reservations, by address.
     ///
     /// # Errors
-    /// As [`State::lock`].
+    /// See [`State::lock`].
     pub async fn locks(&self) -> Result<Vec<Kept<Lock>>, Error> {
         let mut listing = self.list_locks().await?;
         match listing.unreadable.is_empty() {
@@ -357,10 +356,10 @@ impl State {
         }
     }
 
-    /// All locks and reservations that can be read, by address, and those that can't.
+    /// Returns all locks and reservations that can be read, by address, and those that can't.
     ///
     /// # Errors
-    /// A place that can't be read.
+    /// Fails if the backend can't be read.
     pub async fn list_locks(&self) -> Result<Listing<Kept<Lock>>, Error> {
         Ok(self.read_locks(&self.keys("locks/", ".lock").await?).await)
     }
@@ -401,7 +400,7 @@ impl State {
     }
 }
 
-/// The address whose lock has that key; nothing where the key was shortened.
+/// Returns the address whose lock has that key; `None` if the key was shortened.
 fn locked_by(key: &str) -> Option<Address> {
     name::decode(key.strip_prefix("locks/")?.strip_suffix(".lock")?)
 }

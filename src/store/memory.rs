@@ -1,15 +1,15 @@
-//! A place in memory, with faults on demand, for tests.
+//! An in-memory backend with fault injection, for tests.
 
 use crate::{Answer, Error, Lasting, Object, Objects, Version, Written, mutex};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
 
-/// What goes wrong at an operation, counted from 0 over all operations of the place.
+/// A fault to inject. Operations are numbered from 0 across the whole backend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The operation is not done and fails.
     NotDone,
-    /// The operation is done, and the answer is lost.
+    /// The operation succeeds, but its response is lost.
     AnswerLost,
     /// The operation is not done; it and all later ones fail, as if the process had died.
     Dead,
@@ -31,7 +31,7 @@ struct Inner {
 }
 
 impl MemoryObjects {
-    /// An empty place.
+    /// Creates an empty backend.
     pub fn new() -> Self {
         Self {
             inner: Mutex::new(Inner::default()),
@@ -39,7 +39,7 @@ impl MemoryObjects {
         }
     }
 
-    /// An empty place that does not tell upper from lower case, as some file systems.
+    /// Creates an empty backend that is case-insensitive, like some file systems.
     pub fn folding_case() -> Self {
         Self {
             folds_case: true,
@@ -47,36 +47,36 @@ impl MemoryObjects {
         }
     }
 
-    /// Lets the operation with that number go wrong; the next one has the number
+    /// Injects a fault into the operation with this number. The next one has the number
     /// [`MemoryObjects::operations`].
     pub fn inject(&self, operation: u64, fault: Fault) {
         self.lock().faults.insert(operation, fault);
     }
 
-    /// How many operations there were.
+    /// Returns the number of operations so far.
     pub fn operations(&self) -> u64 {
         self.lock().operations
     }
 
-    /// How many bytes were written.
+    /// Returns the number of bytes written so far.
     pub fn bytes_written(&self) -> u64 {
         self.lock().written
     }
 
-    /// Makes the place answer again after [`Fault::Dead`], without any fault to come.
+    /// Makes the backend work again after [`Fault::Dead`], and clears all pending faults.
     pub fn revive(&self) {
         let mut inner = self.lock();
         inner.dead = false;
         inner.faults.clear();
     }
 
-    /// Puts bytes whatever is there, as a hand from outside would.
+    /// Overwrites an object unconditionally, as an outside tool would.
     pub fn plant(&self, key: &str, bytes: impl Into<Vec<u8>>) {
         let mut inner = self.lock();
         inner.put(self.fold(key), key, bytes.into());
     }
 
-    /// All keys and their bytes.
+    /// Returns all keys and their bytes.
     pub fn contents(&self) -> BTreeMap<String, Vec<u8>> {
         let inner = self.lock();
         let objects = inner.objects.values();
@@ -97,7 +97,7 @@ impl MemoryObjects {
         }
     }
 
-    /// One operation, with the fault that is due. Others run before it and after it.
+    /// Runs one operation with any fault that is due, yielding before and after it.
     async fn operate<T>(&self, work: impl FnOnce(&mut Inner) -> T) -> Result<T, Error> {
         tokio::task::yield_now().await;
         let mut inner = self.lock();

@@ -1,4 +1,4 @@
-//! Access to what the threads of a command share.
+//! A helper for mutexes that the threads of a command share.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

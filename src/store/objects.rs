@@ -1,24 +1,24 @@
-//! A place that keeps objects by key: what a directory and a bucket have in common.
+//! The interface that the directory and bucket backends implement.
 
 use crate::{Error, Records, Seal};
 use pravo_state::Name;
 use std::fmt;
 use std::pin::Pin;
 
-/// The answer of a place, when it comes.
+/// The future that a backend operation returns.
 pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
 
-/// Which bytes of an object are meant: an entity tag, or a digest of the bytes.
+/// Identifies the content of an object: an ETag, or a digest of the bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Version(Name);
 
 impl Version {
-    /// A version by the text its place gives it.
+    /// Wraps the version string of a backend.
     pub fn new(text: &str) -> Self {
         Self(text.into())
     }
 
-    /// The text.
+    /// Returns the text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -30,7 +30,7 @@ impl fmt::Display for Version {
     }
 }
 
-/// The bytes of an object and which they are.
+/// The content and version of an object.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Object {
     /// The bytes.
@@ -48,53 +48,51 @@ impl fmt::Debug for Object {
 /// The objects of a folder with their keys, sorted.
 pub type Folder = Vec<(String, Object)>;
 
-/// The records of a place, as far as its index could give them.
+/// The records that a backend's index could provide.
 pub struct Indexed {
-    /// The records that are whole.
+    /// The valid records.
     pub records: Records,
     /// The keys of all others, sorted. They have to be read one by one.
     pub others: Vec<String>,
 }
 
-/// How long the bytes of a write have to last.
+/// Says if a write has to be synced to disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lasting {
-    /// Through a power cut: the answer waits for the disk.
+    /// The write survives a power cut, because the backend waits for the disk.
     Always,
-    /// As long as the machine runs: the place need not wait for its disk, and the object may be
-    /// there empty after a power cut.
+    /// The backend need not wait for the disk. After a power cut the object may be empty.
     ForNow,
 }
 
-/// What became of a conditional write.
+/// The result of a conditional write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Written {
-    /// The object holds the bytes, whole and for as long as they have to last.
+    /// The object was written.
     Done(Version),
     /// The condition did not hold; nothing was changed.
     Refused,
 }
 
-/// A place that keeps objects. Keys are a name, or a folder, `/` and a name.
+/// A backend that stores objects by key. A key is a name, or a directory, `/` and a name.
 ///
-/// All of an object's bytes are there or none, at every moment and after a crash. Of writers that
-/// race for one condition exactly one is answered [`Written::Done`]. After an error nobody knows
-/// whether the object was written: read it back.
+/// Writes are atomic, even in a crash. Of several writers that race for one condition, exactly one
+/// gets [`Written::Done`]. After an error it is unknown if the object was written, so read it back.
 pub trait Objects: Send + Sync + 'static {
-    /// How the place is shown to people, such as `./pravo.state`.
+    /// Returns the location for messages, such as `./pravo.state`.
     fn place(&self) -> &str;
 
-    /// Makes the place where it has to be made. Nothing else does, so that commands that only
-    /// read leave nothing behind.
+    /// Creates the backend's directory if needed. Nothing else does, so read-only commands leave
+    /// nothing behind.
     fn prepare(&self) -> Answer<'_, ()>;
 
-    /// The object of that key; nothing when there is none.
+    /// Returns the object of that key; `None` if there is none.
     fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>>;
 
-    /// Makes an object that must not exist.
+    /// Creates an object, unless it exists.
     fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written>;
 
-    /// Replaces an object that must have that version.
+    /// Replaces an object if it has this version.
     fn replace<'a>(
         &'a self,
         key: &'a str,
@@ -103,7 +101,8 @@ pub trait Objects: Send + Sync + 'static {
         lasting: Lasting,
     ) -> Answer<'a, Written>;
 
-    /// Writes an object through to the disk: in place of that version, or a new one without any.
+    /// Writes and syncs an object. With a version it replaces the object, and without one it
+    /// creates it.
     fn put<'a>(
         &'a self,
         key: &'a str,
@@ -116,14 +115,14 @@ pub trait Objects: Send + Sync + 'static {
         }
     }
 
-    /// Deletes an object that must have that version; whether it did.
+    /// Deletes an object if it has this version. Returns true if it was deleted.
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool>;
 
-    /// The keys that start with a text, sorted. What was kept before the call is listed; what is
-    /// made or removed during it may be.
+    /// Returns the keys with a prefix, sorted. It includes everything written before the call;
+    /// concurrent changes may or may not show.
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>>;
 
-    /// The objects of many keys, in their order.
+    /// Returns the objects of many keys, in their order.
     fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
         Box::pin(async move {
             let mut objects = Vec::with_capacity(keys.len());
@@ -134,13 +133,13 @@ pub trait Objects: Send + Sync + 'static {
         })
     }
 
-    /// Like [`Objects::get_many`] for records, but the place may answer from a local copy that a
+    /// Like [`Objects::get_many`] for records, but the backend may answer from a local copy that a
     /// listing confirms. A listing can lag behind, so this is not for checks under a lock.
     fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
         self.get_many(keys)
     }
 
-    /// Protects the bytes of a file that holds values of this place, as its objects are protected.
+    /// Encrypts a file that holds values from this backend, if the backend encrypts its objects.
     ///
     /// # Errors
     /// Fails if they can't be encrypted.
@@ -148,17 +147,18 @@ pub trait Objects: Send + Sync + 'static {
         Ok(bytes)
     }
 
-    /// The seal, if this place is a layer that signs its objects.
+    /// Returns the seal, if this is a layer that signs its objects.
     fn seal(&self) -> Option<&dyn Seal> {
         None
     }
 
-    /// All records, if the place keeps an index of them.
+    /// Returns all records, if the backend has an index of them.
     fn indexed(&self) -> Answer<'_, Option<Indexed>> {
         Box::pin(async { Ok(None) })
     }
 
-    /// All objects of a folder by key, if the place can read them at less cost than one by one.
+    /// Returns all objects of a directory, if the backend can read them more cheaply than one by
+    /// one.
     fn get_folder<'a>(&'a self, _folder: &'a str) -> Answer<'a, Option<Folder>> {
         Box::pin(async { Ok(None) })
     }

@@ -23,7 +23,7 @@ const PLAN: &str = "plan";
 const SUMMARY: &str = "meta";
 const PROGRESS: &str = "progress";
 
-/// The id of the plan with that digest.
+/// Returns the id of the plan with that digest.
 pub fn id_of(digest: &str) -> String {
     format!("plan-{}", digest.get(..8).unwrap_or(digest))
 }
@@ -32,7 +32,7 @@ fn key(id: &str, part: &str) -> String {
     format!("plans/{id}.{part}.json")
 }
 
-/// The id and the part in a key, if it is one that pravo gives.
+/// Splits a key into the plan's id and the part, if pravo could have written it.
 fn split(key: &str) -> Option<(&str, &str)> {
     let (id, part) = key
         .strip_prefix("plans/")?
@@ -66,10 +66,10 @@ impl State {
         Ok(())
     }
 
-    /// The ids of the stored plans.
+    /// Returns the ids of the stored plans.
     ///
     /// # Errors
-    /// A place that can't be read.
+    /// Fails if the backend can't be read.
     pub async fn plan_ids(&self) -> Result<BTreeSet<String>, Error> {
         self.ids_with(&[PLAN]).await
     }
@@ -93,10 +93,10 @@ impl State {
         Ok(found.map(|(id, _)| id.to_owned()).collect())
     }
 
-    /// The summaries of the stored plans, newest first.
+    /// Returns the summaries of the stored plans, newest first.
     ///
     /// # Errors
-    /// A place that can't be read.
+    /// Fails if the backend can't be read.
     pub async fn plan_summaries(&self) -> Result<Listing<Summary>, Error> {
         let keys: Vec<String> = self
             .plan_ids()
@@ -112,7 +112,7 @@ impl State {
         Ok(all)
     }
 
-    /// The summary of one plan.
+    /// Returns the summary of one plan.
     ///
     /// # Errors
     /// Fails if it is gone or can't be read.
@@ -120,7 +120,7 @@ impl State {
         self.parse_summary(&key(id, SUMMARY), &self.plan_part(id, SUMMARY).await?)
     }
 
-    /// The bytes of a plan.
+    /// Returns the bytes of a plan.
     ///
     /// # Errors
     /// Fails if they are gone or are not those that were stored.

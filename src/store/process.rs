@@ -1,4 +1,4 @@
-//! Whether the process behind a lock still runs, and which machine this is.
+//! Identifies this machine, and checks if the process behind a lock is still running.
 
 #[cfg(target_os = "linux")]
 mod linux;
@@ -13,20 +13,20 @@ use pravo_state::{Host, Liveness};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 
-/// Ends a start that is a time of day. Earlier releases wrote it in the time zone of the user.
+/// The suffix of a start time in UTC. Earlier releases wrote it in the user's time zone.
 const IN_UTC: &str = " UTC";
 
-/// What is known of processes on this machine.
+/// Provides information about the processes on this machine.
 pub trait Processes: Send + Sync + 'static {
-    /// This machine, with its running system and process namespace where they are known.
+    /// Returns this machine, with its boot id and process namespace if they are known.
     fn host(&self) -> Host;
 
-    /// When the process of that number started, in the words of the system; nothing when there is
-    /// none, or it has ended and waits for its parent. Empty if the system does not say.
+    /// Returns the start time of a process in the system's format, or an empty string if the system
+    /// does not report it. Returns `None` if the process does not exist or is a zombie.
     fn start_of(&self, pid: u32) -> Option<String>;
 
-    /// Whether a process that somebody recorded still runs. That can be known of a process of this
-    /// machine alone, and that it does only by its start, since numbers are given again.
+    /// Checks if a recorded process is still running. That is only possible on the same machine,
+    /// and needs the start time, because process ids are reused.
     fn liveness(&self, host: &Host, pid: u32, start: Option<&str>) -> Liveness {
         let own = self.host();
         if pid == 0 || !own.is_same(host) {
@@ -65,7 +65,7 @@ pub struct SystemProcesses {
 }
 
 impl SystemProcesses {
-    /// Looks which machine this is.
+    /// Detects this machine.
     pub fn new() -> Self {
         let name = rustix::system::uname()
             .nodename()

@@ -1,4 +1,5 @@
-//! What a failing place did not take: written beside the specification, and put back later.
+//! Recovery files: writes that the backend refused are saved beside the specification, and retried
+//! later.
 
 use crate::{Error, Kept, Objects, State};
 use pravo_state::json::{Fields, Writer};
@@ -10,54 +11,54 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// The form of the file.
+/// The version of the file format.
 const FORMAT: u64 = 1;
 
-/// One write that was refused.
+/// One write that failed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Refused {
     /// The node.
     pub addr: Address,
-    /// What the state held before the write.
+    /// The revision before the write.
     pub expects: Revision,
-    /// The record that was to be kept; nothing when it was to be removed.
+    /// The record to write, or `None` to remove it.
     pub record: Option<Record>,
 }
 
-/// All writes of a run that were refused.
+/// All failed writes of a run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Recovery {
     /// The run.
     pub txn: TransactionId,
-    /// The state it wrote.
+    /// The lineage of the state.
     pub lineage: String,
-    /// When.
+    /// The time at which the file was written.
     pub created: Time,
     /// The writes.
     pub writes: Vec<Refused>,
 }
 
-/// How putting back went for one node.
+/// The result of recovering one write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PutBack {
-    /// The record is as the run left it.
+    /// The record was written.
     Done,
-    /// It was there already.
+    /// The state already had the record.
     Already,
-    /// The state holds something that the run did not know of; it is left alone.
+    /// The record has changed since, so it is left alone.
     Moved {
-        /// What it holds.
+        /// Its current revision.
         found: Revision,
     },
 }
 
 impl Recovery {
-    /// The name of the file of a run.
+    /// Returns the name of the file of a run.
     pub fn file_name(txn: &TransactionId) -> String {
         format!("pravo.recovery-{txn}.json")
     }
 
-    /// The text of the file. It holds attributes, secrets included.
+    /// Returns the text of the file. It holds attributes, secrets included.
     pub fn to_text(&self) -> String {
         let writes: Vec<Value> = self.writes.iter().map(Refused::to_value).collect();
         let mut out = Writer::new();
@@ -69,7 +70,7 @@ impl Recovery {
         out.text()
     }
 
-    /// The bytes of the file, sealed if the place of its state is.
+    /// Returns the bytes of the file, encrypted if the state is sealed.
     ///
     /// # Errors
     /// Fails if they can't be encrypted.
@@ -111,10 +112,10 @@ impl Recovery {
         Ok(path)
     }
 
-    /// Reads the text of such a file.
+    /// Parses a recovery file.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Fails if the text is invalid.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut fields = Fields::parse(bytes)?;
         let format: u64 = fields.take("format")?;
@@ -169,11 +170,11 @@ impl Refused {
 }
 
 impl State {
-    /// Puts back one refused write if the state still holds what the run found there. The lock of
-    /// the node must be held, as for any write.
+    /// Retries one failed write if the record has not changed since. The caller must hold the
+    /// node's lock.
     ///
     /// # Errors
-    /// A record that can't be read or written.
+    /// Fails if the record can't be read or written.
     pub async fn put_back(&self, refused: &Refused) -> Result<PutBack, Error> {
         let kept = self.record(&refused.addr).await?;
         if is_done(kept.as_ref(), refused.record.as_ref()) {

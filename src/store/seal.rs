@@ -1,4 +1,4 @@
-//! What the store needs from a layer that signs its objects.
+//! The interface that the store needs from a layer that signs its objects.
 
 use crate::{Answer, Objects};
 use pravo_state::transaction::Signer;
@@ -6,16 +6,17 @@ use pravo_state::{Address, Time};
 
 /// A layer that signs objects, and refuses those that are older than it knows them to be.
 pub trait Seal: Send + Sync {
-    /// The objects as they are stored.
+    /// Returns the objects as they are stored.
     fn stored(&self) -> &dyn Objects;
 
-    /// The key that signs what this command writes.
+    /// Returns the key that signs what this command writes.
     fn signer(&self) -> Option<Signer>;
 
-    /// The last known revision of a record, or version of a policy; 0 for none.
+    /// Returns the last known revision of a record, or version of a policy; 0 for none.
     fn revision_seen(&self, key: &str) -> u64;
 
-    /// The records that this machine has seen and not deleted, each with the time of its write.
+    /// Returns the records that this machine has seen and not deleted, each with the time of its
+    /// write.
     fn records_seen(&self) -> Vec<(Address, Time)>;
 
     /// Writes the signed list of policies anew if it is missing, damaged or rolled back.

@@ -1,4 +1,4 @@
-//! The graph of records in a place: head, records, outputs, transactions.
+//! Opens a state, and reads and writes its objects.
 
 mod damage;
 mod history;
@@ -25,7 +25,7 @@ use pravo_state::{Meta, Outside};
 use std::ops::Deref;
 use std::sync::Arc;
 
-/// The key of the head of a state.
+/// The key of the state's metadata.
 pub const META: &str = "meta.json";
 
 /// The key of the outputs.
@@ -34,12 +34,12 @@ pub const OUTPUTS: &str = "outputs.json";
 /// The folder of the records.
 pub const RECORDS: &str = "resources/";
 
-/// A thing as it is kept, and which bytes it was read from.
+/// A stored value, together with the version of the object that it was read from.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Kept<T> {
-    /// The thing.
+    /// The value.
     pub value: T,
-    /// Its bytes, for the condition of the next write.
+    /// The version, which the next write uses as its condition.
     pub version: Version,
 }
 
@@ -51,12 +51,13 @@ impl<T> Deref for Kept<T> {
     }
 }
 
-/// What a folder of a state holds. An object that can't be read stands in the way of no other.
+/// The content of one directory of a state. An unreadable object does not prevent reading the
+/// others.
 #[derive(Debug)]
 pub struct Listing<T> {
-    /// What could be read.
+    /// The objects that could be read.
     pub found: Vec<T>,
-    /// The keys of the others, and what is wrong with each.
+    /// The keys and errors of the others.
     pub unreadable: Vec<(String, Error)>,
 }
 
@@ -69,10 +70,11 @@ pub struct State {
 }
 
 impl State {
-    /// Opens a state to read it. Where there is none it is empty, and nothing is made.
+    /// Opens a state for reading. A state that does not exist is empty, and is not created.
     ///
     /// # Errors
-    /// A newer format, a broken head, records without a head, or a place that can't be read.
+    /// Fails if the format is newer, the metadata is damaged or missing beside records, or the
+    /// backend can't be read.
     pub async fn open_read(objects: Arc<dyn Objects>) -> Result<Self, Error> {
         let meta = find_meta(objects.as_ref()).await?;
         Ok(Self {
@@ -82,10 +84,10 @@ impl State {
         })
     }
 
-    /// Opens a state to write it, and makes it where there is none.
+    /// Opens a state for writing, and creates it if needed.
     ///
     /// # Errors
-    /// As [`State::open_read`], or a place that can't be written. A state of a newer format is
+    /// Fails like [`State::open_read`], or if the backend can't be written. A newer format is
     /// refused before anything is written.
     pub async fn open_write(
         objects: Arc<dyn Objects>,
@@ -94,10 +96,10 @@ impl State {
         Self::open_read(objects).await?.for_writing(outside).await
     }
 
-    /// Lets a state that was opened for reading be written, and makes it where there is none.
+    /// Makes a state that was opened for reading writable, and creates it if needed.
     ///
     /// # Errors
-    /// A place that can't be written.
+    /// Fails if the backend can't be written.
     pub async fn for_writing(self, outside: &dyn Outside) -> Result<Self, Error> {
         self.objects.prepare().await?;
         let meta = match self.meta {
@@ -111,7 +113,7 @@ impl State {
         })
     }
 
-    /// The same state through a layer over its place.
+    /// Returns the same state, accessed through a layer over its backend.
     pub fn through(&self, objects: Arc<dyn Objects>) -> Self {
         Self {
             objects,
@@ -119,7 +121,7 @@ impl State {
         }
     }
 
-    /// The head of the state; nothing where no command has written one yet.
+    /// Returns the metadata, or `None` if the state does not exist yet.
     pub fn meta(&self) -> Option<&Meta> {
         self.meta.as_deref()
     }
@@ -129,36 +131,36 @@ impl State {
         self.meta().is_some_and(|meta| meta.sealed)
     }
 
-    /// The name of the state for its whole life.
+    /// Returns the lineage, which identifies the state for its whole life.
     pub fn lineage(&self) -> Option<&str> {
         self.meta().map(|meta| meta.lineage.as_str())
     }
 
-    /// How the place is shown to people.
+    /// Returns the location of the state, for messages.
     pub fn place(&self) -> &str {
         self.objects.place()
     }
 
-    /// The place.
+    /// Returns the backend.
     pub fn objects(&self) -> &Arc<dyn Objects> {
         &self.objects
     }
 
-    /// The path of an object, as people are shown it.
+    /// Returns the path of an object, for messages.
     pub(crate) fn shown(&self, key: &str) -> String {
         format!("{}/{key}", self.place())
     }
 
-    /// The keys of a folder that pravo may have made. What others leave beside them is passed over:
-    /// `.DS_Store` and `._web.json` of macOS, `web.json~` and `.web.json.swp` of editors.
+    /// Returns the keys in a directory that pravo may have written. It skips files of other
+    /// programs, such as `.DS_Store`, `._web.json`, `web.json~` and `.web.json.swp`.
     ///
     /// # Errors
-    /// A place that can't be read.
+    /// Fails if the backend can't be read.
     pub async fn keys(&self, folder: &str, ending: &str) -> Result<Vec<String>, Error> {
         keys(self.objects.as_ref(), folder, ending).await
     }
 
-    /// Reads what was listed, in its order. What was removed since is gone.
+    /// Reads the listed objects in order, skipping those that have been removed since.
     pub(crate) async fn listing<T>(
         &self,
         keys: &[String],
@@ -206,8 +208,8 @@ impl State {
         })
     }
 
-    /// Makes an object that must not exist. When the answer is lost, the object is read back:
-    /// if it holds these very bytes they are ours.
+    /// Creates an object, unless it exists. If the response is lost, it reads the object back, and
+    /// succeeds if that has the same bytes.
     pub(crate) async fn create(
         &self,
         key: &str,
@@ -220,7 +222,8 @@ impl State {
         self.read_back(key, &bytes, answer).await
     }
 
-    /// Replaces an object that must have that version; reads back as [`State::create`] does.
+    /// Replaces an object if it has this version. It handles a lost response like
+    /// [`State::create`].
     pub(crate) async fn replace(
         &self,
         key: &str,
@@ -235,7 +238,8 @@ impl State {
         self.read_back(key, &bytes, answer).await
     }
 
-    /// Writes an object through to the disk: in place of that version, or a new one without any.
+    /// Writes and syncs an object. With a version it replaces the object, and without one it
+    /// creates it.
     pub(crate) async fn put(
         &self,
         key: &str,
@@ -266,8 +270,8 @@ impl State {
         }
     }
 
-    /// Deletes an object that must have that version; whether it did. When the answer is lost and
-    /// the object is gone, it did.
+    /// Deletes an object if it has this version. Returns true if it was deleted. A lost response
+    /// counts as success if the object no longer exists.
     pub(crate) async fn delete(&self, key: &str, version: &Version) -> Result<bool, Error> {
         self.check_writable()?;
         match self.objects.delete(key, version).await {
@@ -279,7 +283,7 @@ impl State {
         }
     }
 
-    /// An error about the state as a whole. The problem goes on from "state at PLACE".
+    /// Builds an error about the whole state. `problem` continues the sentence "state at LOCATION".
     pub fn unfit(&self, problem: impl Into<String>) -> Error {
         Error::Unfit {
             place: self.place().to_owned(),
@@ -287,7 +291,7 @@ impl State {
         }
     }
 
-    /// An error about one object. The problem goes on from its name.
+    /// Builds an error about one object. `problem` continues a sentence that begins with its name.
     pub fn broken(&self, key: &str, problem: impl Into<String>) -> Error {
         Error::Broken {
             file: self.shown(key),
@@ -328,13 +332,14 @@ pub(crate) async fn read_meta(objects: &dyn Objects) -> Result<Option<Meta>, Err
     }
 }
 
-/// Reads the head. One that is missing beside records was lost; making a new one would hide that.
+/// Reads the metadata. It is an error if that is missing while records exist, because creating it
+/// again would hide the loss.
 async fn find_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
     let meta = read_meta(objects).await?;
     if meta.is_some() || keys(objects, RECORDS, ".json").await?.is_empty() {
         return Ok(meta);
     }
-    // Another command may have made the state and its first record between the two questions.
+    // Another command may have created the state and its first record between the two requests.
     if let Some(meta) = read_meta(objects).await? {
         return Ok(Some(meta));
     }
@@ -352,7 +357,7 @@ async fn make_meta(objects: &dyn Objects, outside: &dyn Outside) -> Result<Meta,
     if let Ok(Written::Done(_)) = answer {
         return Ok(made);
     }
-    // Another command was first, or the answer was lost: what is there counts.
+    // Another command was faster, or the response was lost. Use whatever is stored.
     match read_meta(objects).await? {
         Some(meta) => Ok(meta),
         None => Err(answer.err().unwrap_or(Error::Conflict {

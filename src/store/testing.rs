@@ -1,4 +1,4 @@
-//! A small world for the tests of this room: a clock that is set, machines whose processes die.
+//! A fake clock and fake machines, for the tests of this crate.
 
 use crate::Processes;
 use pravo_state::{Address, Attributes, Host, Mode, Outside, Record, Time};
@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
-/// A clock that stands until it is moved, and bytes that never repeat.
+/// A clock that only moves when told to, and random bytes that never repeat.
 pub(crate) struct World {
     now: AtomicI64,
     serial: AtomicU64,
@@ -42,7 +42,7 @@ impl Outside for World {
     }
 }
 
-/// The processes of one machine; all live that were not killed.
+/// The processes of one machine. They all run until they are killed.
 #[derive(Default)]
 pub(crate) struct Machine {
     dead: Mutex<BTreeSet<u32>>,

@@ -10,11 +10,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 impl EvalState {
-    /// Forgets what these nodes had settled on, and finds those among them that need a look. Each
-    /// comes after all that it depends on.
+    /// Clears the published values of these nodes, and returns those that may have changed. They
+    /// must be in dependency order.
     ///
-    /// Nothing below a source is evaluated here: the values of the source are not known yet, and
-    /// the node would have to be evaluated again with them.
+    /// Dependents of a changed node are not evaluated here. Its new values are not known yet, so
+    /// they would have to be evaluated again.
     pub(crate) fn find_changed(
         &mut self,
         input: PlanInput,
@@ -72,12 +72,12 @@ impl EvalState {
         dirty
     }
 
-    /// Evaluates a node to find out whether its record stands for it.
+    /// Evaluates a node, and returns true if its record is up to date.
     pub(crate) fn is_skipped(&mut self, place: usize) -> bool {
         matches!(self.diff(place), NodeDecision::Skipped)
     }
 
-    /// What can be said of a node without evaluating it.
+    /// Returns the reason why a node is dirty, without evaluating it.
     fn dirty_reason(&self, place: usize, provider: Option<&Configured>) -> Option<DirtyReason> {
         match self.record(place) {
             Some(record) if !self.has_cause(place, record, provider) => {
@@ -88,7 +88,7 @@ impl EvalState {
         }
     }
 
-    /// Whether a node needs work even if its configuration is as recorded.
+    /// Returns true if a node needs work even though its configuration may be unchanged.
     fn has_cause(&self, place: usize, record: &Record, provider: Option<&Configured>) -> bool {
         let (input, address) = (&self.input, &record.addr);
         let present = present(

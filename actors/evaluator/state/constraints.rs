@@ -1,4 +1,4 @@
-//! Checks what a provider picked against the constraints of the specification.
+//! Checks the values that a provider chose against the constraints of the specification.
 
 use super::EvalState;
 use pravo_spec::SpecErrors;
@@ -9,7 +9,7 @@ impl EvalState {
     /// Checks an object of a node, or its record for `None`, even if nothing reads the node.
     ///
     /// # Errors
-    /// A value that the provider picked, or left null, and that a constraint does not allow.
+    /// Fails if the provider chose a value, or left one null, that a constraint does not allow.
     pub(crate) fn check_answer(
         &mut self,
         place: usize,

@@ -24,7 +24,7 @@ impl EvalState {
         }
 
         match self.diff_configured(place) {
-            // Only who is worked on needs ephemeral resources.
+            // Ephemeral resources are opened only for nodes that are actually planned.
             Ok(NodeDecision::Reach(_)) if self.lacks(Reader::Node(place)) => NodeDecision::Needs,
             Ok(decision) => decision,
             Err(errors) => NodeDecision::Failed(errors),
@@ -37,7 +37,7 @@ impl EvalState {
         let address = &node.decl.address;
         let config = self.config_at(place)?;
         let block = &node.typed.schema.block;
-        // What is written only is no part of the hash.
+        // Write-only values are not part of the hash.
         let is_known = config.is_wholly_known()
             || self.lacks_value(Reader::Node(place))
                 && without_write_only(block, config.clone())
@@ -82,7 +82,7 @@ impl EvalState {
         if self.input.full && causes.iter().all(Reason::is_about_record) {
             causes.push(Reason::Full);
         }
-        // A provider that is not configured for good can plan, but it can't read.
+        // A provider whose configuration is not final can plan, but it can't read.
         let digest = provider.is_settled().then_some(provider.digest.as_deref());
         let record = record.filter(|_| digest.is_some());
         let read = record.and_then(|record| self.resource_read(place, record, &causes, digest));
@@ -109,7 +109,7 @@ impl EvalState {
             && (self.input.read.contains(&record.addr) || is_other_config(record, provider_config))
     }
 
-    /// Why the record of a resource has to be read, if it has to.
+    /// Returns the reason to refresh the record of a resource, if there is one.
     pub(super) fn resource_read(
         &self,
         place: usize,
@@ -136,7 +136,7 @@ impl EvalState {
             .or_else(|| is_converted.then_some(ReadCause::Forced(Reason::ReadForConversion)))
     }
 
-    /// Why a data source has to be read although its configuration is as recorded, if it has to.
+    /// Returns the reason to read a data source whose configuration is unchanged, if there is one.
     pub(super) fn data_read(
         &self,
         place: usize,
@@ -232,7 +232,7 @@ impl EvalState {
         used.filter(is_removed).cloned().collect()
     }
 
-    /// The direct dependencies that an apply has to change first, sorted.
+    /// Returns the direct dependencies that an apply has to change first, sorted.
     pub(super) fn pending_upstream(&self, place: usize) -> Vec<Address> {
         let upstream = self.estate.graph.upstream(place);
         let is_pending = |node: &NodeEvalState| node.is_pending() || node.waits;
@@ -250,7 +250,7 @@ fn is_other_config(record: &Record, provider_config: Option<Option<&str>>) -> bo
     provider_config.is_some_and(|digest| reach::has_other_provider_config(record, digest))
 }
 
-/// Whether the recorded answer of a data source is one to another question, or there is none.
+/// Returns true if a data source has no recorded result for its current configuration.
 fn is_new_question(causes: &[Reason]) -> bool {
     causes.iter().any(|cause| {
         matches!(
@@ -266,7 +266,7 @@ fn is_new_question(causes: &[Reason]) -> bool {
     })
 }
 
-/// The decision on a node that nobody has to work on.
+/// Returns the decision for a node that needs no provider call.
 fn untouched(causes: &[Reason], read: Option<&ReadCause>) -> Option<NodeDecision> {
     match (causes, read) {
         ([], None) => Some(NodeDecision::Skipped),
@@ -277,7 +277,7 @@ fn untouched(causes: &[Reason], read: Option<&ReadCause>) -> Option<NodeDecision
     }
 }
 
-/// A node as it is declared now.
+/// Returns the current facts about a declared node.
 pub(super) fn present<'a>(
     estate: &'a Estate,
     (place, record): (usize, Option<&Record>),

@@ -1,8 +1,8 @@
-//! What an earlier run proved: of a node whose inputs are as they were, nothing is evaluated.
+//! Uses the evaluation cache to skip nodes whose inputs are unchanged.
 //!
-//! A proof is a digest of what goes in (the records of everything above, the schemas) and of what
-//! came out. It is made with the identity of the record that it confirms, which nothing but the
-//! state holds, so that it tells nothing to who does not have the state.
+//! An input digest covers the inputs (the schemas, and the records of all dependencies) and the
+//! result. It includes the identity of the record that it confirms, which only the state holds, so
+//! it reveals nothing to someone without the state.
 
 use super::{EvalState, Settled};
 use crate::estate::Typed;
@@ -14,7 +14,7 @@ use pravo_spec::saved::{Configured, Proof, Subject};
 use pravo_state::{Address, Record, hash, json};
 use sha2::{Digest, Sha256};
 
-/// A digest of parts, each with its length.
+/// A hasher that prefixes each part with its length.
 #[derive(Default)]
 struct Tally(Sha256);
 
@@ -31,13 +31,13 @@ impl Tally {
 }
 
 impl EvalState {
-    /// Whether an earlier run proved that the configuration of a node is the one its record holds.
+    /// Returns true if the cache shows that a node's configuration has the recorded hash.
     pub(super) fn is_proved_node(&self, place: usize, record: &Record) -> bool {
         let saved = self.spec.proof(Subject::Node(place));
         saved.is_some() && saved == self.proof(place, record, &record.config_hash)
     }
 
-    /// Keeps that the configuration of a node is the one its record holds.
+    /// Caches that a node's configuration has this hash.
     pub(super) fn prove(&mut self, place: usize, hash: &str) {
         let Some(record) = self.record(place) else {
             return;
@@ -49,7 +49,7 @@ impl EvalState {
         }
     }
 
-    /// That the configuration of a node has this hash, given all it is made of.
+    /// Returns the digest that links a node's inputs to the hash of its configuration.
     fn proof(&self, place: usize, record: &Record, hash: &str) -> Option<Proof> {
         let mut tally = Tally::default();
         tally.add(&self.nodes[place].inputs?);
@@ -58,8 +58,7 @@ impl EvalState {
         Some(tally.done())
     }
 
-    /// Everything that the configuration of a node is made of; nothing while a part of it has to
-    /// be applied first.
+    /// Returns the digest of all inputs of a node, or `None` while one of them waits for an apply.
     pub(super) fn inputs(&self, place: usize) -> Option<Proof> {
         let node = &self.estate.nodes[place];
         let mut upstream = self.estate.graph.upstream(place).iter();
@@ -74,7 +73,7 @@ impl EvalState {
         Some(tally.done())
     }
 
-    /// Adds the values of nodes, and what their own configurations are made of.
+    /// Hashes the values of nodes, and their own inputs.
     fn add_values(&self, tally: &mut Tally, places: &[usize]) -> Option<()> {
         for up in places {
             let state = &self.nodes[*up];
@@ -111,7 +110,7 @@ impl EvalState {
         Some(tally.done())
     }
 
-    /// What an instance was configured with when the same went in.
+    /// Returns the cached configuration digest of a provider instance, if its inputs are unchanged.
     pub(super) fn remembered_provider(&self, key: &str) -> Option<Configured> {
         let inputs = self.instance_inputs(key)?;
         self.spec
@@ -119,7 +118,7 @@ impl EvalState {
             .filter(|kept| kept.inputs == inputs)
     }
 
-    /// Keeps what an instance is configured with.
+    /// Caches the configuration digest of a provider instance.
     pub(super) fn keep_provider(&mut self, key: &str, digest: Option<String>) {
         if let Some(inputs) = self.instance_inputs(key) {
             self.spec.configure(key, Configured { inputs, digest });
@@ -134,14 +133,14 @@ impl EvalState {
         self.inputs_of(Some(&instance.config), &instance.dependencies)
     }
 
-    /// Whether an output has the value that is recorded.
+    /// Returns true if the cache shows that an output has its recorded value.
     pub(super) fn is_proved(&self, decl: &OutputDecl, recorded: &OutputValue) -> bool {
         let proof = self.output_proof(decl, recorded);
         let name = decl.address.as_str();
         proof.is_some() && self.spec.proof(Subject::Output(name)) == proof
     }
 
-    /// Keeps that an output has this value.
+    /// Caches that an output has this value.
     pub(super) fn prove_output(&mut self, decl: &OutputDecl, output: &OutputValue) {
         if let Some(proof) = self.output_proof(decl, output) {
             let name = decl.address.as_str();
@@ -149,8 +148,8 @@ impl EvalState {
         }
     }
 
-    /// That an output has this value, given all it is made of. Of a secret that stands in the
-    /// specification itself nothing is proved, as no record would hide it.
+    /// Returns the digest that links an output's inputs to its value. A secret that is written in
+    /// the specification gets none, because no record would salt it.
     fn output_proof(&self, decl: &OutputDecl, output: &OutputValue) -> Option<Proof> {
         if output.sensitive && decl.dependencies.is_empty() {
             return None;
@@ -171,7 +170,7 @@ impl EvalState {
     }
 }
 
-/// What tells a record, and its content, from every other.
+/// Hashes the identity and the content of a record.
 fn identity(tally: &mut Tally, record: &Record) {
     let generation = record.generation.as_ref().map_or("", |g| g.as_str());
     tally.add(generation.as_bytes());

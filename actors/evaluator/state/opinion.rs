@@ -17,7 +17,7 @@ const MAX_PASSES: usize = 12;
 pub(crate) struct Claims {
     /// Addresses at which the specification declares no node.
     pub(crate) absent: Vec<Address>,
-    /// Nodes by place, with the hash of their configuration. `None` is the hash in the record.
+    /// Node indexes, each with the hash of its configuration. `None` stands for the recorded hash.
     pub(crate) hashes: Vec<(usize, Option<String>)>,
     /// Outputs with their values.
     pub(crate) outputs: Vec<(Address, Data)>,
@@ -174,7 +174,7 @@ impl EvalState {
 }
 
 impl Opinion {
-    /// Notes if the plain evaluation agrees with a claim. `None` means that it can't tell.
+    /// Notes if the plain evaluation agrees with a claim. `None` means that it can't decide.
     fn note(&mut self, address: &Address, agrees: Option<bool>, objection: Objection) {
         self.has_doubts |= agrees.is_none();
         if agrees == Some(false) {

@@ -1,4 +1,4 @@
-//! Works out the message that a settled node sends along its edges.
+//! Computes the outcome that a planned node sends to its dependents.
 
 use super::{EvalState, Settled};
 use pravo_plan::decide::differing;
@@ -6,8 +6,8 @@ use pravo_plan::propagation::Outcome;
 use pravo_state::{Attribute, AttributeKind, Type};
 
 impl EvalState {
-    /// Takes the values of a node, and answers what its readers may find changed. `reached` says
-    /// that something has changed which the node reads itself.
+    /// Publishes the values of a node, and returns the changes that its dependents may see.
+    /// `reached` is true if something that the node reads has changed.
     pub(crate) fn settle(&mut self, place: usize, settled: Settled, reached: bool) -> Outcome {
         let outcome = self.outcome(place, &settled, reached);
         self.enter(place, settled);
@@ -36,12 +36,13 @@ impl EvalState {
         }
     }
 
-    /// The attributes whose expressions may have other values although the object keeps its own.
-    /// Readers see those values, as the object only fills in what the specification leaves open.
+    /// Returns the attributes whose expressions may have changed although the object has not.
+    /// Dependents see the expression's value, because the object only fills in what the
+    /// specification leaves open.
     fn rewritten(&self, place: usize) -> impl Iterator<Item = String> {
         let node = &self.estate.nodes[place];
         let is_hashed = self.nodes[place].as_recorded && node.ignored.is_empty();
-        // An equal hash says nothing of the order in a set, nor of what is written only.
+        // The hash covers neither the order of a set nor write-only values.
         let is_same = move |attribute: &Attribute| {
             let plain = matches!(
                 attribute.kind,

@@ -9,12 +9,12 @@ use std::sync::Arc;
 /// The nodes that exist with the values of all rounds so far.
 pub(crate) struct Discovered {
     pub(crate) estate: Arc<Estate>,
-    /// For each node whose plan still holds, its place in the previous estate.
+    /// For each node whose plan still holds, its index in the previous graph.
     pub(crate) planned: Vec<Option<usize>>,
 }
 
 impl EvalState {
-    /// Writes in the values of the `planned` nodes, which include all their dependencies, and finds
+    /// Fills in the values of the `planned` nodes, which include all their dependencies, and finds
     /// the nodes again.
     pub(crate) fn discover(&mut self, planned: &[bool]) -> Result<Discovered, RunError> {
         let places: Vec<usize> = (0..planned.len()).filter(|at| planned[*at]).collect();
@@ -63,7 +63,7 @@ impl EvalState {
         })
     }
 
-    /// Replaces the estate, and everything that is indexed by its places.
+    /// Replaces the graph, and everything that is indexed by node.
     fn take_stock(&mut self, has_answers: bool) -> Result<Arc<Estate>, RunError> {
         let records = self.input.records.all();
         let mut estate = Estate::new(self.spec.as_mut(), self.estate.installed.clone(), &records)?;

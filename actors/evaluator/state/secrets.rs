@@ -73,7 +73,7 @@ impl EvalState {
         secrets
     }
 
-    /// Collects the secrets again, because the records are other ones now.
+    /// Collects the secrets again, because the records have changed.
     pub(super) fn reset_secrets(&mut self) {
         self.secrets = None;
         if let Some(log) = self.log_mask.clone() {

@@ -1,5 +1,4 @@
-//! Values that are there only while a command runs: when they are needed, and how they are kept out
-//! of texts and digests.
+//! Decides when ephemeral values are needed, and keeps them out of messages and digests.
 
 use super::{EvalState, ProviderNow};
 use crate::estate::transients::{Reader, What};
@@ -7,22 +6,22 @@ use pravo_spec::SpecErrors;
 use pravo_state::{Address, AttributePath, Block, Data, Nesting, PathStep};
 use std::sync::Arc;
 
-/// What became of a transient in this run.
+/// The status of an ephemeral value in this run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Passing {
-    /// Nobody asked for it yet.
+    /// It has not been requested yet.
     #[default]
     Asleep,
     /// Its arguments are not known yet, or it depends on a change that is not applied yet.
     Waits,
-    /// Its value stands in the specification.
+    /// Its value has been filled into the specification.
     Given,
 }
 
 /// An ephemeral resource to open, or a function to call.
 #[derive(Clone, Debug)]
 pub(crate) struct EphemeralCall {
-    /// What it is given.
+    /// Its configuration or arguments.
     pub(crate) config: Data,
     /// The instance that opens it; a function needs none.
     pub(crate) provider: Option<ProviderNow>,
@@ -34,7 +33,7 @@ pub(crate) struct EphemeralCall {
 /// The next step in getting the value of an ephemeral resource or a function call.
 #[derive(Clone, Debug)]
 pub(crate) enum Next {
-    /// Nothing: the value is in place, or is already known to wait.
+    /// There is nothing to do: the value is available, or is already deferred.
     Nothing,
     /// It has to wait for an apply.
     Defer,
@@ -42,19 +41,19 @@ pub(crate) enum Next {
 }
 
 impl EvalState {
-    /// Whether something reads a transient that nobody asked for yet.
+    /// Returns true if the reader needs an ephemeral value that has not been requested yet.
     pub(super) fn lacks(&self, reader: Reader<'_>) -> bool {
         let mut places = self.estate.transients.of(reader).iter();
         places.any(|place| self.passing[*place] == Passing::Asleep)
     }
 
-    /// Returns true if the reader reads a transient that has no value now.
+    /// Returns true if the reader needs an ephemeral value that is not available now.
     pub(super) fn lacks_value(&self, reader: Reader<'_>) -> bool {
         let mut places = self.estate.transients.of(reader).iter();
         places.any(|place| self.passing[*place] != Passing::Given)
     }
 
-    /// Whether it reads a function that nobody called yet.
+    /// Returns true if the reader needs a function that has not been called yet.
     pub(super) fn lacks_call(&self, reader: Reader<'_>) -> bool {
         let transients = &self.estate.transients;
         let asleep = |place: &usize| self.passing[*place] == Passing::Asleep;
@@ -62,8 +61,8 @@ impl EvalState {
         places.any(|place| asleep(place) && transients.list[*place].is_call())
     }
 
-    /// Returns what has to be done for the value of a transient. `for_delete` says that it is
-    /// needed to destroy an object, which may have to happen before its dependencies are replaced.
+    /// Returns the next step for getting an ephemeral value. `for_delete` is true if it is needed
+    /// to destroy an object, which may have to happen before its dependencies are replaced.
     pub(crate) fn request(&mut self, place: usize, for_delete: bool) -> Result<Next, SpecErrors> {
         let passing = self.passing[place];
         if passing == Passing::Given || passing == Passing::Waits && !for_delete {
@@ -132,7 +131,7 @@ impl EvalState {
         places.filter(is_pending).collect()
     }
 
-    /// Puts the value of a transient at its address.
+    /// Fills an ephemeral value into the specification.
     pub(crate) fn give(&mut self, place: usize, value: &Data) -> Result<(), SpecErrors> {
         let estate = Arc::clone(&self.estate);
         if let What::Ephemeral(_, typed) = &estate.transients.list[place].what {
@@ -147,7 +146,7 @@ impl EvalState {
         if let What::Ephemeral(_, typed) | What::Call(_, typed, _) = &transient.what {
             let filled = self.spec.fill(transient.address(), &typed.schema, value);
             self.discreet(filled)?;
-            // An instance whose configuration reads it is another one now.
+            // A provider instance that reads it now has another configuration.
             self.providers
                 .retain(|key, _| !estate.transients.configure(key));
         }
@@ -155,7 +154,7 @@ impl EvalState {
         Ok(())
     }
 
-    /// Takes all values away: they are closed, or what they were made of may have changed.
+    /// Drops all ephemeral values, because they are closed or their inputs may have changed.
     pub(crate) fn forget_transients(&mut self) {
         for place in 0..self.passing.len() {
             self.forget_transient(place);
@@ -183,12 +182,12 @@ impl EvalState {
         }
     }
 
-    /// An answer of the specification whose errors quote no secret that the run knows.
+    /// Masks the known secrets in the errors of a result.
     pub(super) fn discreet<T>(&mut self, answer: Result<T, SpecErrors>) -> Result<T, SpecErrors> {
         answer.map_err(|errors| self.secrets().mask_errors(errors))
     }
 
-    /// The configuration of a provider without what is made of secrets: where it points.
+    /// Returns the configuration of a provider without the values that come from secrets.
     pub(super) fn where_it_points(
         &mut self,
         key: &str,
@@ -204,7 +203,7 @@ impl EvalState {
     }
 }
 
-/// Takes out the value at a path; of a set, whose elements have no places, the whole of it.
+/// Removes the value at a path. A path into a set removes the whole set.
 fn take_out(block: &Block, object: &mut Data, path: &[PathStep]) -> Option<Data> {
     let (PathStep::Attribute(name) | PathStep::Key(name), rest) = path.split_first()? else {
         return None;
@@ -241,7 +240,7 @@ fn take_out(block: &Block, object: &mut Data, path: &[PathStep]) -> Option<Data>
 
 #[cfg(test)]
 mod tests {
-    //! Which values a configuration is without.
+    //! Tests for removing secrets from a configuration.
 
     use super::take_out;
     use crate::secrets::strings;

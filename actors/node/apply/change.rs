@@ -20,19 +20,19 @@ use pravo_provider::{Applied, ApplyRequest};
 use pravo_state::{Action as Done, Attributes, Data, Diagnostic, Operation, Touched};
 use std::sync::Arc;
 
-/// What a call of a provider left behind. Source: plugin protocol, "after ApplyResourceChange".
+/// The result of `ApplyResourceChange`.
 pub(super) struct Made {
     object: Object,
-    /// Where an old plugin did something else than it planned.
+    /// The paths at which a legacy plugin applied other values than it planned.
     otherwise: Vec<Path>,
     /// The configured values of attributes in which the provider stored another value.
     configured: Option<Attributes>,
-    /// What went wrong; the object may exist all the same.
+    /// The error, if any. The object may exist anyway.
     pub(super) error: Option<RunError>,
 }
 
 impl Run<'_> {
-    /// Makes an object or changes it, also in place of one that is destroyed.
+    /// Creates, updates or replaces an object.
     pub(super) async fn change(&mut self, node: &Declared) -> Result<(), Stopped> {
         let (config, hash) = self.desired(node).await?;
         let offered = &node.decl.offered;
@@ -105,7 +105,7 @@ impl Run<'_> {
         Err(Stopped::Differs(what.to_owned()))
     }
 
-    /// The object that the plan started from.
+    /// Returns the object that the plan started from.
     fn prior(&self) -> Object {
         let frozen = &self.work.subject.frozen;
         let identity = self.recorded().and_then(identity_of);
@@ -116,8 +116,7 @@ impl Run<'_> {
         }
     }
 
-    /// Compares the plan of now with the one that was agreed to. Answers whether there is nothing
-    /// left to do.
+    /// Compares the new plan with the approved one. Returns true if nothing is left to do.
     fn compare(
         &self,
         node: &Declared,
@@ -162,7 +161,7 @@ impl Run<'_> {
         ))
     }
 
-    /// The object is as planned already: only its record is written.
+    /// Writes only the record, because the object is already as planned.
     async fn nothing_left(
         &mut self,
         node: &Declared,
@@ -196,7 +195,7 @@ impl Run<'_> {
         }
     }
 
-    /// Creates or changes the object and keeps what came of it.
+    /// Creates or updates the object, and records the result.
     async fn make(
         &mut self,
         node: &Declared,
@@ -231,11 +230,12 @@ impl Run<'_> {
                 });
             }
         };
-        // A create is in doubt until it is recorded. Its permit limits how many a kill leaves so.
+        // A create is in doubt until it is recorded. Holding the permit until then limits how many
+        // a kill can leave in doubt.
         let permit = self.permit.take().filter(|_| create);
         self.release_permit();
         let mut made = self.judge(asked, &proposal.planned, answer);
-        // A provider that was asked to stop may have left what it does not tell of.
+        // A provider that was interrupted may have created something without reporting it.
         if made.object.data.is_null()
             && self.cancellation().is_interrupted()
             && let Some(error) = made.error.take()
@@ -283,7 +283,8 @@ impl Run<'_> {
         self.report.warnings.push(warning);
     }
 
-    /// Asks the provider to make a change; an answer with errors is an answer.
+    /// Calls the provider to make a change. A response with error diagnostics still counts as a
+    /// response.
     pub(super) async fn call(
         &self,
         asked: &Asked<'_>,
@@ -319,8 +320,8 @@ impl Run<'_> {
         }
     }
 
-    /// Checks an answer: nothing unknown, nothing write-only, nothing but what was planned. What
-    /// breaks the rules is an error, as the provider's own are.
+    /// Checks that a result has no unknown or write-only values and matches the plan. A violation
+    /// is reported like an error of the provider.
     pub(super) fn judge(&mut self, asked: &Asked<'_>, planned: &Data, answer: Applied) -> Made {
         let block = &asked.typed.schema.block;
         let settled = settle(asked.typed.contract(), planned, &answer);
@@ -366,8 +367,8 @@ impl Run<'_> {
         }
     }
 
-    /// Keeps what an apply made: the new object also beside errors, tainted where it was to be
-    /// created; the old record where there is nothing new.
+    /// Records the result. A new object is recorded even if there were errors, and is tainted if it
+    /// was being created. Without a new object the old record stays.
     async fn keep(
         &mut self,
         node: &Declared,
@@ -433,8 +434,8 @@ impl Run<'_> {
         self.publish(&object.data).await
     }
 
-    /// Nobody knows what the call did. A record loses the time of its refresh, so that the next
-    /// plan reads it; of a create the lock is the only trace.
+    /// Handles a call whose outcome is unknown. An existing record loses its refresh time, so that
+    /// the next plan reads it. For a create, the lock is the only trace.
     async fn outcome_unknown(&mut self, create: bool, replaces: bool, stopped: Stopped) -> Stopped {
         let done = match (create, replaces) {
             (_, true) => Done::Replace,
@@ -490,7 +491,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Destroys an object: for good, or to make another one, which `successor` declares.
+    /// Destroys an object. `successor` is the node that replaces it, if any.
     pub(super) async fn delete(&mut self, successor: Option<&Declared>) -> Result<(), Stopped> {
         let Some(kept) = self.work.subject.record.clone() else {
             return Ok(());
@@ -533,7 +534,7 @@ impl Run<'_> {
             }
             operation = Operation::DeleteForReplacement;
             if frozen.tainted {
-                // The plan started from nothing, so it has no private data of this object.
+                // The plan started from a null object, so it lacks this object's private data.
                 private = prior.private.clone();
             }
         }
@@ -550,8 +551,8 @@ impl Run<'_> {
         self.check_heir().await
     }
 
-    /// Whether an object that was to be replaced can stay after all. Asked where the configuration
-    /// is known by now; where it reads what is made only after this object is gone, it is not.
+    /// Returns true if an object that was to be replaced needs no change after all. This is only
+    /// checked if its configuration is fully known by now.
     async fn is_settled(
         &mut self,
         node: &Declared,
@@ -578,7 +579,8 @@ impl Run<'_> {
         Ok(true)
     }
 
-    /// The delete call. When it fails, what is left of the object is kept.
+    /// Calls the provider to destroy an object. If that fails, what remains of the object is
+    /// recorded.
     async fn destroy(
         &mut self,
         asked: &Asked<'_>,
@@ -618,7 +620,7 @@ impl Run<'_> {
         Err(Stopped::Failed(error.with_way_to_forget(self.address)))
     }
 
-    /// What a failed delete left, in place of the record.
+    /// Records the object that a failed destroy left.
     async fn keep_rest(&mut self, asked: &Asked<'_>, object: Object) -> Result<(), Stopped> {
         let Some(kept) = self.work.subject.record.clone() else {
             return Ok(());

@@ -1,4 +1,4 @@
-//! Destroys objects that others took the place of.
+//! Destroys deposed objects.
 
 use super::{Run, Stopped};
 use crate::estate::Typed;
@@ -32,8 +32,8 @@ enum Fate {
 }
 
 impl Run<'_> {
-    /// Destroys what the record holds besides the present object. Each one stays there until it is
-    /// gone, so that another run can go on.
+    /// Destroys the deposed objects of the record. Each stays in the record until it is gone, so
+    /// that another run can continue.
     pub(super) async fn clear(&mut self) -> Result<(), Stopped> {
         while let Some(kept) = self.work.subject.record.clone()
             && let Some(old) = kept.extras.deposed.first()
@@ -45,7 +45,7 @@ impl Run<'_> {
             };
             let mut record = kept.value.clone();
             record.extras.deposed.remove(0);
-            // A replacement is one step of the record, and one line of the log.
+            // A replacement counts as one revision of the record, and one line of the log.
             let own = !self.work.subject.is_replaced();
             if own {
                 let writer = self.writer();
@@ -59,7 +59,7 @@ impl Run<'_> {
             let touched = own.then(|| self.touched(done, record.revision));
             let write = Write::Put(Box::new(record.clone()), Some(kept.version));
             let version = self.append(write, touched).await?;
-            // Writing gave the permit back, and there may be more to ask the provider.
+            // The write released the permit, and more provider calls may follow.
             self.permit = self.context.permits.acquire().await.ok();
             self.work.subject.record = version.map(|version| {
                 Box::new(Kept {
@@ -75,7 +75,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Destroys one of them. Leaves one that turns out to be the present object.
+    /// Destroys one deposed object, unless it turns out to be the current one.
     async fn destroy_deposed(&mut self, present: &Record, old: &Deposed) -> Result<Fate, Stopped> {
         let record = present.of_deposed(old);
         let instance = instance_of_deposed(self.context, present, old).await;
@@ -83,7 +83,7 @@ impl Run<'_> {
         let asked = within.asked(&record);
         let stored = asked.stored(&record).await;
         let stored = stored.map_err(|problem| self.problem(problem))?;
-        // An earlier run may have destroyed it and not come to say so.
+        // An earlier run may have destroyed it without recording that.
         let found = asked.refresh(&stored).await;
         let (found, _) = found.map_err(|problem| self.problem(problem))?;
         if found.data.is_null() {
@@ -155,7 +155,7 @@ impl Run<'_> {
         })
     }
 
-    /// Checks on the heir of the object that was destroyed just now, if it was made before.
+    /// Checks the successor of the object that was just destroyed, if that was created earlier.
     pub(super) async fn check_heir(&mut self) -> Result<(), Stopped> {
         match self.work.subject.change.extras.heir.clone() {
             Some(heir) => self.check_survivor(&heir).await,
@@ -175,7 +175,7 @@ impl Run<'_> {
             !kept.gone && (kept.txn.as_ref() == Some(&self.work.txn) || is_of_earlier_part)
         };
         let Some(kept) = found.filter(is_made) else {
-            // It is made after this one, as it should be.
+            // It is created after this destroy, as intended.
             return Ok(());
         };
         self.permit = None;
@@ -233,7 +233,7 @@ impl Run<'_> {
     }
 }
 
-/// What it takes to ask about a recorded object.
+/// The provider and schema for calls about a recorded object.
 struct Within {
     plugin: ProviderHandle,
     named: String,

@@ -1,4 +1,4 @@
-//! Steps that change records and no objects, and how results are kept.
+//! Steps that change only records, and helpers for recording results.
 
 use super::{Run, Stopped};
 use crate::diagnostics::{about, not_ready};
@@ -26,7 +26,7 @@ impl Run<'_> {
         Stopped::Failed(RunError::failed(format!("{}: {text}", self.address)))
     }
 
-    /// The errors of a provider, each naming the node; warnings are kept for the end.
+    /// Adds the node's address to a provider's errors. Warnings are saved for the end.
     pub(super) fn told(&mut self, diagnostics: Vec<Diagnostic>) -> Option<RunError> {
         let (errors, warnings): (Vec<_>, Vec<_>) = diagnostics
             .into_iter()
@@ -55,7 +55,7 @@ impl Run<'_> {
         self.fail(format!("the object can't be kept: {error}"))
     }
 
-    /// Makes sure that the ephemeral resources and functions are there that somebody reads.
+    /// Provides the ephemeral values that a reader needs.
     async fn provide_ephemerals(&self, reader: Option<Reader<'_>>) -> Result<(), Stopped> {
         match reader {
             Some(reader) => self
@@ -68,7 +68,7 @@ impl Run<'_> {
         }
     }
 
-    /// The configuration with the values of now, and its hash when it is wholly known.
+    /// Returns the current configuration, and its hash if it is fully known.
     pub(super) async fn configuration(
         &self,
         node: &Declared,
@@ -89,7 +89,7 @@ impl Run<'_> {
         Ok((config, Some(hash.map_err(|error| self.unkept(&error))?)))
     }
 
-    /// The configuration with known values, and its hash.
+    /// Returns the configuration with known values, and its hash.
     pub(super) async fn desired(&self, node: &Declared) -> Result<(Data, String), Stopped> {
         match self.configuration(node).await? {
             (config, Some(hash)) => Ok((config, hash)),
@@ -110,8 +110,8 @@ impl Run<'_> {
             .map_err(|errors| self.wrong(errors))
     }
 
-    /// Whether the node is replaced on request or for others. The plan decided that: an object that
-    /// was made anew has changed, also where its values came out as before.
+    /// Returns true if the plan replaces the node on request or because of a trigger. The plan's
+    /// decision stands, because a recreated object has changed even if its values are the same.
     pub(super) fn is_forced(&self) -> bool {
         self.work
             .subject
@@ -121,7 +121,7 @@ impl Run<'_> {
             .any(Reason::forces_replacement)
     }
 
-    /// The instance of the node, as it is configured now.
+    /// Returns the instance of the node, as it is configured now.
     pub(super) async fn instance(&self, key: &str) -> Result<ProviderNow, Stopped> {
         self.provide_ephemerals(Some(Reader::Instance(key))).await?;
         let asked = self.context.evaluator.ask(Configure(key.to_owned())).await;
@@ -179,7 +179,7 @@ impl Run<'_> {
         Touched::new(self.address.clone(), done, before, after)
     }
 
-    /// Keeps a write. What the state does not take stops the whole apply and keeps the lock.
+    /// Writes a record. If that fails, the whole apply stops and the lock is kept.
     pub(super) async fn append(
         &mut self,
         mut write: Write,
@@ -287,8 +287,8 @@ impl Run<'_> {
         self.remove(Done::Delete).await
     }
 
-    /// Writes a record that differs from the plan only in what pravo itself notes: hash, edges,
-    /// versions, mark.
+    /// Rewrites a record whose object is unchanged, to update its hash, dependencies, versions or
+    /// drift mark.
     pub(super) async fn rewrite(&mut self, node: &Declared) -> Result<(), Stopped> {
         let provider = self.instance(&node.decl.offered.provider_key).await?;
         let frozen = Arc::clone(&self.work.subject.frozen);
@@ -336,7 +336,7 @@ impl Run<'_> {
         self.publish(&object.data).await
     }
 
-    /// A data source: keeps the answer of the plan, or asks now.
+    /// Records the result of a data source, reading it now if the plan deferred that.
     pub(super) async fn read(&mut self, node: &Declared) -> Result<(), Stopped> {
         let provider = self.instance(&node.decl.offered.provider_key).await?;
         let frozen = Arc::clone(&self.work.subject.frozen);
@@ -406,7 +406,7 @@ impl Run<'_> {
     }
 }
 
-/// Whether a new record differs from the old one in nothing but when it was written.
+/// Returns true if two records differ only in when they were written.
 fn says_the_same(new: &Record, old: &Record) -> bool {
     let mut new = new.clone();
     new.revision = old.revision;

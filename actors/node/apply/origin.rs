@@ -15,7 +15,7 @@ impl Run<'_> {
         let Some(kept) = subject.record.as_ref().filter(|_| !subject.change.removed) else {
             return Ok(());
         };
-        // Rare work is boxed, as every step carries the room for the largest.
+        // Rare paths are boxed, because the future of every step is as large as its largest path.
         if is_foreign(kept, &node.decl) {
             return Box::pin(self.convert_record(node)).await;
         }
@@ -96,7 +96,7 @@ impl Run<'_> {
         origin.provider_key = offered.provider_key.clone();
         origin.provider_version = self.context.estate.version(&offered.source).into();
         self.work.subject.record = Some(kept);
-        // The step takes its own.
+        // The step acquires its own guard.
         self.applying = None;
         Ok(())
     }

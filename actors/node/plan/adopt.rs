@@ -1,4 +1,4 @@
-//! Takes over an object that existed before pravo knew of it: `$import`.
+//! Imports an existing object for `$import`.
 
 mod generate;
 
@@ -17,8 +17,8 @@ use pravo_state::{Operation, Record, Severity};
 use pravo_store::{Kept, Version};
 use std::sync::Arc;
 
-/// Finds the object of a node that says which one it is, and records it. From then on the node is
-/// planned as any other that has a record.
+/// Imports the object that a node names, and records it. From then on the node is planned like any
+/// other with a record.
 pub(super) async fn adopt(
     context: &NodeContext,
     work: &mut PlanWork,
@@ -57,7 +57,7 @@ pub(super) async fn adopt(
         protects: false,
     };
     let node = &context.estate.nodes[place];
-    // Without a hash: no apply has made the object as it is configured.
+    // The record gets no hash, because no apply has confirmed this configuration.
     let made = writer.record(node, &object, &task.provider, "", (None, Succession::Goes));
     let mut record = made.map_err(|problem| {
         RunError::failed(format!(
@@ -116,7 +116,7 @@ async fn keep(
     kept.map_err(|_| RunError::failed("the transaction ended"))?
 }
 
-/// Asks the provider for the object and reads it. What an import answers is only enough for that.
+/// Imports the object and then reads it, because the result of an import is incomplete.
 async fn find(
     context: &NodeContext,
     work: &PlanWork,
@@ -143,7 +143,7 @@ async fn find(
     Ok(object)
 }
 
-/// Says of each error of a provider that it is about the import.
+/// Adds the import id to each error of a provider.
 fn in_context(problem: Problem, id: &str) -> Problem {
     let mut diagnostics = problem.diagnostics();
     for diagnostic in &mut diagnostics {

@@ -1,4 +1,4 @@
-//! A data source in the plan: it is asked, and its answer compared with its record.
+//! Reads a data source during a plan, and compares the result with its record.
 
 use super::{Entry, PlanWork, Planned, Refreshed, shown_id};
 use crate::evaluator::state::Task;

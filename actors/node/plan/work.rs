@@ -1,4 +1,4 @@
-//! What a node is given for its work with a provider in a plan, and what it reports.
+//! The input and the report of a node's provider calls in a plan.
 
 use crate::estate::Typed;
 use crate::evaluator::state::{ProviderNow, Task};
@@ -15,10 +15,10 @@ use pravo_state::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
 use pravo_store::Kept;
 use std::sync::Arc;
 
-/// What is to be found out about one node.
+/// The provider calls that one node has to make.
 pub(crate) struct PlanWork {
     pub(crate) address: Address,
-    /// The place of a declared node.
+    /// The index of the node, if it is declared.
     pub(crate) place: Option<usize>,
     pub(crate) mode: Mode,
     pub(crate) kind: Name,
@@ -26,7 +26,7 @@ pub(crate) struct PlanWork {
     pub(crate) typed: Arc<Typed>,
     pub(crate) age: Arc<Age>,
     pub(crate) record: Option<Arc<Kept<Record>>>,
-    /// An earlier pass of this plan read the record, because of this, and found this.
+    /// The reason and the result, if an earlier pass of this plan has read the record.
     pub(crate) earlier: Option<(ReadCause, Found)>,
     pub(crate) aim: Aim,
     pub(crate) provider: ProviderRef,
@@ -66,7 +66,7 @@ impl PlanWork {
     }
 }
 
-/// What the planner knows of a declared node when it starts its actor.
+/// The facts that the planner gives a declared node when it starts its actor.
 pub(crate) struct NodeInput {
     pub(crate) place: usize,
     pub(crate) record: Option<Arc<Kept<Record>>>,
@@ -77,7 +77,7 @@ pub(crate) struct NodeInput {
 }
 
 impl NodeInput {
-    /// The work on the node, once it is known what for.
+    /// Builds the work for the node, given its aim.
     pub(crate) fn work(self, context: &NodeContext, aim: Aim) -> PlanWork {
         let node = &context.estate.nodes[self.place];
         PlanWork {
@@ -101,7 +101,7 @@ impl NodeInput {
     }
 }
 
-/// What for.
+/// The purpose of the work.
 pub(crate) enum Aim {
     /// A declared node: its record is read if the task says so, and it is planned if it has to be.
     Declared(Box<Task>),
@@ -138,36 +138,36 @@ impl Aim {
     }
 }
 
-/// What was found out.
+/// The result of the work.
 pub(crate) struct Report {
     pub(crate) address: Address,
-    /// The record was read, because of this, and that said this.
+    /// The reason and the result, if the record was refreshed.
     pub(crate) read: Option<(ReadCause, Found)>,
     /// The node has a cause or its provider plans a change, so the plan looks at its inputs too.
     pub(crate) planned: bool,
-    /// Its object existed before and was imported.
+    /// True if its object was imported.
     pub(crate) imported: bool,
-    /// The configuration that was written after it.
+    /// The configuration that was generated from it.
     pub(crate) written: Option<Data>,
     /// The record as a read left it, where it was written.
     pub(crate) kept: Option<Arc<Kept<Record>>>,
     pub(crate) warnings: Vec<String>,
-    /// Why the state did not take what was read.
+    /// The error, if the result of the refresh could not be written.
     pub(crate) unrecorded: Option<String>,
     /// The plugin broke down, so the error says nothing about the node.
     pub(crate) is_lost: bool,
     pub(crate) result: Result<Planned, RunError>,
 }
 
-/// What follows for the node.
+/// The result of planning the node.
 pub(crate) enum Planned {
-    /// Its record stands for it. For a data source: so does its answer.
+    /// Its record is up to date.
     Same {
         reasons: Vec<Reason>,
-        /// The object, where a read brought other values that nobody has to do anything about.
+        /// The object, if a refresh returned new values that need no action.
         news: Option<Arc<Data>>,
     },
-    /// A data source was asked and answered as its record says, or nothing but edges differ.
+    /// It has an entry in the plan.
     Entry(Box<Entry>),
 }
 
@@ -186,7 +186,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// Whether an apply has to come first before the values of the node are known for sure.
+    /// Returns true if the node's values are final only after an apply.
     pub(crate) fn is_pending(&self) -> bool {
         self.action.is_change() || self.read == Some(ReadKind::Deferred)
     }

@@ -1,4 +1,4 @@
-//! Writes what a plan read to the state, once the node has given its permit back.
+//! Writes what a plan read to the state, once the node has released its permit.
 
 use super::{PlanWork, Planned, Refreshed};
 use crate::node::context::NodeContext;

@@ -1,4 +1,4 @@
-//! Takes all locks of an apply, and gives them back.
+//! Takes and releases all locks of an apply.
 
 use super::{ApplyRun, ended};
 use crate::lock::{HandOver, Lock};
@@ -9,13 +9,13 @@ use pravo_store::{Ending, Inherit, Intent, Purpose, Refusal};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How many locks are taken from their actors before they are given back.
+/// The number of locks that are collected from their actors in one batch.
 const AT_ONCE: usize = 4096;
 
 /// The wait for locks after which providers are configured again, as credentials may have expired.
 const LONG_WAIT: Duration = Duration::from_secs(60);
 
-/// Returns what an apply of a plan has to tell other applies.
+/// Returns the dependencies and destroys that an apply announces to other applies.
 pub(super) fn intent(plan: &Plan) -> Intent {
     let mut intent = Intent::default();
     for change in &plan.changes {
@@ -80,7 +80,7 @@ impl ApplyRun<'_> {
         })
     }
 
-    /// Gives the locks back, but for those that are the only trace of an unknown result.
+    /// Releases the locks, except those that are the only trace of an unknown outcome.
     pub(super) async fn release(&self) -> Result<(), RunError> {
         let mut result = Ok(());
         for jobs in self.jobs.chunks(AT_ONCE) {

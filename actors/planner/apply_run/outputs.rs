@@ -1,5 +1,5 @@
-//! What an apply does to the published outputs: it writes those that its plan changes, and no
-//! other. Applies that overlap leave each other's outputs alone.
+//! Writes the outputs that the plan changes, and no others, so that overlapping applies do not
+//! overwrite each other's outputs.
 
 use super::ApplyRun;
 use crate::evaluator::EvaluateOutputs;
@@ -20,7 +20,8 @@ impl ApplyRun<'_> {
         Ok(self.context.locker.state().merge_outputs(&changes).await?)
     }
 
-    /// A destroy removes all outputs when everything is gone, else those that read what is gone.
+    /// Returns the outputs that a destroy removes: all of them if everything is gone, and else
+    /// those that read a destroyed resource.
     fn destroyed(&self) -> OutputChanges {
         let all_gone = self.unfinished().next().is_none();
         let jobs = self.jobs.iter();
@@ -66,7 +67,8 @@ impl ApplyRun<'_> {
                 Some(Ok(value)) if value.value.is_wholly_known() => {
                     changes.set.insert(name.clone(), recordable(name, &value)?);
                 }
-                // Not known although all it reads is applied: it keeps what it had.
+                // It is still unknown although all its inputs are applied, so it keeps its old
+                // value.
                 Some(Ok(_)) => {}
                 Some(Err(errors)) => return Err(errors.into()),
             }
@@ -74,7 +76,7 @@ impl ApplyRun<'_> {
         Ok(changes)
     }
 
-    /// The outputs that read something this apply did not finish.
+    /// Returns the outputs that read something this apply did not finish.
     fn held(&self) -> HashSet<String> {
         let estate = &self.context.estate;
         let places = self

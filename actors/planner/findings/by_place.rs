@@ -1,9 +1,9 @@
-//! The entries of declared nodes, by place. A tree would cost a plan of many nodes a search and
-//! some thirty bytes for each.
+//! The entries of declared nodes, by index. A tree would cost a search and about thirty bytes for
+//! each node.
 
 use crate::node::plan::Entry;
 
-/// At most one entry for each place. The table ends at the last place that ever had one.
+/// At most one entry for each index. The table ends at the last index that ever had one.
 #[derive(Default)]
 pub(in crate::planner) struct ByPlace(Vec<Option<Box<Entry>>>);
 
@@ -23,12 +23,12 @@ impl ByPlace {
         self.0.get_mut(place)?.take()
     }
 
-    /// The places that have an entry, in order.
+    /// Returns the indexes that have an entry, in order.
     pub(in crate::planner) fn places(&self) -> impl Iterator<Item = usize> {
         (0..self.0.len()).filter(|place| self.0[*place].is_some())
     }
 
-    /// Takes all entries out, in the order of their places.
+    /// Removes and returns all entries, in index order.
     pub(in crate::planner) fn take(&mut self) -> impl Iterator<Item = (usize, Box<Entry>)> + use<> {
         let all = std::mem::take(&mut self.0).into_iter().enumerate();
         all.filter_map(|(place, entry)| Some((place, entry?)))

@@ -9,8 +9,8 @@ use pravo_plan::{Action, Change, Order, reach, some_of};
 use pravo_state::{Address, Lock};
 use std::collections::{HashMap, HashSet};
 
-/// Warns of creates that stopped halfway: of them the lock is the only trace. Answers the other
-/// locks that stopped applies left and that no record needs.
+/// Warns of creates that stopped halfway, of which the lock is the only trace. Returns the other
+/// locks of stopped applies that no record needs.
 pub(in crate::planner) async fn stopped_creates(
     context: &RunContext,
     findings: &mut Findings,
@@ -27,7 +27,7 @@ pub(in crate::planner) async fn stopped_creates(
         if record.is_some() && (!is_marked || is_removed().await) {
             continue;
         }
-        // A lock of which nobody knows who wrote it does not say, so the worse is taken.
+        // A lock with an unknown writer may have had a mark, so assume that it did.
         if !is_marked && lock.holder.pid_start.is_some() {
             // Nothing was begun there, or its object is gone and so is its record.
             settled.push(lock.value.clone());
@@ -42,7 +42,7 @@ pub(in crate::planner) async fn stopped_creates(
     settled
 }
 
-/// Warns of records that nobody can trust before they are read, as nothing is read.
+/// Warns of records that can't be trusted without a refresh, when refreshing is off.
 pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
     let left: HashMap<&Address, &Lock> = findings
         .locks
@@ -59,7 +59,7 @@ pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
     }
 }
 
-/// What was found along the way, each sentence once.
+/// Returns the warnings that were collected, without duplicates.
 pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
     let mut told = HashSet::new();
     let mut all: Vec<String> = Vec::new();
@@ -84,7 +84,7 @@ pub(in crate::planner) fn under_other_config(findings: &Findings) -> Option<Stri
     })
 }
 
-/// Says that the state did not take what was read.
+/// Returns a warning if refreshed records could not be written.
 fn unrecorded(findings: &Findings) -> Option<String> {
     let (count, error) = findings.unrecorded.as_ref()?;
     let records = match count {
@@ -96,13 +96,13 @@ fn unrecorded(findings: &Findings) -> Option<String> {
     ))
 }
 
-/// Names what is left as it is because only an apply decides whether it is wanted.
+/// Returns a warning about the nodes whose existence is decided only after an apply.
 pub(super) fn held(held: &[Address]) -> Option<String> {
     let held: Vec<&str> = held.iter().map(Address::as_str).collect();
     (!held.is_empty()).then(|| format!("left as they are until that is known: {}", some_of(&held)))
 }
 
-/// Says that `-only` or `-except` left something out.
+/// Returns a warning if `-only` or `-except` left something out.
 pub(super) fn partial(findings: &Findings) -> Option<String> {
     let names: Vec<&str> = findings.left_out.iter().map(Address::as_str).collect();
     (!names.is_empty()).then(|| {
@@ -113,7 +113,7 @@ pub(super) fn partial(findings: &Findings) -> Option<String> {
     })
 }
 
-/// Says that a plan takes everything down because nothing is declared any more.
+/// Returns a warning if a plan destroys everything because nothing is declared.
 pub(super) fn nothing_declared(
     estate: &Estate,
     changes: &[Change],

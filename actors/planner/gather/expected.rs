@@ -1,4 +1,4 @@
-//! The records that a plan rests on. They follow from the nodes that have an entry.
+//! Lists the revisions that a plan depends on.
 
 use crate::estate::Estate;
 use crate::options::Options;

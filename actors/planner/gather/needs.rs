@@ -1,4 +1,4 @@
-//! Which changes a part of a saved plan has to take together.
+//! Finds the changes of a saved plan that must be applied together.
 
 use super::renamed::may_be_one_object;
 use crate::estate::Estate;
@@ -7,7 +7,8 @@ use pravo_plan::{Order, Plan};
 use pravo_state::Address;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-/// For each node that is changed or read, the nodes whose changes must not come in a later part.
+/// Returns, for each node that is changed or read, the nodes whose changes must not come in a later
+/// part.
 pub(super) fn find(
     estate: &Estate,
     findings: &Findings,

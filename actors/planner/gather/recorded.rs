@@ -6,13 +6,14 @@ use crate::planner::findings::Findings;
 use pravo_state::Address;
 use std::collections::{HashMap, HashSet};
 
-/// A node or record: its place, if it is declared, and its address.
+/// A node or record: its index if it is declared, and its address.
 pub(super) type Placed<'a> = (Option<usize>, &'a Address);
 
 pub(super) struct RecordedEdges<'a> {
     estate: &'a Estate,
     records: &'a Known,
-    /// By place: whether the node has no record, or one with other than its declared dependencies.
+    /// For each node, true if it has no record, or its recorded dependencies differ from the
+    /// declared ones.
     differs: Vec<bool>,
     /// All other records, by each address that they depend on.
     others: HashMap<&'a Address, Vec<&'a Address>>,
@@ -21,7 +22,7 @@ pub(super) struct RecordedEdges<'a> {
 impl<'a> RecordedEdges<'a> {
     pub(super) fn new(estate: &'a Estate, findings: &'a Findings) -> Self {
         let records = &findings.records;
-        // A missing record and other edges are causes of a node's own.
+        // A node with a missing record or other dependencies is always dirty.
         let mut places = findings
             .dirty
             .clone()
@@ -53,7 +54,7 @@ impl<'a> RecordedEdges<'a> {
         }
     }
 
-    /// The records that depend on a record directly.
+    /// Returns the records that depend directly on a record.
     pub(super) fn dependents(
         &self,
         (place, address): Placed<'_>,

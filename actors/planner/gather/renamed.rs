@@ -1,4 +1,4 @@
-//! Nodes that look renamed: their objects would be destroyed and made again.
+//! Detects nodes that look renamed, whose objects would be destroyed and created again.
 
 mod namesakes;
 
@@ -12,10 +12,11 @@ use pravo_state::Address;
 use pravo_state::diagnostic::{few, shell_word};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many addresses a warning names.
+/// The maximum number of addresses in one warning.
 const MOST_NAMED: usize = 5;
 
-/// Notes which destroyed objects have an heir. Answers warnings about those that `state mv` keeps.
+/// Notes which destroyed objects have a successor. Returns warnings about those that `state mv`
+/// would keep.
 pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) -> Vec<String> {
     if !entries.changes.iter().any(Change::destroys_object) {
         return Vec::new();
@@ -60,7 +61,7 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
     warnings
 }
 
-/// The address of an object that goes, and that of one like it that comes.
+/// The address of a destroyed object, and that of a similar one that is created.
 type Pair<'a> = (&'a Address, &'a Address);
 
 /// Returns true if the configuration that two changes share names their object. Without a name they
@@ -70,7 +71,7 @@ pub(super) fn may_be_one_object(old: &Change, new: &Change) -> bool {
     objects.is_none_or(|(before, after)| is_named(&new.schema, before, after))
 }
 
-/// Whether a change makes an object.
+/// Returns true if a change creates an object.
 fn makes(change: &Change) -> bool {
     matches!(change.action, Action::Create | Action::Replace)
 }
@@ -79,7 +80,7 @@ fn makes(change: &Change) -> bool {
 fn old<'a>(findings: &'a Findings, place: Option<usize>, change: &Change) -> Option<Making<'a>> {
     let record = findings.records.of(place, &change.address);
     let record = record.filter(|_| change.destroys_object())?;
-    // A record without a hash is one of an apply that did not end well.
+    // A record without a hash comes from an apply that did not finish.
     (!record.config_hash.is_empty()).then_some(Making {
         provider: &record.origin.provider,
         kind: &record.origin.kind,
@@ -90,7 +91,7 @@ fn old<'a>(findings: &'a Findings, place: Option<usize>, change: &Change) -> Opt
 /// Describes the object that a change makes, where its configuration is wholly known.
 fn new<'a>(node: &'a Declared, frozen: &'a Frozen, change: &Change) -> Option<Making<'a>> {
     let config_hash = frozen.config_hash.as_deref()?;
-    // The hash of a node with ignored parts leaves out what tells it from others.
+    // The hash of a node with ignored attributes omits what may distinguish it from others.
     (makes(change) && node.ignored.is_empty()).then_some(Making {
         provider: &node.decl.offered.source,
         kind: &node.decl.offered.kind,
@@ -98,7 +99,7 @@ fn new<'a>(node: &'a Declared, frozen: &'a Frozen, change: &Change) -> Option<Ma
     })
 }
 
-/// Which recorded objects go and which new ones come, by address, with the types of both.
+/// The objects that are destroyed and created, by address, with their types.
 struct Moves<'a> {
     recorded: Vec<&'a Address>,
     going: BTreeMap<&'a Address, &'a str>,
@@ -120,8 +121,8 @@ impl<'a> Moves<'a> {
         }
     }
 
-    /// The paths whose renaming explains all pairs: everything recorded below the old one goes, and
-    /// the same comes below the new one.
+    /// Returns the old and new path of a rename that explains all pairs: everything under the old
+    /// path is destroyed, and the same is created under the new one.
     fn around(&self, pairs: &[Pair<'_>]) -> Option<(Address, Address)> {
         let (old, new) = pairs.first()?;
         let (old, new) = (old.steps(), new.steps());

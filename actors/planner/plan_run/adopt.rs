@@ -1,4 +1,4 @@
-//! Takes over one existing object by hand, and looks at what a plan would do with it.
+//! Imports one object for `pravo import`, and plans what would happen to it next.
 
 use super::PlanRun;
 use crate::estate::transients::Reader;

@@ -34,7 +34,7 @@ impl PlanRun<'_> {
     }
 
     /// Fails if a plain evaluation finds a node that an empty plan has missed. Only a specification
-    /// with undecided places can hide one.
+    /// with undecided containers can hide one.
     pub(super) async fn confirm_no_changes(&self) -> Result<(), RunError> {
         let estate = &self.context.estate;
         if !estate.has_answers && estate.open.containers.is_empty() && estate.open.stuck.is_empty()

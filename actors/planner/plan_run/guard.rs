@@ -1,4 +1,4 @@
-//! Takes the replacements and deposed objects of a plan through the [`Gate`].
+//! Passes the replacements and deposed objects of a plan through the [`Gate`].
 
 use super::{LAST, PlanRun};
 use crate::node::instance::instance_of_deposed;
@@ -120,7 +120,7 @@ impl PlanRun<'_> {
         let mut protected = kept.value.clone();
         protected.prevent_destroy = true;
         let now = estate.promises(Some(place), &protected);
-        // The text of the heir may lift it, which policies have to see.
+        // The successor's source may remove the protection, which policies have to see.
         let was = match now.prevent_destroy {
             true => kept.promises(),
             false => protected.promises(),
@@ -174,7 +174,7 @@ impl PlanRun<'_> {
         }
     }
 
-    /// Says what asks for a replacement that is refused, and where that is written.
+    /// Reports a refused replacement, with its cause and that cause's source position.
     async fn refuse_replacement(
         &self,
         address: &Address,

@@ -170,7 +170,8 @@ fn wrong(decl: &NodeDecl, problem: &str) -> SpecErrors {
     SpecErrors::at(text, decl.position.as_ref())
 }
 
-/// Why a record can't become that of a declared node. Between resources, the provider decides.
+/// Returns the reason why a record can't move to a declared node. Between resources, the provider
+/// decides.
 fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
     if (record.mode, decl.mode) == (Mode::Managed, Mode::Managed) {
         return None;

@@ -26,7 +26,7 @@ pub(super) enum Ending {
     Outdated,
 }
 
-/// The work of one pass that waits for room.
+/// The work of one pass that waits for a free slot.
 struct Queue {
     /// The nodes that are ready from the start, in the order of the changed nodes.
     first: VecDeque<usize>,
@@ -35,7 +35,7 @@ struct Queue {
     has_begun: bool,
     /// Inputs of planned nodes, whose records may be due.
     inputs: VecDeque<usize>,
-    /// By place: whether a node ever stood in `inputs`.
+    /// For each node, true if it has ever been in `inputs`.
     seen: Vec<bool>,
 }
 
@@ -234,8 +234,8 @@ impl PlanRun<'_> {
         }
     }
 
-    /// The read of a record that a planned node reads, if it is due and its provider can do it. A
-    /// record that is left unread counts as such in the summary.
+    /// Returns the refresh of a dependency of a planned node, if it is due and its provider is
+    /// usable. A record that is not refreshed is counted in the summary.
     async fn read_of_input(&self, place: usize) -> Option<Aim> {
         let node = &self.context.estate.nodes[place];
         let address = &node.decl.address;

@@ -1,4 +1,4 @@
-//! Takes what a plan is asked for besides the configurations: `$from` and `-replace`.
+//! Handles `$from` and `-replace`.
 
 use super::PlanRun;
 use super::moves::Move;

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 impl PlanRun<'_> {
-    /// Plans all declared nodes. Returns warnings about the places that stay undecided.
+    /// Plans all declared nodes. Returns warnings about the containers that stay undecided.
     pub(super) async fn declared(&mut self) -> Result<Vec<String>, RunError> {
         loop {
             self.decide_nodes().await?;

@@ -148,7 +148,7 @@ impl PlanRun<'_> {
     }
 
     /// Fails if the plan destroys a replaced object that a resource outside of the plan still uses,
-    /// although `create_before_destroy` promises that its users move first.
+    /// although `create_before_destroy` requires its dependents to be updated first.
     pub(super) fn refuse_stranded_users(&self, plan: &Plan) -> Result<(), RunError> {
         let ending = plan.changes.iter().filter(|change| {
             change.order == Order::CreateFirst || !change.extras.deposed.is_empty()

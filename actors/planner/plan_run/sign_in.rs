@@ -1,6 +1,6 @@
 //! Reads the data sources that configure providers, for commands that plan no declared node.
 //!
-//! Such a data source often gives a token of short life, so its record is of no use.
+//! Such a data source often gives a short-lived token, so its record is of no use.
 
 use super::PlanRun;
 use crate::estate::transients::Reader;

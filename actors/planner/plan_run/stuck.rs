@@ -1,4 +1,5 @@
-//! Checks the places that no plan or apply decides, such as a loop over a tag without a value.
+//! Checks the containers that neither a plan nor an apply can decide, such as a loop over a tag
+//! without a value.
 
 use super::PlanRun;
 use crate::estate::open::{path_of, prefixes};
@@ -7,8 +8,8 @@ use pravo_spec::{Obstacle, OpenContainer, SpecErrors, Undecided};
 use std::collections::HashMap;
 
 impl PlanRun<'_> {
-    /// Fails if such a place may declare a recorded resource or output. Returns warnings about the
-    /// other places.
+    /// Fails if such a container may declare a recorded resource or output. Returns warnings about
+    /// the others.
     pub(super) fn check_stuck_places(&self) -> Result<Vec<String>, RunError> {
         let (estate, findings) = (&self.context.estate, &self.findings);
         if estate.open.stuck.is_empty() {

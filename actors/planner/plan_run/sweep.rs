@@ -1,5 +1,5 @@
-//! Finds drift: with a plan that reads every record, or with a sweep that reads the oldest records
-//! past their refresh age and plans nothing.
+//! Checks for drift, either with a plan that reads every record, or by refreshing only the oldest
+//! expired records.
 
 use super::active::{ActiveNodes, Role};
 use super::{LAST, PlanRun};
@@ -125,7 +125,8 @@ impl PlanRun<'_> {
         Ok(self.marks(due.len() - self.findings.reads.len()))
     }
 
-    /// The read of a record through the instance that wrote it, whatever is declared there now.
+    /// Returns the refresh of a record through the instance that wrote it, whatever is declared at
+    /// its address now.
     async fn read_of(&self, kept: &Kept<Record>) -> Result<PlanWork, RunError> {
         let (estate, address) = (&self.context.estate, &kept.addr);
         let missing = || {

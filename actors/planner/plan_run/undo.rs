@@ -1,7 +1,7 @@
-//! Takes the records back to how applies left them.
+//! Undoes the moves and imports that no apply has confirmed.
 //!
-//! A plan writes its moves and imports, and may never be applied. So every plan first undoes those
-//! that no apply has confirmed, unless its own text asks for the same.
+//! A plan writes its moves and imports, but may never be applied. So every plan first undoes them,
+//! unless its own specification asks for the same.
 
 use super::PlanRun;
 use super::moves::Move;
@@ -16,7 +16,7 @@ impl PlanRun<'_> {
     /// Undoes the unconfirmed moves and imports that this plan would not make itself.
     pub(super) async fn undo_unconfirmed(&mut self) -> Result<(), RunError> {
         self.undo_imports().await?;
-        // One return can free the address for another.
+        // Undoing one move can free the address for another.
         loop {
             let returns = self.returns();
             if returns.is_empty() {

@@ -17,7 +17,7 @@ use pravo_store::Records;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 
-/// How many resources there are. Each keeps the `name` of its objects, whatever its address.
+/// The number of resources. Each keeps the `name` of its objects, whatever its address.
 const ROLES: usize = 3;
 
 #[derive(Clone, Copy, Debug)]

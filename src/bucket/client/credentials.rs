@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::sync::{Arc, Mutex};
 
-/// How every message about missing credentials begins.
+/// The prefix of every message about missing credentials.
 pub(crate) const NO_CREDENTIALS: &str = "no credentials (";
 
 const GENERAL_ADVICE: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile";
@@ -76,7 +76,7 @@ pub(super) async fn provider(
     explained(SharedCredentialsProvider::new(assumed), None, advice)
 }
 
-/// The keys of the settings, else their profile, else the SDK's default chain.
+/// Returns the keys of the settings, else their profile, else the SDK's default chain.
 fn own_source(
     location: &BucketLocation,
     shared: &SdkConfig,
@@ -107,7 +107,7 @@ fn own_source(
 #[derive(Debug)]
 struct Explained {
     source: SharedCredentialsProvider,
-    /// What is known to be wrong with the files of profiles.
+    /// The problem with the profile files, if there is one.
     problem: Option<String>,
     advice: String,
     last_reason: Mutex<String>,

@@ -13,7 +13,7 @@ pub(super) struct Profiles {
     pub(super) files: EnvConfigFiles,
     /// Their contents, if they can be parsed.
     parsed: Option<ProfileSet>,
-    /// What is wrong with them. That matters only if no credentials are found.
+    /// The problem with them, if any. It matters only if no credentials are found.
     pub(super) problem: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Sorts the failures of requests into those worth a repeat and others, and words them.
+//! Classifies failed requests as temporary or permanent, and describes them.
 
 use crate::client::NO_CREDENTIALS;
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
@@ -10,7 +10,7 @@ pub(super) enum Cause {
     Passing,
     /// The credentials have to be read again.
     Expired,
-    /// A repeat would fail in the same way.
+    /// A retry would fail in the same way.
     Lasting,
 }
 

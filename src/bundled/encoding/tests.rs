@@ -1,4 +1,4 @@
-//! What the texts look like and which are refused.
+//! Tests for encoding and decoding.
 
 use super::*;
 

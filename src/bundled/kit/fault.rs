@@ -1,4 +1,4 @@
-//! What a plugin complains about: an error or a warning, and the place in the configuration.
+//! The errors and warnings of a plugin, with their attribute paths.
 
 use pravo_state::AttributePath;
 pub use pravo_state::Severity;
@@ -10,14 +10,14 @@ pub struct Fault {
     pub severity: Severity,
     /// One sentence that names the thing.
     pub summary: String,
-    /// What was expected and what to do; may be empty.
+    /// The expected value and what to do. May be empty.
     pub detail: String,
-    /// The attribute it is about; empty for the whole.
+    /// The attribute that it concerns. Empty for the whole object.
     pub path: AttributePath,
 }
 
 impl Fault {
-    /// An error about the whole.
+    /// Creates an error about the whole object.
     pub fn error(summary: impl Into<String>, detail: impl Into<String>) -> Self {
         Self {
             severity: Severity::Error,
@@ -27,7 +27,7 @@ impl Fault {
         }
     }
 
-    /// A warning about the whole.
+    /// Creates a warning about the whole object.
     pub fn warning(summary: impl Into<String>, detail: impl Into<String>) -> Self {
         Self {
             severity: Severity::Warning,
@@ -35,12 +35,12 @@ impl Fault {
         }
     }
 
-    /// The same about one top-level attribute.
+    /// Attaches it to a top-level attribute.
     pub fn on(self, attribute: &str) -> Self {
         self.at(AttributePath::attribute(attribute))
     }
 
-    /// The same about one place.
+    /// Attaches it to a path.
     pub fn at(self, path: AttributePath) -> Self {
         Self { path, ..self }
     }
@@ -65,12 +65,12 @@ impl Faults {
         }
     }
 
-    /// Whether one of them is an error.
+    /// Returns true if one of them is an error.
     pub fn has_error(&self) -> bool {
         self.0.iter().any(|f| f.severity == Severity::Error)
     }
 
-    /// Whether there are none.
+    /// Returns true if there are none.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

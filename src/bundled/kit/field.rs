@@ -4,20 +4,20 @@ use super::{Fault, Object};
 use pravo_state::schema::{NestedBlock, Nesting};
 use pravo_state::{Attribute, AttributeKind, Block, Data, Schema, Type};
 
-/// Who sets an attribute.
+/// Says who may set an attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presence {
-    /// The configuration must.
+    /// The configuration must set it.
     Required,
-    /// The configuration may.
+    /// The configuration may set it.
     Optional,
-    /// The plugin does.
+    /// The plugin sets it.
     Computed,
-    /// The configuration may, else the plugin does.
+    /// The configuration may set it, and otherwise the plugin does.
     OptionalComputed,
 }
 
-/// What a validator decides about: one attribute's value and the configuration it stands in.
+/// A validator function. It gets one attribute's value and the whole configuration.
 pub type CheckFn = fn(value: &Data, config: &Object) -> Option<Fault>;
 
 /// A validator. All but [`Check::ExactlyOneOf`] and [`Check::AnyOf`] pass on a null or unknown
@@ -59,10 +59,10 @@ pub struct Change<'a> {
     pub whole_config: &'a Object,
 }
 
-/// A value that a plan computes, or why it cannot; nothing keeps the planned one.
+/// Computes a planned value. `None` keeps the value that is planned so far.
 pub type ComputeFn = fn(&Change<'_>) -> Result<Option<Data>, Fault>;
 
-/// What a plan does with an attribute, in the order of the list.
+/// A plan modifier. An attribute's modifiers run in order.
 #[derive(Clone, Debug)]
 pub enum Modifier {
     /// A planned unknown takes the prior value, null included, when there is a prior state and
@@ -83,19 +83,19 @@ pub struct Field {
     pub name: &'static str,
     /// Its type.
     pub kind: Type,
-    /// It holds whole numbers of 64 bits.
+    /// True if it holds 64-bit integers.
     pub whole: bool,
-    /// Who sets it.
+    /// Says who may set it.
     pub presence: Presence,
     /// Never shown.
     pub sensitive: bool,
-    /// What to use in its place, when it is deprecated.
+    /// The advice to show if it is deprecated.
     pub deprecated: Option<&'static str>,
     /// The value where the configuration has none.
     pub default: Option<Data>,
-    /// What a value must fulfil.
+    /// Its validators.
     pub checks: Vec<Check>,
-    /// What a plan does with it.
+    /// Its plan modifiers.
     pub modifiers: Vec<Modifier>,
     /// The attributes of a block, which may occur any number of times; empty for an attribute.
     pub nested: Vec<Field>,
@@ -214,7 +214,7 @@ impl Field {
         self.modifier(Modifier::Replace)
     }
 
-    /// Whether the plugin may set it.
+    /// Returns true if the plugin may set it.
     pub fn is_computed(&self) -> bool {
         matches!(
             self.presence,
@@ -222,7 +222,7 @@ impl Field {
         )
     }
 
-    /// What it is where nothing sets it: null, or no blocks.
+    /// Returns its value when it is not set: null, or no blocks.
     pub fn absent(&self) -> Data {
         if self.nested.is_empty() {
             Data::Null
@@ -264,7 +264,7 @@ fn object_type(fields: &[Field]) -> Type {
 pub struct Shape {
     /// Counts incompatible changes of the recorded form.
     pub version: i64,
-    /// What to use in its place, when the whole type is deprecated.
+    /// The advice to show if the whole type is deprecated.
     pub deprecated: Option<&'static str>,
     /// One sentence about it.
     pub about: &'static str,
@@ -307,7 +307,7 @@ impl Shape {
         }
     }
 
-    /// The attribute of that name.
+    /// Returns the attribute of that name.
     pub fn field(&self, name: &str) -> Option<&Field> {
         self.fields.iter().find(|f| f.name == name)
     }

@@ -1,12 +1,11 @@
-//! The behaviours a type can have. Each has the least a type must say; the rest has an answer
-//! that fits most types.
+//! The traits for the behaviour of a type. Most methods have a default that fits most types.
 
 use super::{Fault, Faults, Object};
 use pravo_state::{AttributePath, Data};
 
 /// A plan of one object, after the rules of its attributes.
 pub struct Draft<'a> {
-    /// The object before; nothing for a create.
+    /// The object before; `None` for a create.
     pub prior: Option<&'a Object>,
     /// The configuration.
     pub config: &'a Object,
@@ -18,39 +17,37 @@ pub struct Draft<'a> {
 
 /// A managed resource.
 pub trait Resource: Send + Sync {
-    /// Completes a plan with what the rules of single attributes do not say. Not called for a
-    /// destroy.
+    /// Adjusts a plan beyond the rules of its attributes. It is not called for a destroy.
     ///
     /// # Errors
-    /// Why there cannot be a plan.
+    /// Fails if the change can't be planned.
     fn plan(&self, _draft: &mut Draft<'_>) -> Result<(), Faults> {
         Ok(())
     }
 
-    /// What to warn of when an object is made as planned.
+    /// Returns the warnings for creating the planned object.
     fn warnings(&self, _planned: &Object) -> Faults {
         Faults::default()
     }
 
-    /// Makes the object that was planned and says what it became; nothing in the answer is
-    /// unknown.
+    /// Creates the planned object, and returns it without unknown values.
     ///
     /// # Errors
-    /// Why it could not be made.
+    /// Fails if it can't be created.
     fn create(&self, planned: Object) -> Result<Object, Faults>;
 
-    /// Looks the object up; nothing when it is gone.
+    /// Reads the object. Returns `None` if it is gone.
     ///
     /// # Errors
-    /// Why it could not be looked up.
+    /// Fails if it can't be read.
     fn read(&self, state: Object) -> Result<Option<Object>, Faults> {
         Ok(Some(state))
     }
 
-    /// Changes the object in place and says what it became.
+    /// Updates the object in place, and returns it.
     ///
     /// # Errors
-    /// Why it could not be changed.
+    /// Fails if it can't be updated.
     fn update(&self, _prior: &Object, planned: Object) -> Result<Object, Faults> {
         Ok(planned)
     }
@@ -58,15 +55,15 @@ pub trait Resource: Send + Sync {
     /// Removes the object.
     ///
     /// # Errors
-    /// Why it could not be removed.
+    /// Fails if it can't be removed.
     fn delete(&self, _prior: &Object) -> Result<(), Faults> {
         Ok(())
     }
 
-    /// Takes over the object of that identifier.
+    /// Imports the object with this id.
     ///
     /// # Errors
-    /// That the identifier is not one, or that the type cannot be taken over.
+    /// Fails if the id is invalid, or the type does not support import.
     fn import(&self, _id: &str) -> Result<Object, Faults> {
         Err(Fault::error(
             "This type of resource cannot be imported",
@@ -79,7 +76,7 @@ pub trait Resource: Send + Sync {
     /// that it does not take over.
     ///
     /// # Errors
-    /// Why the record cannot be read.
+    /// Fails if the record can't be read.
     fn convert(
         &self,
         _kind: &str,
@@ -88,22 +85,21 @@ pub trait Resource: Send + Sync {
         Ok(None)
     }
 
-    /// Brings a recorded object of an older version to the current one; nothing when that
-    /// version is not known.
+    /// Upgrades a recorded object of an older version. Returns `None` if that version is unknown.
     ///
     /// # Errors
-    /// Why the recorded object cannot be brought forward.
+    /// Fails if the object can't be upgraded.
     fn upgrade(&self, _version: i64, _stored: Object) -> Result<Option<Object>, Faults> {
         Ok(None)
     }
 }
 
-/// What a plugin does with its own configuration.
+/// The handler for a plugin's own configuration.
 pub trait Settings: Send + Sync {
     /// Takes the configuration, which may hold unknown values during a plan.
     ///
     /// # Errors
-    /// Why it cannot be used.
+    /// Fails if it is invalid.
     fn configure(&self, config: Object) -> Result<(), Faults>;
 }
 
@@ -112,7 +108,7 @@ pub trait DataSource: Send + Sync {
     /// Reads what the configuration asks for.
     ///
     /// # Errors
-    /// Why it could not be read.
+    /// Fails if it can't be read.
     fn read(&self, config: Object) -> Result<Object, Faults>;
 }
 
@@ -121,11 +117,11 @@ pub trait Ephemeral: Send + Sync {
     /// Makes the values that the configuration asks for.
     ///
     /// # Errors
-    /// Why they could not be made.
+    /// Fails if they can't be made.
     fn open(&self, config: Object) -> Result<Object, Faults>;
 }
 
-/// Why a function has no answer.
+/// The error of a function call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FunctionError {
     /// One sentence.
@@ -136,27 +132,27 @@ pub struct FunctionError {
 
 /// A function.
 pub trait Function: Send + Sync {
-    /// What it takes and answers.
+    /// Returns its signature.
     fn signature(&self) -> pravo_state::schema::Function;
 
-    /// The answer for known, non-null arguments.
+    /// Calls the function with known, non-null arguments.
     ///
     /// # Errors
-    /// Why there is none.
+    /// Fails if an argument is invalid.
     fn call(&self, arguments: &[Data]) -> Result<Data, FunctionError>;
 }
 
 /// An action: something done on request that leaves no object behind.
 pub trait Action: Send + Sync {
-    /// Whether a configuration, which may hold unknown values, could be done.
+    /// Checks that a configuration, which may have unknown values, could be invoked.
     ///
     /// # Errors
-    /// Why it could not.
+    /// Fails if it could not.
     fn plan(&self, config: &Object) -> Result<(), Faults>;
 
-    /// Does it, and answers what to show.
+    /// Invokes the action, and returns its message.
     ///
     /// # Errors
-    /// Why it failed.
+    /// Fails if the action does.
     fn invoke(&self, config: &Object) -> Result<String, Faults>;
 }

@@ -7,7 +7,7 @@ use pravo_state::{Data, Entries};
 pub struct Object(Entries);
 
 impl Object {
-    /// The attributes of a value; nothing for null and for values that are no object.
+    /// The attributes of a value; `None` for null and for values that are no object.
     pub fn of(data: &Data) -> Option<Self> {
         match data {
             Data::Map(entries) => Some(Self(entries.clone())),
@@ -15,7 +15,7 @@ impl Object {
         }
     }
 
-    /// The value of an attribute.
+    /// Returns the value of an attribute.
     pub fn get(&self, name: &str) -> &Data {
         self.0.get(name).unwrap_or(&Data::Null)
     }
@@ -31,12 +31,12 @@ impl Object {
         self
     }
 
-    /// The text of an attribute; nothing when it is null, unknown or no text.
+    /// Returns the text of an attribute; `None` if it is null, unknown or no text.
     pub fn text(&self, name: &str) -> Option<&str> {
         self.get(name).as_str()
     }
 
-    /// The number of an attribute that holds whole numbers.
+    /// Returns the number of an attribute that holds whole numbers.
     pub fn integer(&self, name: &str) -> Option<i64> {
         match self.get(name) {
             Data::Number(number) => number.as_i64(),
@@ -44,7 +44,7 @@ impl Object {
         }
     }
 
-    /// The value of an attribute that holds true or false.
+    /// Returns the value of an attribute that holds true or false.
     pub fn flag(&self, name: &str) -> Option<bool> {
         match self.get(name) {
             Data::Bool(value) => Some(*value),
@@ -52,7 +52,7 @@ impl Object {
         }
     }
 
-    /// The elements of an attribute that holds a list; none when it is null.
+    /// Returns the elements of an attribute that holds a list; none when it is null.
     pub fn list(&self, name: &str) -> &[Data] {
         match self.get(name) {
             Data::List(items) => items,
@@ -60,7 +60,7 @@ impl Object {
         }
     }
 
-    /// The entries of an attribute that holds a map.
+    /// Returns the entries of an attribute that holds a map.
     pub fn map(&self, name: &str) -> Option<&Entries> {
         match self.get(name) {
             Data::Map(entries) => Some(entries),
@@ -68,7 +68,7 @@ impl Object {
         }
     }
 
-    /// The values by name.
+    /// Returns the values by name.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Data)> {
         self.0.iter()
     }

@@ -1,17 +1,17 @@
-//! Plans: from what was, what is configured and what the host proposes to what will be.
+//! Plans a change from the prior state, the configuration and the proposed state.
 
 use super::validate::misfits;
 use super::{Change, Draft, Faults, Field, Modifier, Object, Resource, Shape};
 use pravo_state::{AttributePath, Data, PathStep};
 
-/// What a plan came to.
+/// The result of a plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Planned {
     /// The state after the apply, with what is not known yet as unknown; null for a destroy.
     pub state: Data,
     /// The attributes that ask for a replacement, sorted, each once.
     pub requires_replace: Vec<AttributePath>,
-    /// What is wrong.
+    /// The errors and warnings.
     pub faults: Faults,
 }
 
@@ -116,7 +116,8 @@ fn modify(field: &Field, draft: &mut Draft<'_>, faults: &mut Faults) {
     }
 }
 
-/// The attributes inside planned blocks that differ from those of the prior block at their place.
+/// Returns the attributes in planned blocks that differ from those of the prior block at the same
+/// index.
 fn changed_below(field: &Field, change: &Change<'_>, path: &AttributePath) -> Vec<AttributePath> {
     let Data::List(planned) = change.planned else {
         return Vec::new();

@@ -19,24 +19,24 @@ struct Kind<T: ?Sized> {
 
 type Kinds<T> = BTreeMap<&'static str, Kind<T>>;
 
-/// What an apply came to.
+/// The result of an apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Applied {
     /// The object afterwards; null after a delete, the prior one when nothing is known to have
     /// changed.
     pub state: Data,
-    /// What is wrong.
+    /// The errors and warnings.
     pub faults: Faults,
 }
 
-/// What a read or an import came to.
+/// The result of a read or an import.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReadBack {
     /// The object; null when it is gone.
     pub state: Data,
     /// Bytes to hand back at the next call.
     pub private: Vec<u8>,
-    /// What is wrong.
+    /// The errors and warnings.
     pub faults: Faults,
 }
 
@@ -78,7 +78,7 @@ impl Plugin {
         }
     }
 
-    /// With what tells types that wait that the host wants them to stop.
+    /// Sets the signal that cancels waiting calls.
     pub fn stopped_by(self, stop: Stop) -> Self {
         Self { stop, ..self }
     }
@@ -137,17 +137,17 @@ impl Plugin {
         self
     }
 
-    /// Its name, such as `random`.
+    /// Returns its name, such as `random`.
     pub fn name(&self) -> &'static str {
         self.name
     }
 
-    /// The version of the released plugin whose answers it gives.
+    /// Returns the version of the released plugin whose answers it gives.
     pub fn version(&self) -> &'static str {
         self.version
     }
 
-    /// What it offers, but for actions.
+    /// Returns its schema, without actions.
     pub fn schema(&self) -> ProviderSchema {
         let settings = self.settings.as_ref();
         ProviderSchema {
@@ -164,7 +164,7 @@ impl Plugin {
         }
     }
 
-    /// The shape of the plugin's own configuration; nothing when it has none.
+    /// Returns the shape of the plugin's own configuration; `None` if it has none.
     pub fn settings_shape(&self) -> Option<&Shape> {
         self.settings.as_ref().map(|kind| &kind.shape)
     }
@@ -172,7 +172,7 @@ impl Plugin {
     /// Takes the plugin's own configuration.
     ///
     /// # Errors
-    /// Why it cannot be used.
+    /// Fails if it is invalid.
     pub fn configure(&self, config: &Data) -> Result<(), Faults> {
         match &self.settings {
             Some(kind) => {
@@ -188,32 +188,32 @@ impl Plugin {
         self.stop.tell();
     }
 
-    /// The shape of a managed resource.
+    /// Returns the shape of a managed resource.
     pub fn resource_shape(&self, name: &str) -> Option<&Shape> {
         self.resources.get(name).map(|kind| &kind.shape)
     }
 
-    /// The shape of a data source.
+    /// Returns the shape of a data source.
     pub fn data_shape(&self, name: &str) -> Option<&Shape> {
         self.data_sources.get(name).map(|kind| &kind.shape)
     }
 
-    /// The shape of an ephemeral resource.
+    /// Returns the shape of an ephemeral resource.
     pub fn ephemeral_shape(&self, name: &str) -> Option<&Shape> {
         self.ephemerals.get(name).map(|kind| &kind.shape)
     }
 
-    /// The shape of an action.
+    /// Returns the shape of an action.
     pub fn action_shape(&self, name: &str) -> Option<&Shape> {
         self.actions.get(name).map(|kind| &kind.shape)
     }
 
-    /// The names of the actions.
+    /// Returns the names of the actions.
     pub fn actions(&self) -> impl Iterator<Item = &'static str> + '_ {
         self.actions.keys().copied()
     }
 
-    /// The function of that name.
+    /// Returns the function of that name.
     pub fn function_named(&self, name: &str) -> Option<&dyn Function> {
         self.functions.get(name).map(AsRef::as_ref)
     }
@@ -281,7 +281,7 @@ impl Plugin {
         }
     }
 
-    /// Takes over an existing object.
+    /// Imports an existing object.
     pub fn import(&self, name: &str, id: &str) -> ReadBack {
         let Some(kind) = self.resources.get(name) else {
             return failed_read(&Data::Null, unknown_type(name));
@@ -299,7 +299,7 @@ impl Plugin {
     /// Brings a recorded object to the current version of its type.
     ///
     /// # Errors
-    /// That the record does not fit, or that its version is not known.
+    /// Fails if the record does not fit, or its version is unknown.
     pub fn upgrade(&self, name: &str, version: i64, json: &[u8]) -> Result<Data, Faults> {
         let kind = self.resources.get(name).ok_or_else(|| unknown_type(name))?;
         let object = stored::read(&kind.shape, json)?;
@@ -325,7 +325,7 @@ impl Plugin {
     /// Converts the record of the type `from` into an object of the type `name`.
     ///
     /// # Errors
-    /// That the type does not take over the other one.
+    /// Fails if the type does not support that conversion.
     pub fn convert(&self, name: &str, from: &str, json: &[u8]) -> Result<Data, Faults> {
         let kind = self.resources.get(name).ok_or_else(|| unknown_type(name))?;
         let recorded = serde_json::from_slice(json)
@@ -338,7 +338,7 @@ impl Plugin {
     /// Reads a data source.
     ///
     /// # Errors
-    /// Why it could not be read.
+    /// Fails if it can't be read.
     pub fn read_data(&self, name: &str, config: &Data) -> Result<Data, Faults> {
         let kind = self
             .data_sources
@@ -351,7 +351,7 @@ impl Plugin {
     /// Opens an ephemeral resource.
     ///
     /// # Errors
-    /// Why it could not be opened.
+    /// Fails if it can't be opened.
     pub fn open(&self, name: &str, config: &Data) -> Result<Data, Faults> {
         let kind = self
             .ephemerals
@@ -363,19 +363,19 @@ impl Plugin {
         kind.behaviour.open(whole).map(Data::from)
     }
 
-    /// Whether an action could be done.
+    /// Checks that an action could be invoked.
     ///
     /// # Errors
-    /// Why it could not.
+    /// Fails if it could not.
     pub fn plan_action(&self, name: &str, config: &Data) -> Result<(), Faults> {
         let kind = self.actions.get(name).ok_or_else(|| unknown_type(name))?;
         kind.behaviour.plan(&Object::of(config).unwrap_or_default())
     }
 
-    /// Does an action and answers what to show.
+    /// Invokes an action, and returns its message.
     ///
     /// # Errors
-    /// Why it failed.
+    /// Fails if the action does.
     pub fn invoke(&self, name: &str, config: &Data) -> Result<String, Faults> {
         let kind = self.actions.get(name).ok_or_else(|| unknown_type(name))?;
         kind.behaviour
@@ -385,7 +385,7 @@ impl Plugin {
     /// Calls a function.
     ///
     /// # Errors
-    /// Why it has no answer.
+    /// Fails if the function does.
     pub fn call(&self, name: &str, arguments: &[Data]) -> Result<Data, FunctionError> {
         let refuse = |text: String, argument| Err(FunctionError { text, argument });
         let Some(function) = self.functions.get(name) else {
@@ -408,8 +408,8 @@ impl Plugin {
     }
 }
 
-/// Everything that is wrong with the configuration of a type whose shape was looked up; that
-/// there is no such type, when there was none.
+/// Validates the configuration of a type. If `shape` is `None`, it reports that the type does not
+/// exist.
 pub fn validate_config(shape: Option<&Shape>, name: &str, config: &Data) -> Faults {
     match shape {
         Some(shape) => validate::validate(name, shape, &Object::of(config).unwrap_or_default()),

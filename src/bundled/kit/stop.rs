@@ -1,9 +1,9 @@
-//! The host's wish that calls which wait end at once.
+//! Lets the host cancel calls that are waiting.
 
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
-/// Tells calls that wait to stop. Copies are the same one.
+/// A signal that cancels waiting calls. Clones share it.
 #[derive(Clone, Default)]
 pub struct Stop(Arc<(Mutex<u64>, Condvar)>);
 
@@ -15,7 +15,7 @@ impl Stop {
         wakes.notify_all();
     }
 
-    /// Waits so long; false when it was told to stop before.
+    /// Waits for a duration. Returns false if it was cancelled.
     pub fn wait(&self, duration: Duration) -> bool {
         let (told, wakes) = &*self.0;
         let told = told.lock().unwrap_or_else(PoisonError::into_inner);

@@ -5,11 +5,11 @@ use pravo_proto::json;
 use pravo_state::PathStep;
 use serde_json::Value;
 
-/// Reads a recorded object. Attributes that the shape does not have are dropped, missing ones
-/// are null, and simple values are converted where their text allows it.
+/// Reads a recorded object. Attributes that the shape does not have are dropped, missing ones are
+/// null, and simple values are converted where their text allows it.
 ///
 /// # Errors
-/// That the JSON is no object, or which attribute does not fit its type.
+/// Fails if the JSON is not an object, or an attribute does not fit its type.
 pub fn read(shape: &Shape, record: &[u8]) -> Result<Object, Faults> {
     let mut value: Value = serde_json::from_slice(record).map_err(|error| {
         Fault::error(

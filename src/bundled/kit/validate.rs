@@ -3,7 +3,7 @@
 use super::{Check, Fault, Faults, Field, Object, Presence, Shape};
 use pravo_state::{AttributePath, Data, PathStep};
 
-/// Everything that is wrong with a configuration of the type of that name.
+/// Returns every problem with the configuration of a type.
 pub fn validate(name: &str, shape: &Shape, config: &Object) -> Faults {
     let mut faults = Faults::default();
     all_faults(
@@ -34,7 +34,7 @@ pub fn misfits(shape: &Shape, object: &Object) -> Faults {
     faults
 }
 
-/// Adds what is wrong with the attributes of the object at `place`.
+/// Adds the problems with the attributes of the object at a path.
 fn all_faults(fields: &[Field], config: &Object, place: &AttributePath, faults: &mut Faults) {
     for field in fields {
         let path = place.then(PathStep::Attribute(field.name.to_owned()));

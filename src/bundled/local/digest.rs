@@ -26,7 +26,7 @@ pub(super) fn fields() -> Vec<Field> {
     ]
 }
 
-/// The SHA-1 of the bytes in hexadecimal.
+/// Returns the SHA-1 of the bytes in hexadecimal.
 pub(super) fn sha1(bytes: &[u8]) -> String {
     hex(&Sha1::digest(bytes))
 }

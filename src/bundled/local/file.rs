@@ -134,7 +134,7 @@ impl Resource for File {
     }
 }
 
-/// That a file cannot be read.
+/// Builds the error for an unreadable file.
 pub(super) fn unreadable(filename: &str, error: &std::io::Error) -> Fault {
     Fault::error(
         format!("{filename:?} cannot be read"),

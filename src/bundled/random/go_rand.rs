@@ -53,7 +53,7 @@ impl Source {
         (self.next() & (u64::MAX >> 1)).cast_signed()
     }
 
-    /// A number from 0 to below `limit`; nothing when `limit` is not positive.
+    /// A number from 0 to below `limit`; `None` if `limit` is not positive.
     pub(super) fn below(&mut self, limit: i64) -> Option<i64> {
         if limit <= 0 {
             return None;

@@ -8,7 +8,7 @@ use bcrypt::Version;
 /// The work factor of the hash.
 const COST: u32 = 10;
 
-/// How many bytes of a text the hash is made of.
+/// The number of bytes of a password that bcrypt uses.
 const HASHED_BYTES: usize = 72;
 
 /// The behaviour of the managed and of the ephemeral type.

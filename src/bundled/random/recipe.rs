@@ -120,7 +120,7 @@ struct Class {
 /// Makes a random text by the attributes of a planned object.
 ///
 /// # Errors
-/// That no class is switched on or that a number makes no sense.
+/// Fails if no character class is enabled, or a count is invalid.
 pub(super) fn make(planned: &Object) -> Result<String, Fault> {
     let length = count("length", planned.integer("length").unwrap_or(0))?;
     let classes = classes(planned);

@@ -1,4 +1,4 @@
-//! What both text types put for attributes that an older record or an import does not have.
+//! Defaults for the attributes that an older record or an import of a random string lacks.
 
 use crate::kit::Object;
 

@@ -32,7 +32,7 @@ impl Tls {
     /// TLS for the one client that has this certificate, in PEM.
     ///
     /// # Errors
-    /// That the text is no certificate.
+    /// Fails if the text is not a certificate.
     pub(super) fn for_client(pem: &str) -> io::Result<Self> {
         let client = CertificateDer::from_pem_slice(pem.as_bytes()).map_err(|error| {
             io::Error::other(format!("PLUGIN_CLIENT_CERT holds no certificate: {error}"))
@@ -53,12 +53,12 @@ impl Tls {
         })
     }
 
-    /// The certificate as the handshake line has it.
+    /// Returns the certificate as the handshake line has it.
     pub(super) fn announced(&self) -> String {
         STANDARD_NO_PAD.encode(&self.certificate)
     }
 
-    /// What accepts connections.
+    /// Returns the TLS acceptor.
     pub(super) fn acceptor(&self) -> TlsAcceptor {
         self.acceptor.clone()
     }

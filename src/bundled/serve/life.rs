@@ -1,4 +1,4 @@
-//! The end of a served plugin: told by the host, or noticed because the host is gone.
+//! Ends a served plugin when the host asks for that, or is gone.
 
 use rustix::process::{Pid, getppid};
 use std::io;
@@ -9,19 +9,19 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 use tokio::time::{interval, sleep};
 
-/// How often the parent process is looked at.
+/// The interval at which the parent process is checked.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// How long a host may take to connect.
+/// The time that a host has to connect.
 const VISIT: Duration = Duration::from_secs(60);
 
-/// How long open connections may last after the end was told; hosts kill after 2 s.
+/// The time that open connections have after a shutdown request. Hosts kill after 2 s.
 const LEAVE: Duration = Duration::from_millis(500);
 
-/// Why a plugin ends.
+/// The reason why a plugin ends.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum End {
-    /// The host said so.
+    /// The host asked it to.
     Told,
     /// The host is gone, or never came.
     Abandoned,
@@ -29,7 +29,7 @@ pub(super) enum End {
     Terminated,
 }
 
-/// The host's word that the plugin shall end; shared by the services.
+/// The host's shutdown request, which the services share.
 #[derive(Clone)]
 pub(super) struct Ending(Arc<watch::Sender<bool>>);
 
@@ -40,19 +40,19 @@ impl Default for Ending {
 }
 
 impl Ending {
-    /// Tells it.
+    /// Signals the shutdown.
     pub(super) fn tell(&self) {
         self.0.send_replace(true);
     }
 
-    /// Waits for it.
+    /// Waits for the shutdown.
     pub(super) async fn wait(self) {
         // The sender lives as long as this does, so that it cannot fail.
         let _ = self.0.subscribe().wait_for(|told| *told).await;
     }
 }
 
-/// Whether somebody has connected.
+/// Records if a host has connected.
 #[derive(Clone, Default)]
 pub(super) struct Visits(Arc<AtomicBool>);
 
@@ -72,11 +72,11 @@ pub(super) struct Life {
 }
 
 impl Life {
-    /// Starts to watch. From here on an interrupt does not end the process: the terminal sends
-    /// it to the host as well, and the host decides.
+    /// Starts to watch. From here on an interrupt does not end the process: the terminal sends it
+    /// to the host as well, and the host decides.
     ///
     /// # Errors
-    /// That the system refuses to hand out signals.
+    /// Fails if the signal handlers can't be installed.
     pub(super) fn new() -> io::Result<Self> {
         Ok(Self {
             parent: getppid(),
@@ -86,12 +86,12 @@ impl Life {
         })
     }
 
-    /// Where connections are noted.
+    /// Returns the handle that records connections.
     pub(super) fn visits(&self) -> Visits {
         self.visits.clone()
     }
 
-    /// Waits for the end. After the host's word it leaves open connections a moment.
+    /// Waits for the end. After a shutdown request it gives open connections a moment to finish.
     pub(super) async fn end(&mut self, ending: &Ending) -> End {
         let told = async {
             ending.clone().wait().await;

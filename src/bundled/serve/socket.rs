@@ -16,10 +16,11 @@ pub(super) struct Socket {
 }
 
 impl Socket {
-    /// A fresh place for a socket, where the host wants it or among the temporary files.
+    /// Chooses a new path for a socket, in the directory that the host names or else a temporary
+    /// one.
     ///
     /// # Errors
-    /// That the directory cannot be made or has an odd name.
+    /// Fails if the directory can't be created, or its name is not valid.
     pub(super) fn new(environment: &Environment) -> io::Result<Self> {
         let base = environment
             .get("PLUGIN_UNIX_SOCKET_DIR")
@@ -38,7 +39,7 @@ impl Socket {
         Ok(Self { directory, path })
     }
 
-    /// Where it is.
+    /// Returns its path.
     pub(super) fn path(&self) -> &str {
         &self.path
     }
@@ -46,7 +47,7 @@ impl Socket {
     /// Makes the socket.
     ///
     /// # Errors
-    /// That the path is too long for a socket, or that the system refuses.
+    /// Fails if the path is too long for a socket, or the system refuses.
     pub(super) fn listener(&self) -> io::Result<UnixListener> {
         UnixListener::bind(&self.path)
             .map_err(|error| named(&format!("making the socket {}", self.path), &error))
@@ -55,7 +56,7 @@ impl Socket {
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        // What cannot be removed is a temporary file and in nobody's way.
+        // A file that can't be removed is temporary and harmless.
         let _ = fs::remove_file(&self.path);
         let _ = fs::remove_dir(&self.directory);
     }

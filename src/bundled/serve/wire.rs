@@ -6,8 +6,8 @@ use pravo_proto::tfplugin6::{self as wire, DynamicValue, diagnostic};
 use pravo_proto::{diagnostic::path_to_wire, tfplugin5, value};
 use pravo_state::{Data, ProviderSchema, Type};
 
-/// What every bundled plugin can do besides the basic calls. Most take over no objects of other
-/// types; that they answer the call lets a host tell why.
+/// The capabilities of every bundled plugin. Most convert no objects of other types, but responding
+/// to that call lets a host say why.
 pub(super) const CAPABILITIES: Capabilities = Capabilities {
     plan_destroy: true,
     schema_optional: true,
@@ -25,18 +25,18 @@ pub(super) fn capabilities() -> wire::ServerCapabilities {
     }
 }
 
-/// A value of a message as data.
+/// Decodes a value of a message.
 ///
 /// # Errors
-/// That its bytes are no value of the type.
+/// Fails if the bytes do not fit the type.
 pub(super) fn data(sent: Option<&DynamicValue>, shape: &Shape) -> Result<Data, Faults> {
     data_of_type(sent, &shape.object)
 }
 
-/// The same for any type.
+/// Decodes a value of any type.
 ///
 /// # Errors
-/// That its bytes are no value of the type.
+/// Fails if the bytes do not fit the type.
 pub(super) fn data_of_type(sent: Option<&DynamicValue>, kind: &Type) -> Result<Data, Faults> {
     value::from_wire(sent, kind).map_err(|error| {
         Fault::error(
@@ -47,10 +47,10 @@ pub(super) fn data_of_type(sent: Option<&DynamicValue>, kind: &Type) -> Result<D
     })
 }
 
-/// Data as a value of a message.
+/// Encodes a value for a message.
 ///
 /// # Errors
-/// That it does not fit the type.
+/// Fails if it does not fit the type.
 pub(super) fn sent(data: &Data, kind: &Type) -> Result<DynamicValue, Faults> {
     value::to_wire(data, kind).map_err(|error| {
         Fault::error(
@@ -76,10 +76,10 @@ pub(super) fn diagnostics(faults: Faults) -> Vec<wire::Diagnostic> {
     faults.into_sorted().into_iter().map(one).collect()
 }
 
-/// The answer to the question for the schema.
+/// Builds the response to the schema request.
 ///
 /// # Errors
-/// That the schema cannot be told in this version of the protocol.
+/// Fails if the schema can't be expressed in this version of the protocol.
 pub(super) fn schema(
     plugin: &Plugin,
 ) -> Result<tfplugin5::get_provider_schema::Response, schema::SchemaError> {

@@ -1,6 +1,6 @@
 //! Durations as Go's standard library writes them: `1h30m`, `-1.5h`, `500ms`.
 
-/// Reads a duration in nanoseconds; nothing when it is none, or longer than 64 bits hold.
+/// Reads a duration in nanoseconds; `None` if it is none, or longer than 64 bits hold.
 pub(super) fn parse(text: &str) -> Option<i64> {
     let (negative, mut rest) = match text.strip_prefix('-') {
         Some(rest) => (true, rest),

@@ -46,13 +46,13 @@ impl Moment {
         }
     }
 
-    /// Whether it is over.
+    /// Returns true if it is in the past.
     pub(super) fn is_past(self) -> bool {
         let now = Self::now();
         (self.unix, self.nanos) < (now.unix, now.nanos)
     }
 
-    /// A number of seconds since 1970, in UTC; nothing when it is too far away.
+    /// A number of seconds since 1970, in UTC; `None` if it is too far away.
     pub(super) fn from_unix(unix: i64) -> Option<Self> {
         let moment = Self {
             unix,
@@ -88,12 +88,12 @@ impl Moment {
         })
     }
 
-    /// Reads an attribute; nothing when it is null, unknown or no time.
+    /// Reads an attribute; `None` if it is null, unknown or no time.
     pub(super) fn of(value: &Data) -> Option<Self> {
         value.as_str().and_then(Self::parse)
     }
 
-    /// What the clock and the calendar of its zone show.
+    /// Returns its date and time in its own zone.
     pub(super) fn civil(self) -> Civil {
         let local = self.unix + self.offset;
         let (days, rest) = (local.div_euclid(DAY), local.rem_euclid(DAY));
@@ -109,7 +109,7 @@ impl Moment {
         }
     }
 
-    /// So many nanoseconds later.
+    /// Adds nanoseconds.
     pub(super) fn plus(self, nanos: i64) -> Self {
         const SECOND: i64 = 1_000_000_000;
         let sum = self.nanos + nanos.rem_euclid(SECOND);
@@ -120,11 +120,11 @@ impl Moment {
         }
     }
 
-    /// So many years, months and days later by the calendar. A day that the month does not have
-    /// runs on into the next one.
+    /// Adds years, months and days by the calendar. A day that the month lacks overflows into the
+    /// next month.
     ///
     /// # Errors
-    /// That the moment is too far away.
+    /// Fails if the result is out of range.
     pub(super) fn plus_date(self, years: i64, months: i64, days: i64) -> Result<Self, Fault> {
         let civil = self.civil();
         let far = || {
@@ -162,17 +162,17 @@ impl Moment {
 }
 
 impl Civil {
-    /// The day of the year, from 1.
+    /// Returns the day of the year, from 1.
     pub(super) fn day_of_year(self) -> i64 {
         self.days - days_of(self.year, 1, 1) + 1
     }
 
-    /// The day of the week; 0 is Sunday.
+    /// Returns the day of the week; 0 is Sunday.
     pub(super) fn weekday(self) -> i64 {
         (self.days + 4).rem_euclid(7)
     }
 
-    /// The year and the week of ISO 8601: a week belongs to the year of its Thursday.
+    /// Returns the year and the week of ISO 8601: a week belongs to the year of its Thursday.
     pub(super) fn iso_week(self) -> (i64, i64) {
         let thursday = self.days - (self.weekday() + 6) % 7 + 3;
         let (year, ..) = date_of(thursday);
@@ -203,8 +203,8 @@ impl fmt::Display for Moment {
     }
 }
 
-/// The days from 1 January 1970 to a date of the Gregorian calendar. Years are counted from March,
-/// so that the leap day is the last one, and in eras of 400, which have as many days each.
+/// Returns the days from 1 January 1970 to a date of the Gregorian calendar. Years are counted from
+/// March, so that the leap day is the last one, and in eras of 400, which have as many days each.
 fn days_of(year: i64, month: i64, day: i64) -> i64 {
     let year = if month > 2 { year } else { year - 1 };
     let (era, of_era) = (year.div_euclid(400), year.rem_euclid(400));
@@ -212,7 +212,7 @@ fn days_of(year: i64, month: i64, day: i64) -> i64 {
     era * 146_097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719_468
 }
 
-/// The year, month and day that are so many days after 1 January 1970.
+/// Returns the year, month and day that are so many days after 1 January 1970.
 fn date_of(days: i64) -> (i64, i64, i64) {
     let days = days + 719_468;
     let (era, of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
@@ -231,7 +231,7 @@ fn days_in(year: i64, month: i64) -> i64 {
     }
 }
 
-/// What is left of a text that is read from its beginning.
+/// A cursor over a text that is being parsed.
 struct Reader<'a>(&'a str);
 
 impl Reader<'_> {
@@ -252,7 +252,7 @@ impl Reader<'_> {
         Some(self)
     }
 
-    /// The nanoseconds of a fraction of a second; 0 without one.
+    /// Returns the nanoseconds of a fraction of a second; 0 without one.
     fn fraction(&mut self) -> i64 {
         let Some(rest) = self.0.strip_prefix(['.', ',']) else {
             return 0;
@@ -266,7 +266,7 @@ impl Reader<'_> {
         nanos.fold(0, |sum, digit| sum * 10 + i64::from(digit - b'0'))
     }
 
-    /// The seconds that a zone is ahead of UTC.
+    /// Returns the seconds that a zone is ahead of UTC.
     fn offset(&mut self) -> Option<i64> {
         if self.after("Z").is_some() {
             return Some(0);

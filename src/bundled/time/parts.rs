@@ -1,4 +1,4 @@
-//! What the types that hold a moment share: its parts as attributes, and times as texts.
+//! The attributes and helpers that the timestamp types share.
 
 use super::moment::Moment;
 use crate::kit::{Check, Draft, Fault, Field, Object, Presence};
@@ -63,7 +63,8 @@ pub(super) fn base(draft: &Draft<'_>, name: &str) -> Option<Moment> {
     Moment::of(draft.planned.get(name)).or_else(|| Moment::of(prior.get(name)))
 }
 
-/// Whether one of these attributes changes in an update, and all of the configured ones are known.
+/// Returns true if one of these attributes changes in an update, and all of the configured ones are
+/// known.
 pub(super) fn changes(draft: &Draft<'_>, names: &[&str]) -> bool {
     let differs = |name: &&str| {
         let before = draft.prior.map(|prior| prior.get(name));

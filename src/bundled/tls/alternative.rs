@@ -1,4 +1,4 @@
-//! The further names of who holds a certificate: host names, addresses and URIs.
+//! Subject alternative names: host names, IP addresses and URIs.
 
 use super::key::not_made;
 use crate::kit::{Check, Fault, Field, Object, Presence};
@@ -34,7 +34,7 @@ pub(super) fn fields() -> [Field; 3] {
 /// The configured names.
 ///
 /// # Errors
-/// Which one is none.
+/// Fails if one is invalid.
 pub(super) fn configured(planned: &Object) -> Result<SubjectAltName, Fault> {
     let texts = |name: &str| planned.list(name).iter().filter_map(Data::as_str);
     let mut names = Vec::new();
@@ -67,7 +67,7 @@ pub(super) fn configured(planned: &Object) -> Result<SubjectAltName, Fault> {
     Ok(SubjectAltName(names))
 }
 
-/// The names of a request that a certificate takes over: not its e-mail addresses.
+/// Returns the names of a request that a certificate takes over: not its e-mail addresses.
 pub(super) fn taken_over(requested: SubjectAltName) -> SubjectAltName {
     let rank = |name: &GeneralName| match name {
         GeneralName::DnsName(_) => Some(0),
@@ -81,7 +81,7 @@ pub(super) fn taken_over(requested: SubjectAltName) -> SubjectAltName {
     SubjectAltName(names)
 }
 
-/// Whether a text is a URI, or a part of one that is relative to another.
+/// Returns true if a text is a URI, or a part of one that is relative to another.
 fn is_reference(text: &str) -> bool {
     match reqwest::Url::parse(text) {
         Ok(_) => true,

@@ -12,7 +12,7 @@ pub(super) fn write(label: &str, bytes: Vec<u8>) -> String {
 /// The label and the bytes of the first block of a text.
 ///
 /// # Errors
-/// That there is none. The text may be a secret and is not repeated.
+/// Fails if there is none. The text may be a secret, so it is not quoted.
 pub(super) fn read(text: &str) -> Result<(String, Vec<u8>), Fault> {
     let block = pem::parse(text).map_err(|error| {
         Fault::error(
@@ -26,7 +26,7 @@ pub(super) fn read(text: &str) -> Result<(String, Vec<u8>), Fault> {
 /// The bytes of the first block of a text, which must have this label.
 ///
 /// # Errors
-/// That there is none, or that it has another label.
+/// Fails if there is none, or it has another label.
 pub(super) fn read_labelled(label: &str, text: &str) -> Result<Vec<u8>, Fault> {
     let (found, bytes) = read(text)?;
     if found == label {

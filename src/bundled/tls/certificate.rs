@@ -16,7 +16,7 @@ const LABEL: &str = "CERTIFICATE";
 
 const SOURCES: &[&str] = &["content", "url"];
 
-/// What is told of a certificate, in the order that its identifier is made of.
+/// The attributes of a certificate, in the order in which they are hashed for its id.
 const TOLD: [(&str, Type); 12] = [
     ("signature_algorithm", Type::String),
     ("public_key_algorithm", Type::String),
@@ -92,7 +92,7 @@ impl DataSource for Certificates {
 /// Reads the first PEM block of a text, which must be a certificate.
 ///
 /// # Errors
-/// That it is none.
+/// Fails if it is not one.
 pub(super) fn read(text: &str) -> Result<Certificate, Fault> {
     parse(&armour::read_labelled(LABEL, text)?)
 }
@@ -155,7 +155,7 @@ fn signature_name(certificate: &Certificate) -> &'static str {
     }
 }
 
-/// The name of an RSASSA-PSS signature, whose parameters begin with the digest.
+/// Returns the name of an RSASSA-PSS signature, whose parameters begin with the digest.
 fn pss_name(certificate: &Certificate) -> &'static str {
     let parameters = certificate.signature_algorithm.parameters.as_ref();
     let parameters = parameters
@@ -183,7 +183,7 @@ fn key_name(algorithm: ObjectIdentifier) -> &'static str {
     }
 }
 
-/// The identifier of certificates: a digest of a text that tells all of them.
+/// Returns the identifier of certificates: a digest of a text that tells all of them.
 fn id(chain: &[Object]) -> String {
     let one = |certificate: &Object| {
         let values = TOLD.map(|(name, _)| match certificate.get(name) {

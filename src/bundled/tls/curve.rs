@@ -55,7 +55,7 @@ impl Curve {
     /// All of them.
     pub(super) const ALL: [Self; 4] = [Self::P224, Self::P256, Self::P384, Self::P521];
 
-    /// What `ecdsa_curve` calls it.
+    /// Returns its name in `ecdsa_curve`.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::P224 => "P224",
@@ -78,7 +78,7 @@ impl Curve {
         Self::ALL.into_iter().find(|curve| curve.oid() == oid)
     }
 
-    /// The curve that an algorithm names; nothing when it is another kind of algorithm.
+    /// The curve that an algorithm names; `None` if it is another kind of algorithm.
     pub(super) fn of_identifier(algorithm: &AlgorithmIdentifierRef<'_>) -> Option<Self> {
         let oid = algorithm.parameters_oid().ok()?;
         Self::of_oid(oid).filter(|_| algorithm.oid == EC)
@@ -98,7 +98,7 @@ impl EcKey {
     /// Makes a key.
     ///
     /// # Errors
-    /// That the system has no randomness to give.
+    /// Fails if the system has no randomness.
     pub(super) fn random(curve: Curve) -> Result<Self, Fault> {
         loop {
             let mut number = secure::bytes(curve.bytes())?;
@@ -113,8 +113,8 @@ impl EcKey {
         }
     }
 
-    /// The key of a number, which may have zeros in front or lack them; nothing when the curve has
-    /// no such key.
+    /// The key of a number, which may have zeros in front or lack them; `None` if the curve has no
+    /// such key.
     pub(super) fn new(curve: Curve, number: &[u8]) -> Option<Self> {
         let first = number.iter().position(|byte| *byte != 0)?;
         let digits = &number[first..];
@@ -143,7 +143,7 @@ impl EcKey {
     /// The form of SEC 1, with or without the name of the curve.
     ///
     /// # Errors
-    /// That it cannot be encoded.
+    /// Fails if it can't be encoded.
     pub(super) fn to_sec1(&self, named: bool) -> Result<Vec<u8>, Fault> {
         let key = EcPrivateKey {
             private_key: &self.number,
@@ -153,7 +153,7 @@ impl EcKey {
         key.to_der().map_err(not_made)
     }
 
-    /// The algorithm of its public key.
+    /// Returns the algorithm of its public key.
     pub(super) fn identifier(&self) -> AlgorithmIdentifierOwned {
         AlgorithmIdentifierOwned {
             oid: EC,
@@ -161,22 +161,22 @@ impl EcKey {
         }
     }
 
-    /// Its curve.
+    /// Returns its curve.
     pub(super) fn curve(&self) -> Curve {
         self.curve
     }
 
-    /// Its number, as long as those of the curve are.
+    /// Returns its number, as long as those of the curve are.
     pub(super) fn number(&self) -> &[u8] {
         &self.number
     }
 
-    /// Its point, uncompressed.
+    /// Returns its point, uncompressed.
     pub(super) fn point(&self) -> &[u8] {
         &self.point
     }
 
-    /// How it signs: with the digest that released plugins take for the curve.
+    /// Returns the signature algorithm, with the digest that released plugins use for the curve.
     pub(super) fn signature_oid(&self) -> ObjectIdentifier {
         ObjectIdentifier::new_unwrap(match self.curve {
             Curve::P224 | Curve::P256 => "1.2.840.10045.4.3.2",
@@ -185,10 +185,10 @@ impl EcKey {
         })
     }
 
-    /// Signs.
+    /// Signs a message.
     ///
     /// # Errors
-    /// That it cannot be done.
+    /// Fails if signing does.
     pub(super) fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Fault> {
         let digest = match self.curve {
             Curve::P224 | Curve::P256 => Sha256::digest(message).to_vec(),

@@ -14,11 +14,11 @@ use std::net::TcpStream;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// How long a server may take.
+/// The time that a server has to respond.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The host and port of a URL, without a name and password, with one of these schemes; nothing when
-/// it has another or no host.
+/// Returns the host and port of a URL, without a name and password, with one of these schemes;
+/// `None` if it has another or no host.
 pub(super) fn authority<'a>(url: &'a str, schemes: &[&str]) -> Option<&'a str> {
     let (scheme, rest) = url.split_once("://")?;
     let authority = rest.split(['/', '?', '#']).next()?;
@@ -41,7 +41,7 @@ pub(super) fn check(value: &Data, _config: &Object) -> Option<Fault> {
 /// The certificates of a server, its own first.
 ///
 /// # Errors
-/// That it cannot be reached, or shows none that this machine trusts when it has to.
+/// Fails if it can't be reached, or if verification is on and its chain is not trusted.
 pub(super) fn chain(url: &str, verified: bool, proxy: &Proxy) -> Result<Vec<Vec<u8>>, Fault> {
     let crypto = Arc::new(aws_lc_rs::default_provider());
     let trust = verified
@@ -113,7 +113,7 @@ fn request(url: &str, config: ClientConfig, proxy: &Proxy) -> Result<(), Fault> 
         .or_else(|_| ask(Method::GET))
         .map(drop)
         .map_err(|error| {
-            // What the client says names the URL; the reason is below.
+            // The client's own error only names the URL. The reason is in its source.
             let mut reason: &dyn std::error::Error = &error;
             while let Some(below) = reason.source() {
                 reason = below;

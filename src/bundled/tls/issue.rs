@@ -23,22 +23,22 @@ use x509_cert::spki::SubjectPublicKeyInfoOwned;
 
 const ED25519: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.112");
 
-/// Who a certificate is for.
+/// The subject of a certificate.
 pub(super) struct Holder {
     pub(super) name: RdnSequence,
     pub(super) alternatives: SubjectAltName,
     pub(super) key: SubjectPublicKeyInfoOwned,
 }
 
-/// Who signs it.
+/// The issuer of a certificate.
 pub(super) struct Issuer<'a> {
     pub(super) name: RdnSequence,
     pub(super) key: &'a Key,
-    /// Which key it is.
+    /// The identifier of its key.
     pub(super) key_id: KeyId,
 }
 
-/// What a certificate says of the key that signed it.
+/// The authority key identifier of a certificate.
 pub(super) enum KeyId {
     /// Nothing.
     None,
@@ -51,7 +51,7 @@ pub(super) enum KeyId {
 /// Makes a certificate as planned and sets the attributes that describe it.
 ///
 /// # Errors
-/// Why there is no such certificate.
+/// Fails if the certificate can't be built.
 pub(super) fn issue(mut planned: Object, to: Holder, by: Issuer<'_>) -> Result<Object, Fault> {
     let hours = planned.integer("validity_period_hours").unwrap_or(0);
     let start = Timestamp::now();
@@ -135,7 +135,7 @@ fn extensions(planned: &Object, to: &Holder, by: KeyId) -> Result<Vec<Extension>
     Ok(all)
 }
 
-/// How many authorities may follow below this one. As in the released plugin, 0 is not written.
+/// Returns the maximum path length. As in the released plugin, 0 is not written.
 fn path_length(planned: &Object, authority: bool) -> Result<Option<u8>, Fault> {
     let length = planned.integer("max_path_length").unwrap_or(0);
     if length <= 0 {
@@ -156,8 +156,8 @@ fn path_length(planned: &Object, authority: bool) -> Result<Option<u8>, Fault> {
     Ok(Some(length))
 }
 
-/// The identifier of a public key: a digest of its bits. Released plugins wrap those of an Ed25519
-/// key first.
+/// Returns the identifier of a public key: a digest of its bits. Released plugins wrap those of an
+/// Ed25519 key first.
 fn key_id(key: &SubjectPublicKeyInfoOwned) -> Result<OctetString, Fault> {
     let mut bits = key.subject_public_key.raw_bytes().to_vec();
     if key.algorithm.oid == ED25519 {
@@ -170,7 +170,7 @@ fn key_id(key: &SubjectPublicKeyInfoOwned) -> Result<OctetString, Fault> {
 /// An extension with this value.
 ///
 /// # Errors
-/// That it cannot be encoded.
+/// Fails if it can't be encoded.
 pub(super) fn extension<T: AssociatedOid + Encode>(
     value: &T,
     critical: bool,

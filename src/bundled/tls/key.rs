@@ -38,7 +38,7 @@ impl Key {
     /// Makes an RSA key.
     ///
     /// # Errors
-    /// That there is none of so many bits.
+    /// Fails if the number of bits is not supported.
     pub(super) fn new_rsa(bits: i64) -> Result<Self, Fault> {
         let count = usize::try_from(bits)
             .ok()
@@ -75,7 +75,7 @@ impl Key {
     /// Makes a key on a curve.
     ///
     /// # Errors
-    /// That the system has no randomness to give.
+    /// Fails if the system has no randomness.
     pub(super) fn new_ec(curve: Curve) -> Result<Self, Fault> {
         EcKey::random(curve).map(Self::Ec)
     }
@@ -83,7 +83,7 @@ impl Key {
     /// Makes an Ed25519 key.
     ///
     /// # Errors
-    /// That the system has no randomness to give.
+    /// Fails if the system has no randomness.
     pub(super) fn new_ed25519() -> Result<Self, Fault> {
         let mut seed = [0; 32];
         seed.copy_from_slice(&secure::bytes(32)?);
@@ -98,7 +98,7 @@ impl Key {
     /// Reads the first PEM block of a text: PKCS#1, SEC 1 or PKCS#8.
     ///
     /// # Errors
-    /// That it holds no private key. The text is a secret and is not repeated.
+    /// Fails if it has no private key. The text is a secret, so it is not quoted.
     pub(super) fn from_pem(text: &str) -> Result<Self, Fault> {
         let (label, bytes) = armour::read(text)?;
         let key = match label.as_str() {
@@ -122,7 +122,7 @@ impl Key {
         })
     }
 
-    /// What `algorithm` calls it.
+    /// Returns its name in `algorithm`.
     pub(super) fn algorithm(&self) -> &'static str {
         match self {
             Self::Rsa(_) => "RSA",
@@ -131,10 +131,10 @@ impl Key {
         }
     }
 
-    /// The public key.
+    /// Returns the public key.
     ///
     /// # Errors
-    /// That it cannot be encoded.
+    /// Fails if it can't be encoded.
     pub(super) fn public(&self) -> Result<SubjectPublicKeyInfoOwned, Fault> {
         let bits = match self {
             Self::Rsa(key) => {
@@ -150,10 +150,10 @@ impl Key {
         })
     }
 
-    /// The private key in the form of its algorithm.
+    /// Returns the private key in the form of its algorithm.
     ///
     /// # Errors
-    /// That it cannot be encoded.
+    /// Fails if it can't be encoded.
     pub(super) fn to_pem(&self) -> Result<String, Fault> {
         Ok(match self {
             Self::Rsa(_) => armour::write("RSA PRIVATE KEY", self.inner()?),
@@ -162,10 +162,10 @@ impl Key {
         })
     }
 
-    /// The private key in the form that all algorithms share.
+    /// Returns the private key in the form that all algorithms share.
     ///
     /// # Errors
-    /// That it cannot be encoded.
+    /// Fails if it can't be encoded.
     pub(super) fn to_pkcs8(&self) -> Result<String, Fault> {
         let (algorithm, inner) = (self.identifier(), self.inner()?);
         let info = PrivateKeyInfo::new(algorithm.owned_to_ref(), &inner);
@@ -175,7 +175,7 @@ impl Key {
         ))
     }
 
-    /// How it signs.
+    /// Returns its signature algorithm.
     pub(super) fn signature_algorithm(&self) -> AlgorithmIdentifierOwned {
         let (oid, parameters) = match self {
             Self::Rsa(_) => (RSA_SHA256, Some(Any::null())),
@@ -185,10 +185,10 @@ impl Key {
         AlgorithmIdentifierOwned { oid, parameters }
     }
 
-    /// Signs.
+    /// Signs a message.
     ///
     /// # Errors
-    /// That it cannot be done.
+    /// Fails if signing does.
     pub(super) fn sign(&self, message: &[u8]) -> Result<BitString, Fault> {
         let signature = match self {
             Self::Rsa(key) => {
@@ -216,7 +216,7 @@ impl Key {
         }
     }
 
-    /// What PKCS#8 wraps.
+    /// Returns the key in the form that PKCS#8 wraps.
     fn inner(&self) -> Result<Vec<u8>, Fault> {
         match self {
             Self::Rsa(key) => {
@@ -251,7 +251,7 @@ fn from_pkcs8(bytes: &[u8]) -> Option<Key> {
     }
 }
 
-/// That a library refuses what it should take.
+/// Builds the error for an unexpected failure of a library.
 pub(super) fn not_made(error: impl Display) -> Fault {
     Fault::error("The key or certificate cannot be made", format!("{error}."))
 }

@@ -1,4 +1,4 @@
-//! The names of who holds and who issues a certificate.
+//! The distinguished names of subjects and issuers.
 
 use super::key::not_made;
 use crate::encoding::hex;
@@ -49,10 +49,10 @@ pub(super) fn field() -> Field {
         .about("Who holds the certificate.")
 }
 
-/// The name that the block of a configuration gives; empty without one.
+/// Returns the name that the block of a configuration gives; empty without one.
 ///
 /// # Errors
-/// That a text cannot be written.
+/// Fails if a string can't be encoded.
 pub(super) fn configured(planned: &Object) -> Result<RdnSequence, Fault> {
     let Some(block) = planned.list("subject").first().and_then(Object::of) else {
         return Ok(RdnSequence::default());
@@ -106,7 +106,7 @@ impl Parts {
     /// The name of the parts with a field of their own.
     ///
     /// # Errors
-    /// That a text cannot be written.
+    /// Fails if a string can't be encoded.
     pub(super) fn name(&self) -> Result<RdnSequence, Fault> {
         let mut name = Vec::new();
         for (part, texts) in PARTS.iter().zip(&self.texts) {
@@ -124,7 +124,7 @@ impl Parts {
         Ok(RdnSequence(name))
     }
 
-    /// The name as people read it: the last part first.
+    /// Returns the name as people read it: the last part first.
     pub(super) fn shown(&self) -> String {
         let escaped = |part: &(&str, u8, &str), texts: &Vec<String>| {
             let texts = texts
@@ -169,7 +169,7 @@ fn text_value(text: &str) -> x509_cert::der::Result<Any> {
     Any::new(tag, text.as_bytes())
 }
 
-/// The text that a value is; nothing when it is none.
+/// Returns the text that a value is; `None` if it is none.
 fn text(value: &Any) -> Option<String> {
     let bytes = value.value();
     match value.tag() {

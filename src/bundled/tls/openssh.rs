@@ -14,8 +14,8 @@ const MAGIC: &[u8] = b"openssh-key-v1\0";
 const RSA: &[u8] = b"ssh-rsa";
 const ED25519: &[u8] = b"ssh-ed25519";
 
-/// The public key as the lines of `authorized_keys` have it, without the base64; nothing when there
-/// is no such form.
+/// Returns the public key as the lines of `authorized_keys` have it, without the base64; `None` if
+/// there is no such form.
 pub(super) fn public(key: &Key) -> Option<Vec<u8>> {
     let mut out = Writer::default();
     match key {
@@ -38,17 +38,17 @@ pub(super) fn public(key: &Key) -> Option<Vec<u8>> {
     Some(out.0)
 }
 
-/// The line of `authorized_keys` without a comment.
+/// Returns the line of `authorized_keys` without a comment.
 pub(super) fn public_line(public: &[u8]) -> String {
     let kind = Reader(public).text().unwrap_or_default();
     format!("{} {}\n", String::from_utf8_lossy(kind), base64(public))
 }
 
-/// The private key as `ssh-keygen` writes it without a passphrase; nothing when there is no such
-/// form.
+/// Returns the private key as `ssh-keygen` writes it without a passphrase; `None` if there is no
+/// such form.
 ///
 /// # Errors
-/// That the system has no randomness to give.
+/// Fails if the system has no randomness.
 pub(super) fn private(key: &Key) -> Result<Option<String>, Fault> {
     let Some(public) = public(key) else {
         return Ok(None);
@@ -92,7 +92,7 @@ pub(super) fn private(key: &Key) -> Result<Option<String>, Fault> {
 /// Reads a private key as `ssh-keygen` writes it, or one of the other forms of PEM.
 ///
 /// # Errors
-/// That it is none, or encrypted. The text is a secret and is not repeated.
+/// Fails if it is invalid or encrypted. The text is a secret, so it is not quoted.
 pub(super) fn read(text: &str) -> Result<Key, Fault> {
     let (label, bytes) = armour::read(text)?;
     if label != LABEL {

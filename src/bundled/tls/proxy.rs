@@ -59,7 +59,7 @@ impl Proxy {
     /// in another way than configured.
     ///
     /// # Errors
-    /// That the client does not take it.
+    /// Fails if the client rejects it.
     pub(super) fn set(
         &self,
         client: reqwest::blocking::ClientBuilder,

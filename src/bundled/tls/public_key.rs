@@ -50,7 +50,7 @@ pub(super) fn fields_of_public() -> [Field; 4] {
 /// Sets the attributes that tell the public side of a key, without `id`.
 ///
 /// # Errors
-/// That the key cannot be encoded.
+/// Fails if the key can't be encoded.
 pub(super) fn told(mut object: Object, key: &Key) -> Result<Object, Fault> {
     let public = openssh::public(key);
     let or_empty = |make: fn(&[u8]) -> String| public.as_deref().map_or_else(String::new, make);
@@ -73,10 +73,10 @@ pub(super) fn told(mut object: Object, key: &Key) -> Result<Object, Fault> {
     Ok(object.with("public_key_pem", armour::write("PUBLIC KEY", der)))
 }
 
-/// The identifier of a key.
+/// Returns the identifier of a key.
 ///
 /// # Errors
-/// That the key cannot be encoded.
+/// Fails if the key can't be encoded.
 pub(super) fn id(key: &Key) -> Result<String, Fault> {
     let der = key.public()?.to_der().map_err(not_made)?;
     Ok(id_of(&der))

@@ -1,5 +1,4 @@
-//! What both types of certificates share: their attributes, and that they are made anew before
-//! they end.
+//! The attributes and early renewal that both certificate types share.
 
 use super::{times, uses};
 use crate::kit::{Check, Draft, Field, Object, Presence};
@@ -70,7 +69,7 @@ pub(super) fn read(state: Object) -> Object {
     }
 }
 
-/// Whether a certificate ends in less time than is kept for its renewal.
+/// Returns true if a certificate expires within its early renewal period.
 fn is_due(object: &Object) -> bool {
     let end = object.text("validity_end_time");
     let end = end.and_then(|end| end.parse::<Timestamp>().ok());

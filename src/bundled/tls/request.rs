@@ -69,7 +69,7 @@ fn written(planned: &Object, key: &Key) -> Result<Vec<u8>, Fault> {
 /// Reads a request. Its signature is not verified, as in the released plugin.
 ///
 /// # Errors
-/// That the text holds none.
+/// Fails if the text has none.
 pub(super) fn read(text: &str) -> Result<CertReqInfo, Fault> {
     let der = armour::read_labelled(LABEL, text)?;
     let request = CertReq::from_der(&der).map_err(|error| {
@@ -81,10 +81,10 @@ pub(super) fn read(text: &str) -> Result<CertReqInfo, Fault> {
     Ok(request.info)
 }
 
-/// The further names that a request asks for.
+/// Returns the further names that a request asks for.
 ///
 /// # Errors
-/// That they cannot be read.
+/// Fails if they can't be read.
 pub(super) fn alternatives(request: &CertReqInfo) -> Result<SubjectAltName, Fault> {
     use x509_cert::der::oid::AssociatedOid;
     let asked = request.attributes.iter();

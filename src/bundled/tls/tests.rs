@@ -1,4 +1,4 @@
-//! What certificates hold that no attribute tells, and when they are made anew.
+//! Tests for certificate contents that no attribute shows, and for renewal.
 
 use super::*;
 use crate::kit::{Object, Resource};

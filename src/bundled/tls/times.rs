@@ -1,4 +1,4 @@
-//! When certificates begin and end.
+//! The validity periods of certificates.
 
 use super::key::not_made;
 use crate::kit::Fault;
@@ -8,10 +8,10 @@ use std::time::Duration;
 use x509_cert::der::asn1::{GeneralizedTime, UtcTime};
 use x509_cert::time::{Time, Validity};
 
-/// So many hours later; earlier when there are less than 0.
+/// Adds hours, which may be negative.
 ///
 /// # Errors
-/// That no calendar goes so far.
+/// Fails if the result is out of range.
 pub(super) fn later(start: Timestamp, hours: i64) -> Result<Timestamp, Fault> {
     let seconds = hours.checked_mul(3600).map(SignedDuration::from_secs);
     seconds
@@ -24,10 +24,10 @@ pub(super) fn later(start: Timestamp, hours: i64) -> Result<Timestamp, Fault> {
         })
 }
 
-/// The two ends as a certificate has them.
+/// Builds the validity period of a certificate.
 ///
 /// # Errors
-/// That they are beyond what a certificate can say.
+/// Fails if a certificate can't express it.
 pub(super) fn validity(start: Timestamp, end: Timestamp) -> Result<Validity, Fault> {
     Ok(Validity {
         not_before: time(start)?,

@@ -1,4 +1,4 @@
-//! What a certificate may be used for.
+//! The key usages of a certificate.
 
 use super::key::not_made;
 use crate::kit::{Check, Fault, Field, Object, Presence};
@@ -41,11 +41,11 @@ pub(super) fn field() -> Field {
         .about("What the certificate may be used for.")
 }
 
-/// The configured uses: those of the key, and the extended ones in their order; nothing where there
-/// are none.
+/// Returns the configured uses: those of the key, and the extended ones in their order; `None` if
+/// there are none.
 ///
 /// # Errors
-/// That one cannot be written.
+/// Fails if one can't be encoded.
 pub(super) fn configured(
     planned: &Object,
 ) -> Result<(Option<KeyUsage>, Option<ExtendedKeyUsage>), Fault> {

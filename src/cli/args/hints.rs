@@ -1,5 +1,5 @@
-//! What people try out of habit: words of terraform and tofu, with the way it is done here, and
-//! words of pravo that this version does not carry out.
+//! Hints for the flags and commands of Terraform and OpenTofu that pravo lacks, and for its own
+//! unimplemented flags.
 
 /// Flags of terraform and tofu that pravo does not have, and what to do instead.
 const PEER_FLAGS: [(&[&str], &str); 14] = [
@@ -71,7 +71,7 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
     ),
 ];
 
-/// Nobody can mark a resource for its replacement.
+/// The hint for `taint` and `untaint`.
 const NO_TAINT: &str = "use \"pravo apply -replace ADDRESS\"; no mark is kept in the state";
 
 /// Commands of terraform and tofu that pravo does not have, and what to do instead.
@@ -111,29 +111,29 @@ const PEER_COMMANDS: [(&str, &str); 15] = [
     ),
 ];
 
-/// Flags that pravo has by name but that this version does not carry out.
+/// Flags that are reserved but not implemented.
 const ABSENT_FLAGS: [&str; 2] = ["no-state", "concise"];
 
-/// Whether a word is a flag of the peers, or one that this version does not carry out.
+/// Returns true for a flag of Terraform, or a reserved one.
 pub(super) fn knows_flag(name: &str) -> bool {
     ABSENT_FLAGS.contains(&name) || peer_flag(name).is_some()
 }
 
-/// How that is done here which a flag of the peers does there.
+/// Returns the hint for a flag of Terraform.
 pub(super) fn peer_flag(name: &str) -> Option<&'static str> {
     let mut all = PEER_FLAGS.iter();
     all.find(|(names, _)| names.contains(&name))
         .map(|(_, hint)| *hint)
 }
 
-/// How that is done here which a command of the peers does there.
+/// Returns the hint for a command of Terraform.
 pub(super) fn peer_command(name: &str) -> Option<&'static str> {
     let mut all = PEER_COMMANDS.iter();
     all.find(|(command, _)| *command == name)
         .map(|(_, hint)| *hint)
 }
 
-/// Whether this version does not carry out a flag that pravo has by name.
+/// Returns true for a reserved flag that is not implemented.
 pub(super) fn is_absent_flag(name: &str) -> bool {
     ABSENT_FLAGS.contains(&name)
 }

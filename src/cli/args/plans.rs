@@ -10,7 +10,7 @@ use pravo_state::time::parse_span;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How the state is approached, for each command that makes a plan.
+/// The flags for refreshing and locking, which every planning command has.
 #[derive(Debug, Args)]
 pub(crate) struct Planning {
     /// Read old records that the plan looks at (age), all old ones (expired), all, or none (false)
@@ -23,7 +23,7 @@ pub(crate) struct Planning {
     pub(crate) lock_timeout: Duration,
 }
 
-/// What is planned.
+/// The flags that select what is planned.
 #[derive(Debug, Args)]
 pub(crate) struct Scope {
     /// Destroy everything that the state records
@@ -43,7 +43,7 @@ pub(crate) struct Scope {
     except: Vec<Addresses>,
 }
 
-/// How a plan is printed.
+/// The flags that select the output format of a plan.
 #[derive(Debug, Args)]
 pub(crate) struct Formatting {
     /// Print the plan as markdown, html or terraform-json, and all else on standard error
@@ -72,10 +72,10 @@ pub(crate) struct Plan {
     /// A command on stored plans, in place of a new plan.
     #[command(subcommand)]
     pub(crate) stored: Option<Stored>,
-    /// How it is made.
+    /// The flags for refreshing and locking.
     #[command(flatten)]
     pub(crate) planning: Planning,
-    /// What is planned.
+    /// The flags that select what is planned.
     #[command(flatten)]
     pub(crate) scope: Scope,
     /// Save the plan in this file, for "pravo apply FILE"
@@ -84,13 +84,13 @@ pub(crate) struct Plan {
     /// Store the plan in the state, for "pravo apply ID"
     #[arg(long)]
     pub(crate) store: bool,
-    /// With --store: let the plan expire after so long [default: 7d]
+    /// With --store: let the plan expire after this time [default: 7d]
     #[arg(long, value_name = "DURATION", value_parser = parse_span, requires = "store")]
     pub(crate) ttl: Option<Duration>,
-    /// Also judge by the policies in this file or directory; may be repeated
+    /// Also check the policies in this file or directory; may be repeated
     #[arg(long, value_name = "PATH")]
     pub(crate) policy: Vec<PathBuf>,
-    /// Keep others from changing what the plan changes for so long, such as 15m
+    /// Keep others from changing what the plan changes for this time, such as 15m
     #[arg(long, value_name = "DURATION", value_parser = parse_span)]
     pub(crate) reserve: Option<Duration>,
     /// Write nothing to the state: no reads, moves, imports or locks
@@ -102,7 +102,7 @@ pub(crate) struct Plan {
     /// With --json: list the resources that the plan left alone too
     #[arg(long)]
     pub(crate) include_skipped: bool,
-    /// How it is printed.
+    /// The output format.
     #[command(flatten)]
     pub(crate) formatting: Formatting,
 }
@@ -122,7 +122,7 @@ pub(crate) enum Stored {
     Show {
         /// The id, or at least its first six digits
         id: String,
-        /// How it is printed.
+        /// The output format.
         #[command(flatten)]
         formatting: Formatting,
     },
@@ -131,7 +131,7 @@ pub(crate) enum Stored {
     Approve {
         /// The id, or at least its first six digits
         id: String,
-        /// Take your approval back
+        /// Withdraw your approval
         #[arg(long)]
         withdraw: bool,
     },
@@ -164,10 +164,10 @@ pub(crate) struct Why {
     /// Resources, data sources or the fields that hold them; all without any
     #[arg(value_name = "ADDRESS", value_parser = Address::parse)]
     pub(crate) addresses: Vec<Address>,
-    /// How the plan is made.
+    /// The flags for refreshing and locking.
     #[command(flatten)]
     pub(crate) planning: Planning,
-    /// What is planned.
+    /// The flags that select what is planned.
     #[command(flatten)]
     pub(crate) scope: Scope,
 }
@@ -175,9 +175,9 @@ pub(crate) struct Why {
 /// Arguments of `show`.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
-    /// What "pravo plan -out FILE" wrote
+    /// A file that "pravo plan -out FILE" wrote
     pub(crate) file: PathBuf,
-    /// How it is printed.
+    /// The output format.
     #[command(flatten)]
     pub(crate) formatting: Formatting,
 }
@@ -202,7 +202,7 @@ pub(crate) struct Drift {
     /// Read only records that are older than their refresh age, the oldest first
     #[arg(long)]
     pub(crate) due: bool,
-    /// With --due: read at most so many
+    /// With --due: read at most this many
     #[arg(long, value_name = "N", requires = "due")]
     pub(crate) limit: Option<std::num::NonZeroUsize>,
     /// Exit with 2 only for drift that the next plan would change something for
@@ -216,10 +216,10 @@ pub(crate) struct Apply {
     /// The file of a saved plan or the id of a stored one, which is applied without asking
     #[arg(conflicts_with_all = ["destroy", "full", "replace", "refresh", "reserve"])]
     pub(crate) file: Option<PathBuf>,
-    /// How it is done.
+    /// The flags that it shares with `destroy`.
     #[command(flatten)]
     pub(crate) doing: Destroy,
-    /// What is planned.
+    /// The flags that select what is planned.
     #[command(flatten)]
     pub(crate) scope: Scope,
 }
@@ -230,19 +230,19 @@ pub(crate) struct Destroy {
     /// Do not ask
     #[arg(long)]
     pub(crate) auto_approve: bool,
-    /// Also judge by the policies in this file or directory; may be repeated
+    /// Also check the policies in this file or directory; may be repeated
     #[arg(long, value_name = "PATH")]
     pub(crate) policy: Vec<PathBuf>,
-    /// Keep others from changing what the plan changes for so long, or until it is applied
+    /// Keep others from changing what the plan changes for this time, or until it is applied
     #[arg(long, value_name = "DURATION", value_parser = parse_span)]
     pub(crate) reserve: Option<Duration>,
-    /// How the plan is made.
+    /// The flags for refreshing and locking.
     #[command(flatten)]
     pub(crate) planning: Planning,
 }
 
 impl Planning {
-    /// The options of the engine.
+    /// Returns the options of the engine.
     pub(crate) fn options(&self, destroy: bool) -> PlanOptions {
         let mut options = PlanOptions::default();
         options.destroy = destroy;
@@ -253,7 +253,7 @@ impl Planning {
 }
 
 impl Scope {
-    /// The options of the engine.
+    /// Returns the options of the engine.
     pub(crate) fn options(&self, planning: &Planning) -> PlanOptions {
         let mut options = planning.options(self.destroy);
         options.full = self.full;

@@ -1,4 +1,4 @@
-//! What a person reads instead of a result: help, or one sentence on what is wrong.
+//! Formats help texts and usage errors.
 
 use super::spelling::Line;
 use super::{Cli, Command, Global, hints};
@@ -6,16 +6,16 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Args, Error};
 use std::error::Error as _;
 
-/// Why a command line is not carried out.
+/// The reason why a command line is not run.
 #[derive(Debug)]
 pub(crate) enum Refusal {
-    /// Help or the version was asked for: the text.
+    /// The requested help or version text.
     Help(String),
-    /// It is wrong: one sentence.
+    /// A usage error, as one sentence.
     Usage(String),
 }
 
-/// What to print for an error of the grammar.
+/// Converts an error of clap.
 pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> Refusal {
     Refusal::Usage(match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
@@ -64,7 +64,7 @@ pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), Refusal> {
     Err(Refusal::Usage(text.to_owned()))
 }
 
-/// Refuses `plan -destroy list` and the like, where the flag would be passed over.
+/// Refuses `plan -destroy list` and the like, where the flag would be ignored.
 pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), Refusal> {
     let Some((plan, name)) = matches
         .subcommand_matches("plan")
@@ -88,7 +88,7 @@ pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), 
     }
 }
 
-/// The flags of every command, for the end of a help text.
+/// Returns the flags of every command, for the end of a help text.
 fn shared_flags() -> String {
     let flags = Global::augment_args(clap::Command::new("pravo"))
         .mut_args(|arg| arg.hide(false))
@@ -98,7 +98,7 @@ fn shared_flags() -> String {
     flags.to_string()
 }
 
-/// What the parser says of other errors, without its advice.
+/// Returns clap's own message, without its advice.
 fn sentence(error: &Error) -> String {
     let text = error.to_string();
     let first = text.split("\n\n").next().unwrap_or_default();
@@ -114,13 +114,13 @@ fn text(error: &Error, kind: ContextKind) -> Option<&str> {
     }
 }
 
-/// The name of a flag, without dashes, value and what its value is called.
+/// Returns the name of a flag without its dashes and value.
 fn name(flag: &str) -> &str {
     let flag = flag.trim_start_matches('-');
     flag.split(['=', ' ', '[']).next().unwrap_or(flag)
 }
 
-/// Two arguments that exclude each other.
+/// Describes two arguments that exclude each other.
 fn conflict(error: &Error) -> String {
     match (
         text(error, ContextKind::InvalidArg),
@@ -135,7 +135,7 @@ fn conflict(error: &Error) -> String {
     }
 }
 
-/// A value that a flag or argument does not take, and what it wants.
+/// Describes an invalid value, and what was expected.
 fn invalid_value(error: &Error) -> String {
     let (Some(argument), Some(value)) = (
         text(error, ContextKind::InvalidArg),
@@ -164,7 +164,7 @@ fn invalid_value(error: &Error) -> String {
     format!("invalid {argument} value \"{value}\": {problem}")
 }
 
-/// The command as it is called: `pravo state show`.
+/// Returns the command as it is called: `pravo state show`.
 fn called(line: &Line) -> String {
     format!("pravo {}", line.command).trim_end().to_owned()
 }

@@ -1,5 +1,5 @@
-//! How words may be spelt. A long flag takes one dash or two, its value stands behind it or
-//! behind `=`, and a short flag may have its value attached: `-tenv=prod`.
+//! Normalises the spelling of flags. A long flag takes one dash or two, and its value follows it or
+//! an `=`. A short flag may have its value attached, as in `-tenv=prod`.
 
 use super::hints;
 use clap::{Arg, ArgAction, Command};
@@ -14,7 +14,7 @@ pub(super) struct Line {
     pub(super) command: String,
 }
 
-/// Reads words by what the command at their place knows.
+/// Normalises the arguments, using the flags of the command that each belongs to.
 pub(super) fn read(grammar: &Command, arguments: &[String]) -> Line {
     let mut line = Line::default();
     let mut command = grammar;
@@ -49,8 +49,7 @@ pub(super) fn read(grammar: &Command, arguments: &[String]) -> Line {
     line
 }
 
-/// The words behind `cue`: its flags are not for this grammar, whatever they are called, but for
-/// the one that asks for help.
+/// Passes on the arguments after `cue` unchanged, except for the help flag.
 fn words_of_cue(words: Vec<String>) -> Vec<String> {
     if asks_for_help(&words) {
         return vec!["--help".to_owned()];
@@ -58,14 +57,15 @@ fn words_of_cue(words: Vec<String>) -> Vec<String> {
     std::iter::once("--".to_owned()).chain(words).collect()
 }
 
-/// Whether one of the words is the flag for help.
+/// Returns true if one of the words is the flag for help.
 pub(crate) fn asks_for_help(words: &[String]) -> bool {
     let mut flags = words.iter().take_while(|word| *word != "--");
     flags.any(|word| matches!(word.as_str(), "-h" | "-help" | "--help"))
 }
 
 impl Line {
-    /// Puts a flag, given without its first dash, at the end; whether its value comes next.
+    /// Appends a flag, given without its first dash. Returns true if its value is the next
+    /// argument.
     fn push_flag(&mut self, command: &Command, flag: &str) -> bool {
         let (long, two_dashes) = match flag.strip_prefix('-') {
             Some(long) => (long, true),
@@ -120,7 +120,7 @@ impl Line {
         value.is_none() && arg.get_action().takes_values() && !optional
     }
 
-    /// The recorded form: `pravo` and the words, each quoted as a shell needs.
+    /// Returns the recorded form: `pravo` and the words, each quoted as a shell needs.
     pub(super) fn recorded(&self) -> String {
         let mut line = "pravo".to_owned();
         for word in &self.words {

@@ -53,7 +53,7 @@ pub(crate) enum State {
     Log {
         /// Only what was done at this address or below it
         address: Option<String>,
-        /// At most so many
+        /// Show at most this many
         #[arg(short = 'n', value_name = "N")]
         limit: Option<usize>,
     },
@@ -88,7 +88,7 @@ pub(crate) enum State {
         #[arg(long, hide = true)]
         auto_approve: bool,
     },
-    /// Put back what a failing state did not take, from the file that an apply left
+    /// Retry the writes in a recovery file that a failed apply left
     #[command(after_help = "Example:\n  pravo state recover pravo.recovery-ID.json")]
     Recover {
         /// The file
@@ -133,7 +133,7 @@ pub(crate) enum State {
     /// Check all records and policies against the log, and name what was rolled back or removed
     #[command(after_help = "Example:\n  pravo state verify")]
     Verify,
-    /// Test whether the directory or bucket keeps the conditions that locks need
+    /// Test if the directory or bucket supports the conditional writes that locks need
     #[command(after_help = "Example:\n  pravo state check-store")]
     CheckStore,
     /// List the locks and reservations
@@ -148,7 +148,7 @@ pub(crate) enum State {
         /// Release every stale lock and expired reservation
         #[arg(long, conflicts_with = "address")]
         stale: bool,
-        /// Also release the lock of a process that lives
+        /// Also release the lock of a running process
         #[arg(long)]
         force: bool,
     },

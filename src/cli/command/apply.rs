@@ -102,7 +102,7 @@ fn attempt(
     Ok(code)
 }
 
-/// Tells the warnings of a plan.
+/// Prints the warnings of a plan.
 pub(super) fn warn(context: &Context, planned: &Plan) {
     for warning in &planned.warnings {
         context.screen.warn(warning);
@@ -127,7 +127,7 @@ fn confirmed(context: &Context, pending: &mut Pending) -> bool {
         == Some("yes")
 }
 
-/// Tells what an apply did and what went wrong.
+/// Prints the result and the errors of an apply.
 fn report(context: &Context, applied: &Outcome, destroy: bool, policies: &str) -> Code {
     context.screen.emit(events::of_applied(applied));
     let Outcome {
@@ -170,7 +170,7 @@ fn report(context: &Context, applied: &Outcome, destroy: bool, policies: &str) -
     Code::Done
 }
 
-/// Prints the outputs after an apply that went well, and whether another one has to follow.
+/// Prints the outputs after a successful apply, and says if another apply is needed.
 fn close(context: &Context, applied: &Outcome, is_open: bool) -> Result<(), Failure> {
     if !applied.outputs.0.is_empty() && !context.screen.events {
         let list = output::list(&applied.outputs)?;

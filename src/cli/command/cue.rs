@@ -13,7 +13,7 @@ use flags::{Flags, Word};
 use std::io::Write;
 use std::path::PathBuf;
 
-/// What the command needs from outside.
+/// The environment and streams of the command.
 pub(crate) struct World<'a> {
     /// The working directory, absolute.
     pub(crate) dir: PathBuf,
@@ -23,9 +23,9 @@ pub(crate) struct World<'a> {
     pub(crate) language: String,
     /// Reads the whole standard input.
     pub(crate) stdin: fn() -> Vec<u8>,
-    /// Where values go.
+    /// Standard output.
     pub(crate) out: &'a mut dyn Write,
-    /// Where errors go.
+    /// Standard error.
     pub(crate) err: &'a mut dyn Write,
 }
 
@@ -41,11 +41,11 @@ impl World<'_> {
     }
 }
 
-/// The command failed; what is wrong was told already.
+/// The command failed, and its error has been printed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Failed;
 
-/// The texts of a failure, to be told.
+/// An error message that is still to be printed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Message(pub(crate) String);
 
@@ -127,7 +127,7 @@ fn dispatch(args: &[String], world: &mut World<'_>) -> Result<(), Message> {
     done.map_err(|Failed| Message(String::new()))
 }
 
-/// `-C dir` in front of everything.
+/// Handles a leading `-C dir`.
 fn change_dir<'a>(args: &'a [String], world: &mut World<'_>) -> Result<Vec<String>, Message> {
     let (dir, rest): (Option<&'a str>, &[String]) = match args {
         [flag, dir, rest @ ..] if flag == "-C" || flag == "--chdir" => (Some(dir), rest),

@@ -89,7 +89,7 @@ fn lines(node: &Drifted) -> String {
     out
 }
 
-/// What the next apply does about it; where nothing was planned, what was found.
+/// Returns the action of the next apply for a resource, or the finding if nothing was planned.
 fn action(node: &Drifted) -> &'static str {
     match node.action {
         Some(action) => action.as_str(),

@@ -1,4 +1,4 @@
-//! `pravo import`: records an object that exists as the one of a declared resource.
+//! `pravo import`: imports an existing object into a declared resource.
 
 use crate::args;
 use crate::context::Context;
@@ -33,7 +33,7 @@ pub(super) fn run(context: &Context, arguments: &args::Import) -> Result<Code, F
     Ok(Code::Done)
 }
 
-/// Writes the configuration of the object into a file that does not exist. Answers what to say.
+/// Writes the generated configuration to a new file. Returns the message to print.
 fn generate(
     context: &Context,
     file: &Path,

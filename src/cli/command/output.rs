@@ -50,10 +50,10 @@ fn unknown(outputs: &Outputs, name: &str) -> Failure {
     Failure::new(format!("there is no output {name}; {known}"))
 }
 
-/// All outputs, one after another, aligned; sensitive ones as a word.
+/// Formats all outputs in aligned columns, with a placeholder for sensitive ones.
 ///
 /// # Errors
-/// A value that cannot be shown.
+/// Fails if a value can't be formatted.
 pub(super) fn list(outputs: &Outputs) -> Result<String, Failure> {
     let width = outputs
         .0

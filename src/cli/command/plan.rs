@@ -160,12 +160,12 @@ pub(super) fn reserved(Reservation { nodes, until }: Reservation) -> String {
     }
 }
 
-/// The text of the plan document, with the id of a stored plan.
+/// Returns the text of the plan document, with the id of a stored plan.
 pub(super) fn as_json(plan: Plan, shown: Shown, redact: bool, id: Option<&str>) -> String {
     document::text(&as_document(plan, shown, redact, id))
 }
 
-/// The plan document, with the id of a stored plan.
+/// Returns the plan document, with the id of a stored plan.
 pub(super) fn as_document(mut plan: Plan, shown: Shown, redact: bool, id: Option<&str>) -> Value {
     if redact {
         document::redact(&mut plan);

@@ -3,13 +3,13 @@
 use crate::outside;
 use pravo_bundled::Environment;
 
-/// The bundled plugin that a program of this name is.
+/// Returns the bundled plugin that a program of this name is.
 pub(crate) fn called_as(program: &str) -> Option<&'static str> {
     let name = std::path::Path::new(program).file_name()?.to_str()?;
     pravo_bundled::name_of_program(name)
 }
 
-/// Serves a bundled plugin until its host is gone; the exit code of the process.
+/// Serves a bundled plugin until its host exits. Returns the exit code.
 pub(crate) fn serve(name: &str) -> u8 {
     pravo_bundled::serve(
         name,
@@ -17,8 +17,8 @@ pub(crate) fn serve(name: &str) -> u8 {
     )
 }
 
-/// The plugin in the words that pravo starts it with. Building the grammar of all commands would
-/// take a third of such a start.
+/// Recognises the arguments with which pravo starts a bundled plugin. Building the whole grammar
+/// would take a third of its start-up time.
 pub(crate) fn asked_for(words: &[String]) -> Option<&str> {
     match words {
         [plugin, serve, name]

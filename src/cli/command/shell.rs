@@ -1,11 +1,11 @@
-//! `pravo completions` and `pravo manual`: what shells and `man` read of the command line.
+//! `pravo completions` and `pravo manual`: shell completions and man pages.
 
 use crate::args;
 use crate::exit::Failure;
 use clap_complete::Shell;
 use std::path::Path;
 
-/// The script that completes commands and flags in a shell.
+/// Returns the script that completes commands and flags in a shell.
 pub(crate) fn completions(shell: Shell) -> String {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut args::whole_grammar(), "pravo", &mut script);
@@ -15,7 +15,7 @@ pub(crate) fn completions(shell: Shell) -> String {
 /// Writes a page for each command into a folder.
 ///
 /// # Errors
-/// A folder that cannot be written to.
+/// Fails if the directory can't be written.
 pub(crate) fn manual(folder: &Path) -> Result<(), Failure> {
     clap_mangen::generate_to(args::whole_grammar(), folder)
         .map_err(|error| Failure::new(format!("cannot write into {}: {error}", folder.display())))

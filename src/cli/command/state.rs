@@ -74,7 +74,7 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
     }
 }
 
-/// An address of the command line.
+/// Parses an address from the command line.
 fn address(text: &str) -> Result<Address, Failure> {
     Ok(Address::parse(text)?)
 }

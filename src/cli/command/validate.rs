@@ -19,7 +19,7 @@ pub(super) fn run(context: &Context, arguments: &Validate) -> Result<Code, Failu
     Ok(Code::Done)
 }
 
-/// What was found, as a document; one of a specification that is wrong has its errors.
+/// Returns the counts and warnings as a JSON document.
 fn document(counts: &Counts, warnings: &[Diagnostic]) -> serde_json::Value {
     let warnings: Vec<serde_json::Value> = warnings.iter().map(exit::entry).collect();
     serde_json::json!({

@@ -19,7 +19,7 @@ const OPENER: &str = if cfg!(target_os = "macos") {
     "xdg-open"
 };
 
-/// How long the browser has to read the file that leads it to the viewer.
+/// The time that the browser has to read the redirect file.
 const BROWSER_START: Duration = Duration::from_secs(60);
 
 /// Runs the command. It ends only by a signal or an error.

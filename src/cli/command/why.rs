@@ -9,12 +9,12 @@ use pravo_plan::{Action, Plan, Reason};
 use pravo_state::{Address, json};
 use std::collections::HashMap;
 
-/// What is said of one node.
+/// The explanation for one node.
 struct Answer<'a> {
     address: &'a Address,
     action: Action,
     reasons: &'a [Reason],
-    /// The nodes directly below it that the plan changes too.
+    /// Its direct dependents that the plan changes too.
     reaches: Vec<&'a str>,
 }
 
@@ -33,7 +33,7 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     Ok(Code::Done)
 }
 
-/// An answer for every node: declared ones in the order of the specification, then the others.
+/// Explains every node: declared ones in the order of the specification, then the others.
 fn answers(plan: &Plan) -> Vec<Answer<'_>> {
     let changed = plan.changes.iter().map(|change| {
         let reached = change

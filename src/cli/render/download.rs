@@ -1,4 +1,4 @@
-//! What `init` shows while it downloads: on a terminal one line that counts, elsewhere a line for
+//! Shows download progress for `init`: one updating line on a terminal, and otherwise a line for
 //! each archive.
 
 use crate::outside;
@@ -60,7 +60,7 @@ impl Progress {
     }
 }
 
-/// A number of bytes for people.
+/// Formats a number of bytes.
 fn size(bytes: u64) -> String {
     let mebibytes = bytes as f64 / f64::from(1 << 20);
     match mebibytes {

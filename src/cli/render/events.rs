@@ -6,17 +6,17 @@ use pravo_plan::{Action, Plan, Reason, Summary};
 use pravo_state::{Diagnostic, Event, Operation};
 use serde_json::{Map, Value, json};
 
-/// The first event.
+/// Returns the first event.
 pub(crate) fn version() -> Value {
     json!({"type": "version", "format": 1})
 }
 
-/// The last event.
+/// Returns the last event.
 pub(crate) fn end(code: Code) -> Value {
     json!({"type": "end", "exit_code": code as u8})
 }
 
-/// An error or a warning.
+/// Builds the event for an error or a warning.
 pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
     let mut event = exit::entry(diagnostic);
     if let Value::Object(fields) = &mut event {
@@ -25,7 +25,7 @@ pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
     event
 }
 
-/// What is about to be applied: each change, then their counts.
+/// Builds the events for a plan: each change, then the counts.
 pub(crate) fn of_plan(plan: &Plan) -> impl Iterator<Item = Value> {
     let mut summary = Summary::default();
     plan.changes.iter().for_each(|change| summary.count(change));
@@ -53,7 +53,7 @@ pub(crate) fn of_plan(plan: &Plan) -> impl Iterator<Item = Value> {
     })])
 }
 
-/// What was applied, then the outputs.
+/// Builds the events for a finished apply: the counts, then the outputs.
 pub(crate) fn of_applied(applied: &Outcome) -> [Value; 2] {
     let outputs = applied.outputs.0.iter().map(|(name, output)| {
         let shown = match output.sensitive {
@@ -79,7 +79,7 @@ pub(crate) fn of_applied(applied: &Outcome) -> [Value; 2] {
     ]
 }
 
-/// Something that happened in the engine; nothing for what is not reported.
+/// Converts an engine event. Returns `None` for one that is not reported.
 pub(crate) fn of_run(event: &Event) -> Option<Value> {
     let (kind, addr, operation, elapsed, id) = match event {
         Event::LocksAcquired { count } => return Some(json!({"type": "lock", "count": count})),

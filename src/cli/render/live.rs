@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 /// Erases everything behind the cursor.
 pub(crate) const ERASE: &str = "\x1b[J";
 
-/// How many calls are listed at most.
+/// The maximum number of calls that are listed.
 const MOST: usize = 10;
 
-/// What a run is doing.
+/// The state of the live view.
 #[derive(Debug, Default)]
 pub(crate) struct Live {
     /// The calls, the oldest first.
@@ -23,7 +23,7 @@ pub(crate) struct Live {
 }
 
 impl Live {
-    /// Follows an event. Answers whether the view says all there is to say of it.
+    /// Updates the view with an event. Returns true if the event needs no line of its own.
     pub(crate) fn take(&mut self, event: &Event, now: Instant) -> bool {
         match event {
             Event::Started {
@@ -42,7 +42,7 @@ impl Live {
         matches!(event, Event::Progressed { .. } | Event::Advanced { .. })
     }
 
-    /// The lines for a window of so many columns and rows; they take half of it at most.
+    /// Returns the lines for a window of this size. They take at most half of it.
     pub(crate) fn lines(&self, (columns, rows): (usize, usize), now: Instant) -> Vec<String> {
         let running = self.calls.len();
         let last = match self.apply {
@@ -57,7 +57,7 @@ impl Live {
         let calls = self.calls.iter().take(MOST.min(rows / 2 - 1));
         let line = |(address, operation, began): &(Address, Operation, Instant)| {
             let time = format!("{:>6} ", span(now - *began));
-            // What tells calls apart is the end of their addresses, so the rest gives way.
+            // Addresses differ at their ends, so the start is cut off.
             let address = end_of(address.as_str(), columns.saturating_sub(time.len() + 2));
             format!("{time}{address}: {}", progress::running(*operation))
         };
@@ -69,7 +69,7 @@ impl Live {
     }
 }
 
-/// What draws lines below the cursor and puts it back.
+/// Returns the escape sequences that draw lines below the cursor and move it back.
 pub(crate) fn below_cursor(lines: &[String]) -> String {
     // Going down first scrolls where there is no room. Wrapping is off, for wide characters.
     let (down, count) = ("\x1bD".repeat(lines.len()), lines.len());
@@ -89,7 +89,7 @@ fn cut(line: String, columns: usize) -> String {
     }
 }
 
-/// Shortens a text to so many characters by leaving out its start.
+/// Shortens a text to `room` characters by cutting off its start.
 fn end_of(text: &str, room: usize) -> String {
     match text.chars().count().saturating_sub(room) {
         0 => text.to_owned(),

@@ -1,5 +1,5 @@
-//! Commands of pravo that messages name, as they have to be typed: with the flags that chose the
-//! root and its state. Without them a command from a message would reach another state.
+//! Adds the flags that select the root and its state to the commands that messages suggest. Without
+//! them, a suggested command would reach another state.
 
 use crate::args::Global;
 use pravo_state::diagnostic::shell_word;
@@ -15,9 +15,9 @@ static FLAGS: Mutex<Flags> = Mutex::new(Flags {
 /// The flags that choose a state, each with a space behind it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Flags {
-    /// Where the root is.
+    /// The flag that selects the root.
     root: String,
-    /// What the specification takes from outside.
+    /// The flags that set tags.
     tags: String,
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn remember(global: &Global) {
     *FLAGS.lock().unwrap_or_else(PoisonError::into_inner) = Flags::of(global);
 }
 
-/// A message in which the commands that it names have the flags of the command line.
+/// Adds the flags to the commands that a message suggests.
 pub(crate) fn runnable(message: &str) -> String {
     with_flags(
         message,

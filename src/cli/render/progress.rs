@@ -1,9 +1,9 @@
-//! What happens during a run, as lines of progress.
+//! Formats events as progress lines.
 
 use pravo_state::text::one_line;
 use pravo_state::{Event, Operation};
 
-/// What a person reads while something runs and once it is done.
+/// The words for an operation while it runs and when it is done.
 struct Words {
     running: &'static str,
     done: &'static str,
@@ -42,12 +42,12 @@ fn words(operation: Operation) -> Words {
     }
 }
 
-/// What a person reads while a call runs.
+/// Returns the word for a running operation.
 pub(super) fn running(operation: Operation) -> &'static str {
     words(operation).running
 }
 
-/// The line of progress for an event; nothing for one that is not shown.
+/// Returns the line of progress for an event; `None` for one that is not shown.
 pub(crate) fn line(event: &Event) -> Option<String> {
     let bracket = |id: &Option<String>| match id {
         Some(id) => format!(" [id={}]", one_line(id)),
@@ -94,7 +94,7 @@ pub(crate) fn line(event: &Event) -> Option<String> {
     }
 }
 
-/// What a person reads after the first Ctrl-C.
+/// Returns the message for the first Ctrl-C.
 pub(crate) fn stopping(running: usize) -> String {
     let running = match running {
         1 => "1 operation is running".to_owned(),
@@ -105,7 +105,7 @@ pub(crate) fn stopping(running: usize) -> String {
     )
 }
 
-/// What `-v` says of an event.
+/// Returns the line that `-v` adds for an event.
 pub(crate) fn verbose(event: &Event) -> Option<String> {
     match event {
         Event::ProviderStarted {

@@ -88,7 +88,7 @@ impl Draft {
         written.map_err(cannot(Path::new(path)))
     }
 
-    /// Puts a translation in the place of the last one, and removes the state of that.
+    /// Replaces the previous translation, and removes its state.
     pub(super) fn replace(&mut self, translation: &Translation) -> Result<(), Error> {
         for path in std::mem::take(&mut self.files).into_keys() {
             fs::remove_file(self.dir.path().join(&path)).map_err(cannot(Path::new(&path)))?;

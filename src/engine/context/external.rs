@@ -13,14 +13,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The values that must stay the same for a whole command.
 #[derive(Default)]
 pub(super) struct Pinned {
-    /// The variables of a saved plan, which take the place of those of the process.
+    /// The variables of a saved plan, which override those of the process.
     variables: BTreeMap<String, Option<String>>,
     /// The outputs that were read, by the full name of their state.
     outputs: Mutex<BTreeMap<String, Published>>,
 }
 
 impl Pinned {
-    /// Returns these values, with those of a saved plan in the place of their namesakes.
+    /// Returns these values, overridden by those of a saved plan.
     pub(super) fn with(&self, saved: &Inputs) -> Self {
         let mut outputs = self.outputs().clone();
         outputs.extend(saved.remote.clone());
@@ -74,7 +74,7 @@ impl Context {
     }
 }
 
-/// Runs work on another root's state to its end.
+/// Runs an operation on another root's state to completion.
 pub(super) fn wait<T>(work: impl Future<Output = Result<T, Error>>) -> Result<T, String> {
     let done = pravo_store::block_on(work).map_err(|error| format!("no runtime: {error}"))?;
     done.map_err(|error| error.to_string())

@@ -66,7 +66,7 @@ impl Context {
         self.root.join(READERS_FILE).exists() && !is_allowed
     }
 
-    /// Refuses to write to a place in the clear if there is a readers file.
+    /// Refuses to write an unencrypted state if there is a readers file.
     pub(crate) fn refuse_clear(&self, place: &str) -> Result<(), Error> {
         if !self.wants_seal() {
             return Ok(());
@@ -78,8 +78,8 @@ impl Context {
         )))
     }
 
-    /// Anybody who can write to the place can put a clear state there, to be given the next
-    /// secrets.
+    /// Checks that an unencrypted state is expected. Anybody with write access could plant one to
+    /// receive the next secrets.
     fn accept_clear(&self, place: &StateLocation) -> Result<(), Error> {
         let seen = self.seen_file(place).ok().filter(|file| file.exists());
         match (seen, self.root.join(READERS_FILE).exists()) {
@@ -103,7 +103,7 @@ impl Context {
         Ok(())
     }
 
-    /// The keys and the trust of this command for a state.
+    /// Returns this command's keys and trusted readers for a state.
     pub(crate) fn access(&self, place: &StateLocation) -> Result<Access, String> {
         let access = self.access_for(place, Readers::default())?;
         let readers = read(&self.root.join(READERS_FILE))?.ok_or_else(|| {
@@ -116,7 +116,7 @@ impl Context {
         Ok(Access { readers, ..access })
     }
 
-    /// The keys of this command for a state, with trust in these readers.
+    /// Returns this command's keys for a state, trusting the given readers.
     pub(super) fn access_for(
         &self,
         place: &StateLocation,
@@ -131,7 +131,7 @@ impl Context {
         })
     }
 
-    /// The identity of whoever runs the command.
+    /// Loads the identity of the user.
     pub(crate) fn identity(&self) -> Result<Identity, String> {
         platform::forbid_core_dumps()
             .map_err(|error| format!("core dumps cannot be turned off: {error}"))?;
@@ -188,7 +188,8 @@ impl Context {
         }
     }
 
-    /// The clear bytes of a plan file or recovery file. An error goes on from the file's name.
+    /// Decrypts a plan file or recovery file. An error continues a sentence that begins with the
+    /// file's name.
     pub(crate) fn unsealed(&self, bytes: Vec<u8>) -> Result<Vec<u8>, String> {
         let marked = bytes
             .strip_prefix("\u{feff}".as_bytes())
@@ -214,7 +215,7 @@ impl Context {
     }
 }
 
-/// The text of a file in the encoding that it was saved in; nothing if it is not there.
+/// Reads a text file in whatever encoding it was saved in. Returns `None` if it does not exist.
 pub(super) fn read(path: &Path) -> Result<Option<String>, String> {
     match fs::read(path) {
         Ok(bytes) => Ok(Some(pravo_spec::decode(bytes).text)),

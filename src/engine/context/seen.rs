@@ -70,7 +70,7 @@ impl Context {
     }
 }
 
-/// Reads a file of what was seen. Returns `None` if there is none.
+/// Reads the file that remembers a sealed state. Returns `None` if there is none.
 pub(super) fn load(file: &Path) -> Result<Option<Seen>, String> {
     let seen = read(file)?.map(|text| json::parse(text.as_bytes()));
     seen.transpose()

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How far the clock of a bucket may differ from this machine's before it is used in its place.
+/// The clock skew above which a bucket's clock is used instead of this machine's.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 
 type Used = Vec<(BucketLocation, Arc<Bucket>)>;
@@ -19,7 +19,7 @@ type Used = Vec<(BucketLocation, Arc<Bucket>)>;
 pub(super) type Buckets = Arc<Mutex<Used>>;
 
 impl Context {
-    /// The objects at a place, as they lie there.
+    /// Returns the backend of a location, without any seal.
     pub(crate) fn objects(&self, place: &StateLocation) -> Result<Arc<dyn Objects>, Error> {
         Ok(match place {
             StateLocation::Local(path) => match self.index() {
@@ -42,7 +42,7 @@ impl Context {
         })
     }
 
-    /// The bucket at a location, the same one for the whole command.
+    /// Returns the bucket at a location, the same one for the whole command.
     pub(crate) fn bucket(&self, location: &BucketLocation) -> Result<Arc<Bucket>, Error> {
         let mut used = self.used_buckets();
         if let Some((_, bucket)) = used.iter().find(|(known, _)| known == location) {
@@ -108,12 +108,12 @@ impl Context {
         }
     }
 
-    /// Opens a state to read it; nothing is made.
+    /// Opens a state for reading, without creating it.
     pub(crate) fn open(&self, place: &StateLocation) -> Result<State, Error> {
         Ok(self.open_with_seal(place)?.0)
     }
 
-    /// Opens a state to read its objects as they lie there, sealed or not.
+    /// Opens a state for reading its objects as stored, without opening its seal.
     pub(crate) fn open_as_stored(&self, place: &StateLocation) -> Result<State, Error> {
         let state = self.wait(State::open_read(self.objects(place)?))?;
         if let StateLocation::Bucket(location) = place {
@@ -122,8 +122,8 @@ impl Context {
         Ok(state)
     }
 
-    /// Warns that an empty bucket has taken the place of a directory with records: the plan would
-    /// create all of them again.
+    /// Warns if the bucket is empty while a local directory has records, because the plan would
+    /// create them all again.
     pub(crate) fn warn_of_state_left_behind(&self, empty: &StateLocation) {
         let has_records = || {
             std::fs::read_dir(self.root.join("pravo.state/resources"))
@@ -155,12 +155,12 @@ impl Context {
         }
     }
 
-    /// Opens the state of the root to read it; nothing is made.
+    /// Opens the state of the root for reading, without creating it.
     pub(crate) fn read_state(&self) -> Result<State, Error> {
         self.open(&self.settings()?.state)
     }
 
-    /// The locks of this command for writing a state, which is made where there is none.
+    /// Returns a locker for writing a state, and creates the state if needed.
     pub(crate) fn writer(&self, state: State) -> Result<Locker, Error> {
         if !state.is_sealed() {
             self.refuse_clear(state.place())?;
@@ -173,7 +173,7 @@ impl Context {
         Ok(self.locker(self.wait(state.for_writing(&*self.machine))?))
     }
 
-    /// Opens the state of the root to change it by hand. One that is not there is not made.
+    /// Opens the state of the root for a manual edit. It fails if there is none.
     pub(crate) fn writing_locker(&self) -> Result<Locker, Error> {
         self.writer(Self::existing(self.read_state()?)?)
     }

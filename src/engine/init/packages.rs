@@ -16,7 +16,7 @@ const NEWEST_LANGUAGE: &str = "v0.17.0";
 /// A version that is enough for pravo's own packages.
 const OLDER_LANGUAGE: &str = "v0.16.0";
 
-/// Whether a folder above this root, inside the module, has files of the root's package.
+/// Returns true if a parent directory inside the module has files of the root's package.
 fn has_namesake_above(here: &Path, module: &Path) -> bool {
     let package = root_package(here);
     let mut above = here
@@ -53,7 +53,7 @@ impl Module {
             .to_string()
     }
 
-    /// Makes the module file where there is none; whether it did.
+    /// Creates the module file unless it exists. Returns true if it was created.
     pub(super) fn make(&self) -> Result<bool, Error> {
         if self.folder.join(MODULE).exists() {
             return Ok(false);
@@ -120,7 +120,8 @@ impl Module {
         Ok(changed.collect())
     }
 
-    /// Writes a file whole, unless it says the same already; whether it was written.
+    /// Writes a file atomically, unless it already has this content. Returns true if it was
+    /// written.
     pub(super) fn write(&self, file: &GeneratedFile) -> Result<bool, Error> {
         let path = self.folder.join(&file.path);
         if fs::read(&path).is_ok_and(|old| old == file.bytes) {

@@ -6,7 +6,8 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// The commit that is checked out, or `None` outside of a repository and before its first commit.
+/// Returns the commit that is checked out, or `None` outside of a repository and before its first
+/// commit.
 pub(crate) fn commit(root: &Path, platform: &Platform) -> Option<Commit> {
     let mut folders = root.ancestors().map(|folder| folder.join(".git"));
     let repository = folders.find(|folder| folder.exists())?;
@@ -42,7 +43,7 @@ fn ask_git(root: &Path, repository: &Path, platform: &Platform) -> Option<Commit
     })
 }
 
-/// For the containers of CI jobs, where git may be missing.
+/// Reads `HEAD` directly, for CI containers that have no git.
 fn read_head(repository: &Path) -> Option<Commit> {
     let read = |name: &str| fs::read_to_string(repository.join(name)).ok();
     let head = read("HEAD")?;

@@ -20,7 +20,7 @@ pub(crate) struct Checkout {
 
 impl Checkout {
     /// # Errors
-    /// A specification or a provider that can't be read.
+    /// Fails if the specification or a provider can't be read.
     pub(crate) fn load(context: &Context, records: &Records, destroy: bool) -> Result<Self, Error> {
         let specification = load(context, destroy)?;
         let (installed, _) = installer(context, &specification)

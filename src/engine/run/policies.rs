@@ -1,4 +1,4 @@
-//! The policies of a run: their changes, their judgement, and the approvals that they ask for.
+//! Plans changes to the policies, checks a plan against them, and enforces their approvals.
 
 use super::Run;
 use crate::context::Context;
@@ -84,7 +84,7 @@ impl Run {
         if session.judge(&plan, rules).verdict().refusals.is_empty() {
             return self.call(Session::plan);
         }
-        // The caller judges it again, by the same rules.
+        // The caller checks it again, against the same rules.
         self.policies.replace(Some(recorded));
         Ok(plan)
     }
@@ -101,7 +101,7 @@ impl Run {
         if !plan.is_destroy() && plan.left_out.is_empty() {
             recorded = self.policies(context)?;
             plan.policies = PolicyChange::between(&recorded, self.session().rules());
-            // A policy may be in a place that is not decided yet.
+            // A policy may be in an open container.
             let may_return = |address: &Address| {
                 let mut places = plan.undecided.iter();
                 places.any(|path| path.is_empty() || address.is_in(path))
@@ -128,11 +128,11 @@ impl Run {
         Ok(plan)
     }
 
-    /// Judges a plan by the recorded and the given rules, and emits the counts. Returns the
+    /// Checks a plan against the recorded and the given rules, and emits the counts. Returns the
     /// approvals that it needs.
     ///
     /// # Errors
-    /// The refusals.
+    /// Returns the refusals.
     pub(crate) fn judge(
         &self,
         context: &Context,
@@ -166,10 +166,10 @@ impl Run {
         Ok((judge, Demand::strongest(demands)))
     }
 
-    /// Judges a plan for its apply, which has these approvals.
+    /// Enforces the policies before an apply that has these approvals.
     ///
     /// # Errors
-    /// The refusals, or the approvals that are missing.
+    /// Returns the refusals, or an error about missing approvals.
     pub(crate) fn admit(
         &self,
         context: &Context,

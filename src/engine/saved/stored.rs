@@ -102,7 +102,7 @@ pub(super) fn run(
 }
 
 impl Claimed<'_> {
-    /// Tells a plan that another command applies from one that the state has moved away from.
+    /// Explains a stale plan differently if another command is applying it.
     fn explain_stale(
         &self,
         context: &Context,

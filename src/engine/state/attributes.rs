@@ -22,11 +22,11 @@ pub(super) fn plain_attributes(record: &Record, schemas: &mut Schemas) -> serde_
     attributes
 }
 
-/// Which attributes of a record may be shown.
+/// Decides which attributes of a record may be shown.
 pub(super) struct Public<'a> {
     /// The schema of its type, as it was generated; without one nothing is known to be public.
     schema: Option<&'a Block>,
-    /// The attributes that the record itself calls sensitive, or that hold something it does.
+    /// The attributes that the record marks as sensitive, in whole or in part.
     hidden: BTreeSet<String>,
 }
 
@@ -48,7 +48,7 @@ impl<'a> Public<'a> {
         }
     }
 
-    /// Whether an attribute holds nothing that is sensitive.
+    /// Returns true if an attribute contains nothing sensitive.
     pub(super) fn holds(&self, name: &str) -> bool {
         let by_schema = |block: &Block| {
             !(block.attribute(name).is_some_and(is_sensitive)

@@ -7,10 +7,10 @@ use pravo_state::StateLocation;
 use pravo_store::conformance;
 use uuid::Uuid;
 
-/// How often each race is run.
+/// The number of times that each race is run.
 const ROUNDS: usize = 20;
 
-/// How many write at once.
+/// The number of concurrent writers.
 const RACERS: usize = 4;
 
 /// Races writers on the backend. Returns its location, and true if it keeps conditions on deletes.

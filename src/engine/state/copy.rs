@@ -109,7 +109,7 @@ fn overwrite(force: bool) -> Overwrite {
     }
 }
 
-/// Opens a state that exists, with its objects as they lie there.
+/// Opens an existing state without opening its seal.
 fn as_stored(context: &Context, place: &StateLocation) -> Result<State, Error> {
     Context::existing(context.open_as_stored(place)?)
 }

@@ -1,4 +1,4 @@
-//! Changes records by hand. No policy judges these edits, so policies may keep them for admins.
+//! Edits records by hand. Policies do not see these edits, so they may restrict them to admins.
 
 use super::no_record;
 use crate::context::{Context, ContextGuard};
@@ -15,7 +15,7 @@ use std::path::Path;
 
 pub use pravo_store::recovery::PutBack;
 
-/// How many addresses a message names.
+/// The maximum number of addresses in a message.
 const MAX_NAMED: usize = 10;
 
 /// The removal of records, in steps between which the user can be asked.
@@ -55,8 +55,8 @@ impl Removal {
     }
 }
 
-/// The record at an address, or a stand-in for a damaged one. Where there are only some below it,
-/// the failure names them.
+/// Returns the record at an address, or a placeholder for a damaged one. If there are only records
+/// below the address, the error names them.
 fn record(context: &Context, state: &State, address: &Address) -> Result<Kept<Record>, Error> {
     let read = async {
         match state.record(address).await {
@@ -119,8 +119,8 @@ pub fn relocate(
     Ok(moves)
 }
 
-/// The specification has to declare the same types at the new addresses, as far as it can be read:
-/// else the next plan destroys the objects.
+/// Checks that the specification declares the same types at the new addresses, as far as it loads.
+/// Otherwise the next plan would destroy the objects.
 fn check_declared(context: &Context, moves: &[(Kept<Record>, Address)]) -> Result<(), Error> {
     let addresses = moves.iter().map(|(_, to)| to);
     let Ok(specification) = context.remembered() else {
@@ -253,7 +253,7 @@ fn warn_of_other_declarations(context: &Context, records: &[Kept<Record>], to: &
     }
 }
 
-/// Refuses an edit that no policy judges, if the policies keep such edits for admins.
+/// Refuses a manual edit by a non-admin, if the policies restrict such edits.
 pub(super) fn require_admin(context: &Context, command: &str) -> Result<(), Error> {
     let (state, Some(seal)) = context.open_with_seal(&context.settings()?.state)? else {
         return Ok(());

@@ -77,7 +77,7 @@ fn edges(records: &Records) -> Value {
     edges.collect()
 }
 
-/// The paths of what `state show` and `output` hide.
+/// Returns the paths of what `state show` and `output` hide.
 fn sensitive(records: &Records, outputs: &Outputs, schemas: &mut Schemas) -> Vec<Vec<String>> {
     let path = |steps: &[&str]| steps.iter().map(|step| (*step).to_owned()).collect();
     let mut found = Vec::new();

@@ -1,4 +1,4 @@
-//! Takes over what OpenTofu or Terraform has recorded, or hands a state back to them.
+//! Imports and exports the state files of OpenTofu and Terraform.
 
 mod export;
 mod loops;

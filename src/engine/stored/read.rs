@@ -19,7 +19,7 @@ pub(crate) struct PlanStore {
     pub(crate) seal: Option<Arc<Sealed>>,
 }
 
-/// The digits of a word that can be the id of a plan, or its beginning.
+/// Returns the digits of a word that can be the id of a plan, or its beginning.
 pub(crate) fn digits_of(word: &str) -> Option<String> {
     let word = word.trim().to_lowercase();
     let digits = word.strip_prefix("plan-").unwrap_or(&word);
@@ -48,7 +48,7 @@ impl PlanStore {
         self.locker.state()
     }
 
-    /// The plan whose id begins with a word.
+    /// Returns the plan whose id begins with a word.
     pub(crate) fn find(&self, context: &Context, word: &str) -> Result<Summary, Error> {
         let digits = digits_of(word).ok_or_else(|| {
             format!(
@@ -72,8 +72,8 @@ impl PlanStore {
         }
     }
 
-    /// The author of a plan. In a sealed state that is the key that signed it, beside any other
-    /// label.
+    /// Returns the author of a plan. In a sealed state that is the key that signed it, beside any
+    /// other label.
     pub(crate) fn author(&self, summary: &Summary) -> Result<String, String> {
         let Some(seal) = &self.seal else {
             return Ok(summary.author.clone());
@@ -85,7 +85,7 @@ impl PlanStore {
         })
     }
 
-    /// The approvals that count, one for each key, with its role now. Warns of the others.
+    /// Returns the approvals that count, one for each key, with its role now. Warns of the others.
     pub(crate) fn approvals(
         &self,
         context: &Context,

@@ -22,11 +22,12 @@ pub struct Review {
     pub approvals: Vec<(Approval, Role)>,
     /// The approvals that the policies ask for.
     pub demand: Option<Demand>,
-    /// How many of them are missing.
+    /// The number of missing approvals.
     pub missing: usize,
     /// The first line of each refusal by a policy.
     pub refusals: Vec<String>,
-    /// How the checkout and the state differ from those of the plan; `None` if that is not known.
+    /// The differences between the plan and the current checkout and state, or `None` if they are
+    /// not known.
     pub differences: Option<Vec<String>>,
 }
 
@@ -60,8 +61,8 @@ impl StoredPlans {
         Ok((reviews, errors))
     }
 
-    /// Like [`StoredPlans::list`], but it judges the plans by the state alone. It asks no policy,
-    /// and does not compare the checkout.
+    /// Like [`StoredPlans::list`], but it compares the plans only with the state. It checks no
+    /// policy, and does not compare the checkout.
     ///
     /// # Errors
     /// Fails if the plans can't be listed.

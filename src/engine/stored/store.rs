@@ -17,7 +17,7 @@ use std::time::Duration;
 
 const DEFAULT_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// How many old plans are removed on the way.
+/// The maximum number of old plans that are removed when one is stored.
 const MOST_COLLECTED: usize = 5;
 
 /// A plan that is ready to be stored.

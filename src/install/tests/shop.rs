@@ -99,7 +99,7 @@ fn sums(version: &str) -> Vec<u8> {
     format!("{sum}  {}\n{}  {other}\n", file(version), "ab".repeat(32)).into_bytes()
 }
 
-/// What a server without faults answers.
+/// Returns the response of a server without faults.
 fn answer(request: &Request) -> Reply {
     let parts: Vec<&str> = request.path.trim_matches('/').split('/').collect();
     let (os, arch) = platform()

@@ -20,7 +20,7 @@ const GENERATED: &str = "/cue.mod/gen/";
 /// The labels that lead to a definition, such as `#Block` and `resource`.
 pub type Definition = &'static [&'static str];
 
-/// What a file adds to its package: one member of some definitions, and nothing else.
+/// The content of a file that adds exactly one member to some definitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     /// Its label, such as `random_pet`.
@@ -29,12 +29,12 @@ pub struct Member {
     pub of: &'static [Definition],
 }
 
-/// The member that a file below `cue.mod/gen` holds, by its path there; nothing for a file that is
+/// The member that a file below `cue.mod/gen` holds, by its path there; `None` for a file that is
 /// always read.
 pub type MemberOf = fn(&str) -> Option<Member>;
 
 impl Set {
-    /// What a file holds that is read only when it is needed.
+    /// Returns the member that a file defines, if it is loaded on demand.
     pub(crate) fn member(&self, dir: &str, name: &str) -> Option<Member> {
         let member_of = self.generated.member_of?;
         let root = &self.module.as_ref()?.root;
@@ -111,7 +111,7 @@ impl Set {
     }
 }
 
-/// Whether a file has a field or a `let` of that name.
+/// Returns true if a file has a field or a `let` of that name.
 fn declares(tree: &Tree, name: Name) -> bool {
     tree.all_decls().any(|(_, decl)| match decl {
         Decl::Field(field) => tree.expr(field.label) == Expr::Ident(name),
@@ -196,8 +196,8 @@ struct Reader<'a> {
     tree: &'a Tree,
     names: &'a Names,
     definitions: &'a [Definition],
-    /// What `let R = x.#Resource` and the like made short names for. Scopes are not told apart, so
-    /// a name stands for all definitions that any `let` of the file gives it.
+    /// The aliases that `let R = x.#Resource` and the like declare. Scopes are ignored, so a name
+    /// stands for all definitions that any `let` in the file gives it.
     aliases: Vec<(Name, Definition)>,
     /// The names of definitions, and aliases, that stand in front of the label of a member.
     explained: HashSet<ExprId>,
@@ -236,7 +236,8 @@ impl Reader<'_> {
         aliases.map(|(_, of)| (*of, id)).chain(written).collect()
     }
 
-    /// The name of a definition's first label, where an expression ends with all of its labels.
+    /// Returns the name of a definition's first label, where an expression ends with all of its
+    /// labels.
     fn head(&self, mut id: ExprId, definition: Definition) -> Option<ExprId> {
         let (first, rest) = definition.split_first()?;
         for label in rest.iter().rev() {
@@ -259,7 +260,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The text of a label that is written out: behind a dot it may stand without quotes.
+    /// Returns the text of a label that is written out: behind a dot it may stand without quotes.
     fn label(&self, id: ExprId, selector: bool) -> Option<String> {
         match self.tree.expr(id) {
             Expr::Ident(name) if selector => Some(self.names.get(name).to_owned()),

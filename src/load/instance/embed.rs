@@ -14,7 +14,7 @@ use pravo_cue::syntax::source::Pos;
 use pravo_cue::syntax::tree::{AttrId, Decl, DeclId, Tree};
 use std::sync::Arc;
 
-/// What an attribute brings into the value of a declaration.
+/// The content that an `@embed` attribute includes.
 #[derive(Clone, Debug)]
 pub(crate) enum Embedded {
     /// The document of one file.
@@ -157,8 +157,8 @@ impl Set {
         Ok(())
     }
 
-    /// What a pattern matches below a directory, sorted. Names that begin with a dot are matched
-    /// by patterns that do.
+    /// Returns the files that a pattern matches below a directory, sorted. Names that begin with a
+    /// dot match only patterns that do.
     fn matching(&self, dir: &str, pattern: &str) -> Result<Vec<String>, Problem> {
         let mut found = vec![String::new()];
         for part in pattern.split('/') {
@@ -191,7 +191,7 @@ impl Set {
         Ok(found)
     }
 
-    /// The only document of a file.
+    /// Returns the only document of a file.
     fn document(
         &mut self,
         ev: &mut Evaluator,
@@ -276,7 +276,8 @@ fn encoding_of(name: &str, kind: &str) -> Result<(Encoding, Schema), String> {
     Ok((encoding, schema))
 }
 
-/// The attributes of a file with the declaration they stand at: a field, or they themselves.
+/// Returns the attributes of a file with the declaration they stand at: a field, or they
+/// themselves.
 fn attributes(tree: &Tree) -> Vec<(DeclId, AttrId)> {
     let mut out = Vec::new();
     for (id, decl) in tree.all_decls() {

@@ -69,7 +69,7 @@ fn find(package: &Instance, names: &Names) -> Vec<Shadow> {
     found
 }
 
-/// What stands between the file and the place that is looked at.
+/// One level of nesting between the file and the current expression.
 enum Step {
     /// The value of a field, with its label where others may refer to it, and the scope it is in.
     Field {
@@ -90,13 +90,13 @@ struct Look<'a> {
     names: &'a Names,
     /// For each name the scopes that declare it, the innermost last.
     known: HashMap<Name, Vec<u32>>,
-    /// How many scopes there were so far.
+    /// The number of scopes so far.
     scopes: u32,
     steps: Vec<Step>,
     found: Vec<Shadow>,
 }
 
-/// The names that members of a struct declare.
+/// Returns the names that members of a struct declare.
 fn labels(tree: &Tree, decls: Decls) -> Vec<Name> {
     let mut found = Vec::new();
     for decl in tree.decl_list(decls) {
@@ -118,7 +118,7 @@ fn labels(tree: &Tree, decls: Decls) -> Vec<Name> {
     found
 }
 
-/// The label of a field if others may refer to it: it is a name and not in quotes.
+/// Returns the label of a field if others may refer to it: it is a name and not in quotes.
 fn label(tree: &Tree, field: &Field) -> Option<Name> {
     let expr = match tree.expr(field.label) {
         Expr::Alias(alias) => tree.expr(alias.expr),
@@ -322,7 +322,7 @@ impl Look<'_> {
         self.reference(whole, x, &selectors);
     }
 
-    /// The name of a selected field, where it is written down.
+    /// Returns the name of a selected field, where it is written down.
     fn selector(&self, x: ExprId) -> Option<String> {
         match self.tree.expr(x) {
             Expr::Ident(name) => Some(self.names.get(name).to_owned()),
@@ -374,8 +374,8 @@ impl Look<'_> {
         self.found.push(shadow);
     }
 
-    /// Whether the selectors behind a name stay on the way from its field to the place that is
-    /// looked at, so that the value would be made of itself.
+    /// Returns true if the selectors after a name follow the path from its field to the current
+    /// expression, so that the value would refer to itself.
     fn leads_around(&self, at: usize, selectors: &[Option<String>]) -> bool {
         let mut steps = self.steps[at + 1..].iter().peekable();
         for selector in selectors {

@@ -14,7 +14,7 @@ struct Scalar<'a> {
     pos: Pos,
 }
 
-/// The fields that are given two different scalars.
+/// Returns the fields that are given two different scalars.
 pub(crate) fn contradictions(tree: &Tree, names: &Names) -> Problems {
     let mut found: Vec<Scalar<'_>> = Vec::new();
     collect(tree, names, tree.decls, &mut Vec::new(), &mut found);

@@ -1,4 +1,4 @@
-//! The form of a change in a saved plan.
+//! Tests for the format of a change in a saved plan.
 
 use super::Change;
 use serde_json::Value;

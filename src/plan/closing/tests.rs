@@ -1,4 +1,4 @@
-//! The closing lines, word by word.
+//! Tests for the exact text of the summary lines.
 
 use super::Summary;
 

@@ -5,7 +5,7 @@
 
 use pravo_state::{Address, Promises, Record};
 
-/// Why an object would be destroyed.
+/// The reason why an object would be destroyed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
     /// The specification does not declare its address.
@@ -18,19 +18,19 @@ pub enum Cause {
     Deposed,
 }
 
-/// An object that would be destroyed, with all that speaks against it.
+/// An object that would be destroyed, and the facts that may prevent that.
 #[derive(Clone, Debug)]
 pub struct Request<'a> {
     /// Its record.
     pub record: &'a Record,
-    /// Why it would be destroyed.
+    /// The reason for the destroy.
     pub cause: Cause,
-    /// The `$lifecycle` of each resource that names the record, by its address or with `$from`.
-    /// The strictest counts. If there is none, the record's own does.
+    /// The `$lifecycle` of each resource that names the record, by its address or with `$from`. The
+    /// strictest one applies. If there is none, the recorded settings apply.
     pub written: Vec<Promises>,
     /// A resource at another address that names the record.
     pub named_by: Option<&'a Address>,
-    /// The place of a protection in text that could not be evaluated.
+    /// The position of a `prevent_destroy` in source that could not be evaluated.
     pub unread_protection: Option<&'a str>,
     /// Another record that holds the same object, and stays.
     pub also_held_by: Option<&'a Address>,
@@ -38,18 +38,18 @@ pub struct Request<'a> {
     pub new_dependent: Option<&'a Address>,
 }
 
-/// What happens to the object.
+/// The decision about the object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// It is destroyed.
     Destroy,
-    /// It stays, and its record lets go of it.
+    /// It is kept, and removed from its record.
     Leave(Objection),
     /// Nothing is changed until somebody deals with the objection.
     Refuse(Objection),
 }
 
-/// Why an object is not destroyed.
+/// The reason why an object is not destroyed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Objection {
     /// `prevent_destroy: true`.
@@ -62,7 +62,7 @@ pub enum Objection {
     AlsoHeld(Address),
     /// The resource at this address names its record.
     Named(Address),
-    /// The text at this place may protect it.
+    /// The source at this position may protect it.
     UnreadProtection(String),
     /// The record at this address depends on it, which the plan did not know.
     NewDependent(Address),
@@ -106,8 +106,8 @@ pub fn decide(request: &Request<'_>) -> Verdict {
     first.map_or(Verdict::Destroy, Verdict::Refuse)
 }
 
-/// Returns true if nobody has agreed that pravo manages the object. Whoever applies a replacement
-/// agrees, and so does whoever brings a state file and declares its resources.
+/// Returns true if the object was imported and nobody has confirmed that pravo should manage it.
+/// Applying a replacement counts as confirmation, and so does importing a state file.
 fn is_unconfirmed_import(request: &Request<'_>) -> bool {
     let record = request.record;
     match request.cause {

@@ -1,13 +1,13 @@
-//! Tells whether two records or answers are about one object.
+//! Decides if two records or provider results refer to the same object.
 //!
-//! An `id` alone does not say so: that of a file may be the hash of its content, and that of a
+//! An `id` alone is not enough: that of a file may be the hash of its content, and that of a
 //! password is the word `none`.
 
 use super::differing;
 use pravo_state::{Attributes, Block, Data, Record, json};
 use serde_json::Value;
 
-/// Returns a text that two records of one type share if they hold the same object.
+/// Returns a key that is equal for two records of one type if they hold the same object.
 pub fn key(record: &Record) -> String {
     let id = record.attributes.id().filter(|id| is_telling(id));
     let identity = record.extras.identity.as_ref();
@@ -66,7 +66,7 @@ pub fn is_copy(one: &Record, other: &Record) -> bool {
 pub struct Succession<'a> {
     /// The old object, as it was recorded.
     pub old: &'a Data,
-    /// What a read of the old object finds now.
+    /// The current result of reading the old object.
     pub found: &'a Data,
     /// The new object.
     pub new: &'a Data,
@@ -105,8 +105,9 @@ fn id(object: &Data) -> Option<&str> {
     object.get("id")?.as_str()
 }
 
-/// Returns true if the configuration of a new object names it, so that it may be an old one with
-/// the same configuration: the type requires a text, or the old `id` is made of a configured one.
+/// Returns true if the configuration gives the new object its name, so that it may be the same as
+/// an old object with that configuration. That holds if the type requires a string, or the old `id`
+/// contains a configured one.
 pub fn is_named(block: &Block, old: &Data, new: &Data) -> bool {
     let mut required = block.attributes.iter().filter(|a| a.required);
     let id = id(old).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Which action follows from which objects.
+//! Tests for choosing the action.
 
 use super::{decide, differing, forcing_paths};
 use crate::schema_for_tests::{block, list, object, text};

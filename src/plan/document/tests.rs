@@ -1,4 +1,4 @@
-//! The entries of the document, field by field.
+//! Tests for the fields of the document.
 
 use super::{Shown, document, text};
 use crate::*;

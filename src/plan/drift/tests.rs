@@ -1,4 +1,4 @@
-//! What a read does to a record.
+//! Tests for updating a record after a read.
 
 use super::{Found, ReadBack, read_back};
 use crate::schema_for_tests::{block, object, text};

@@ -1,4 +1,4 @@
-//! What is put back, and which differences count as ignored.
+//! Tests for `ignore_changes`.
 
 use super::*;
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
@@ -64,7 +64,7 @@ fn the_object_keeps_its_value_at_ignored_paths_and_nowhere_else() {
             &[rule(Data::Null, "81", "old"), rule(Data::Null, "443", "")]
         )
     );
-    // what only the provider sets never comes into a configuration
+    // What only the provider sets never comes into a configuration.
     let whole = of(
         "a",
         config.get("tags").unwrap().clone(),

@@ -1,4 +1,4 @@
-//! Equal objects get one form; secrets and unknown parts leave what is kept.
+//! Tests for normalising objects.
 
 use super::{canonical, without_write_only};
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};

@@ -2,10 +2,10 @@
 
 use std::ops::Index;
 
-/// For each node, by its place, the places of its neighbours.
+/// The indexes of each node's neighbours.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Edges {
-    /// The index in `to` behind the last neighbour of each node.
+    /// For each node, the index in `to` after its last neighbour.
     ends: Vec<usize>,
     to: Vec<usize>,
 }
@@ -38,7 +38,7 @@ impl Edges {
         Self { ends: next, to }
     }
 
-    /// The same edges in the other direction.
+    /// Returns the edges reversed.
     pub(super) fn reversed(&self) -> Self {
         let back = |from: usize| self[from].iter().map(move |to| (*to, from));
         Self::of(self.len(), (0..self.len()).flat_map(back))

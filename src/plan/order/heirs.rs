@@ -1,48 +1,49 @@
-//! Objects that are destroyed at one address and made anew at another.
+//! Finds successors: objects that are destroyed at one address and created again at another.
 
 use pravo_state::{Address, Step};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-/// What an object was made of. Where two agree in it, they may be one and the same file, bucket or
-/// database.
+/// The type and configuration of an object. Two objects that agree in them may be the same file,
+/// bucket or database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Making<'a> {
     /// The source of the provider.
     pub provider: &'a str,
-    /// The provider's name of the type.
+    /// The resource type.
     pub kind: &'a str,
-    /// The hash of the configuration; the name where objects of one name are one thing.
+    /// The hash of the configuration, or the object's name if the name alone identifies it.
     pub config_hash: &'a str,
 }
 
-/// What a plan does with the objects of a node.
+/// The objects that a plan destroys and creates for one node.
 #[derive(Clone, Copy, Debug)]
 pub struct Turn<'a> {
     /// The node.
     pub address: &'a Address,
-    /// What the object that is destroyed was made of.
+    /// The object that is destroyed.
     pub old: Option<Making<'a>>,
-    /// What the one that is made is made of; nothing where that is not wholly known.
+    /// The object that is created. `None` if its configuration is not fully known.
     pub new: Option<Making<'a>>,
 }
 
-/// Two nodes, by their places: one loses an object, the other gets one of the same making.
+/// Two nodes, of which one destroys an object and the other creates one with the same
+/// configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heir {
-    /// Where the old object is destroyed.
+    /// The index of the node that destroys the old object.
     pub old: usize,
-    /// Where the new one is made.
+    /// The index of the node that creates the new one.
     pub new: usize,
-    /// Whether the node looks renamed: no other has that making, or none whose address is as near.
+    /// True if this looks like a rename: no other node has that configuration, or none has as
+    /// similar an address.
     pub renamed: bool,
 }
 
-/// An heir for each object that is destroyed while others of the same making are made, in the order
-/// of the places that come with the turns. There is one for each, not all for all: thousands may be
-/// alike.
+/// Finds a successor for each destroyed object whose configuration is created elsewhere, in the
+/// order of the given indexes. Each gets only one, because thousands of objects may be alike.
 pub fn heirs<'a>(turns: impl IntoIterator<Item = (usize, Turn<'a>)>) -> Vec<Heir> {
     let mut alike: HashMap<Making<'_>, (Vec<usize>, Vec<usize>)> = HashMap::new();
-    // An object that is made again as it was has its order already.
+    // An object that is replaced at its own address is ordered already.
     let moving = turns.into_iter().filter(|(_, turn)| turn.old != turn.new);
     let (places, turns): (Vec<usize>, Vec<Turn<'a>>) = moving.unzip();
     let moving = || turns.iter().enumerate();
@@ -82,8 +83,8 @@ pub fn heirs<'a>(turns: impl IntoIterator<Item = (usize, Turn<'a>)>) -> Vec<Heir
     heirs
 }
 
-/// Pairs of nodes, an old one and a new one, whose addresses differ in one step where no other pair
-/// does, or that alone share the last one. Where there is one of each they are a pair anyway.
+/// Pairs old and new nodes if they are the only ones whose addresses differ in just one step, or
+/// that share the last step. A single old and a single new node are always paired.
 fn near(turns: &[Turn<'_>], old: &[usize], new: &[usize]) -> Vec<(usize, usize)> {
     if let ([old], [new]) = (old, new) {
         return vec![(*old, *new)];
@@ -116,10 +117,10 @@ fn near(turns: &[Turn<'_>], old: &[usize], new: &[usize]) -> Vec<(usize, usize)>
     pairs
 }
 
-/// What is left of an address without one step, and the place of that.
+/// The index of a step, and the address without that step.
 type Shared = (usize, Vec<Step>);
 
-/// An address without each of its steps; last its name alone.
+/// Returns the address without each of its steps in turn, and finally its last step alone.
 fn without_one(address: &Address) -> Vec<Shared> {
     let steps = address.steps();
     let mut found: Vec<Shared> = (0..steps.len())

@@ -1,21 +1,21 @@
-//! The steps of an apply, and who waits for whom.
+//! Computes the steps of an apply and their order.
 
 use super::{Edges, Graph, knots, sorted};
 use pravo_state::Address;
 use std::collections::HashMap;
 
-/// What an apply does with a node.
+/// The kind of work that an apply does for a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// Its object is made or read, or only its record is written.
+    /// Its object is created or read, or only its record is written.
     Made,
     /// Its object is changed in place.
     Changed,
-    /// Its object is destroyed, then another one is made.
+    /// Its object is destroyed, and then another one is created.
     Replaced,
-    /// Another object is made, or the one that stands is kept; then the older ones are destroyed.
+    /// A new object is created or the current one is kept, and then the older ones are destroyed.
     Renewed,
-    /// Its record goes, and its object with it unless that stays on purpose.
+    /// Its record is removed. Its object is destroyed unless it is deliberately kept.
     Gone,
 }
 
@@ -30,32 +30,32 @@ impl Fate {
 pub struct Task<'a> {
     /// The node.
     pub address: &'a Address,
-    /// What is done with it.
+    /// The kind of work.
     pub fate: Fate,
-    /// What it depends on by the specification, sorted; nothing for one that goes.
+    /// Its declared dependencies, sorted. Empty if the node is removed.
     pub declared: &'a [Address],
-    /// What its object depends on by its record; nothing without one.
+    /// Its recorded dependencies. Empty if it has no record.
     pub recorded: &'a [Address],
-    /// What its deposed objects depend on.
+    /// The dependencies of its deposed objects.
     pub deposed: &'a [Address],
-    /// The nodes whose changes a data source waits for; it is read after those that go.
+    /// The nodes whose changes a data source waits for. It is read after those that are removed.
     pub awaited: &'a [Address],
-    /// Where an object is made that may be the one that is destroyed here.
+    /// The node that creates an object which may be the one that is destroyed here.
     pub heir: Option<&'a Address>,
 }
 
-/// A step of an apply, with the place of its task. A replacement takes two.
+/// A step of an apply, with the index of its task. A replacement has two steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// The old object is destroyed, or the record goes.
+    /// Destroys the old object, or removes the record.
     End(usize),
-    /// The object is made, changed or read, or only its record is written.
+    /// Creates, updates or reads the object, or only writes its record.
     Make(usize),
-    /// Nothing is done; an order between others holds through it.
+    /// Does nothing, but passes on the order between other steps.
     Pass,
 }
 
-/// The steps of an apply. A step is meant by its place in the list.
+/// The steps of an apply, which are identified by their index.
 #[derive(Clone, Debug)]
 pub struct Order {
     /// The steps, those of the first task first.
@@ -66,21 +66,22 @@ pub struct Order {
     pub(crate) after: Edges,
 }
 
-/// Why a step waits for another. Where the reasons go round in a circle, those that come first here
-/// give way first.
+/// The reason why one step waits for another. To break a cycle, the reasons listed first are
+/// dropped first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Tie {
-    /// What takes the place of a destroyed object reads it: should it fail, the old object stands.
+    /// The replacement of a destroyed object reads the other one. If that fails, the old object
+    /// still exists.
     Care,
-    /// What is made may be the very object that is destroyed, at a new address.
+    /// The created object may be the same as the destroyed one, at a new address.
     Same,
     /// A destroyed object used one that is changed in place, and may not be found after the change.
     Reach,
-    /// A destroyed object was used by one that is changed in place and then does without it.
+    /// An object that is updated in place stops using the destroyed one.
     Leave,
     /// A destroyed object was used by a deposed one, whose edges may be older than all others.
     Deposed,
-    /// No other order works.
+    /// The order is required.
     Must,
 }
 
@@ -90,23 +91,22 @@ struct Edge {
     tie: Tie,
 }
 
-/// The steps of an apply, and who waits for whom:
+/// Orders the steps of an apply:
 ///
-/// - an object is made or changed after everything that it reads;
-/// - an object is destroyed after all those that used it, by the recorded edges, are destroyed or
-///   do without it. One that is changed in place and goes on using it waits for its successor;
-/// - of an object that is renewed, the new one is made before the old one is destroyed, and what is
-///   changed in place turns to the new one in between;
-/// - an object is destroyed before what it used is changed in place, and after what its successor
-///   reads is made, unless the rules above leave no room for that;
-/// - an object is destroyed before its heir is made, and before a data source is read that depended
-///   on it, with the same reserve.
+/// - An object is created or updated after everything that it reads.
+/// - An object is destroyed after its recorded dependents are destroyed or have stopped using it. A
+///   dependent that is updated in place and keeps using it waits for its replacement.
+/// - With `create_before_destroy`, the new object is created, then dependents are updated, and then
+///   the old object is destroyed.
+/// - If the rules above allow it, an object is destroyed before its dependencies are updated, and
+///   after everything that its replacement reads is created.
+/// - If they allow it, an object is also destroyed before its successor is created, and before a
+///   data source that depended on it is read.
 ///
-/// `estate` has the declared edges, also of nodes that no task is about: an order between two
-/// steps holds through those.
+/// `estate` has all declared edges. They order two steps even through nodes that have no task.
 ///
 /// # Errors
-/// The nodes of a cycle, sorted.
+/// Returns the nodes of a cycle, sorted.
 pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Address>> {
     let kept = between(tasks, estate);
     let mut edges = edges(tasks, estate, &kept);
@@ -145,17 +145,17 @@ pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Addr
     })
 }
 
-/// The step that ends the old object of a task.
+/// Returns the step that destroys the old object of a task.
 fn end_of(task: usize) -> usize {
     2 * task
 }
 
-/// The step that leaves the object of a task as it is wanted.
+/// Returns the step that creates or updates the object of a task.
 fn make_of(task: usize) -> usize {
     2 * task + 1
 }
 
-/// The places in the estate of nodes that no task is about and that lie between two tasks.
+/// Returns the indexes of the nodes that have no task but lie between two tasks.
 fn between(tasks: &[Task<'_>], estate: &Graph) -> Vec<usize> {
     let places: Vec<usize> = tasks
         .iter()
@@ -238,7 +238,7 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
     edges
 }
 
-/// For each step, those before it and those after it.
+/// Returns the predecessors and the successors of each step.
 fn neighbours(count: usize, edges: &[Edge]) -> (Edges, Edges) {
     let pairs = edges.iter().map(|edge| (edge.first, edge.then));
     let after = Edges::of(count, pairs);

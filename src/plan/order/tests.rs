@@ -1,4 +1,4 @@
-//! Orders along and against edges.
+//! Tests for the order of an apply.
 
 use super::{Fate, Graph, Making, Order, Step, Task, Turn, apply_order, heirs};
 use pravo_state::Address;
@@ -40,12 +40,12 @@ fn a_cycle_is_named_without_its_followers() {
     assert_eq!(graph.sorted().unwrap_err(), [address("a"), address("b")]);
 }
 
-/// What is done in an apply, in an order that its steps allow: `-a` ends an object, `+a` makes one.
+/// Returns the steps of an apply in a valid order, with `-a` for a destroy and `+a` for a create.
 fn order(tasks: &[(&str, Fate, &[&str], &[&str])], estate: &Graph) -> Result<String, Vec<Address>> {
     order_with(tasks, &[], estate)
 }
 
-/// The same, with pairs of a node and its heir.
+/// Does the same, given pairs of a node and its successor.
 fn order_with(
     tasks: &[(&str, Fate, &[&str], &[&str])],
     heirs: &[(&str, &str)],
@@ -87,7 +87,7 @@ fn order_with(
     Ok(names.collect::<Vec<String>>().join(" "))
 }
 
-/// The steps as they become free, the first of them first.
+/// Returns the steps in the order in which they become ready.
 fn walk(order: &Order) -> Vec<Step> {
     let mut waits = Vec::from_iter((0..order.steps.len()).map(|step| order.before[step].len()));
     let mut ready: Vec<usize> = (0..waits.len()).filter(|step| waits[*step] == 0).collect();
@@ -109,7 +109,7 @@ fn objects_end_against_the_recorded_edges_and_are_made_along_the_declared_ones()
     use Fate::{Changed, Gone, Made, Replaced};
     let none = Graph::default();
     let of = |tasks: &[(&str, Fate, &[&str], &[&str])]| order(tasks, &none).unwrap();
-    // the old objects go first the other way round
+    // The old objects go first the other way round.
     assert_eq!(
         of(&[
             ("net", Replaced, &[], &[]),
@@ -117,7 +117,7 @@ fn objects_end_against_the_recorded_edges_and_are_made_along_the_declared_ones()
         ]),
         "-host -net +net +host"
     );
-    // one that goes on using the old object in place waits for the new one
+    // One that goes on using the old object in place waits for the new one.
     assert_eq!(
         of(&[
             ("net", Replaced, &[], &[]),
@@ -125,12 +125,12 @@ fn objects_end_against_the_recorded_edges_and_are_made_along_the_declared_ones()
         ]),
         "-net +net +host"
     );
-    // one that does without it lets go first
+    // One that does without it lets go first.
     assert_eq!(
         of(&[("net", Gone, &[], &[]), ("host", Changed, &[], &["net"])]),
         "+host -net"
     );
-    // what the new object reads is made before the old one goes, unless that can't be
+    // What the new object reads is made before the old one goes, unless that can't be.
     assert_eq!(
         of(&[
             ("net", Replaced, &[], &[]),
@@ -139,7 +139,7 @@ fn objects_end_against_the_recorded_edges_and_are_made_along_the_declared_ones()
         ]),
         "+image -host -net +net +host"
     );
-    // a change in place waits for the end of what used the object, which may need its old name
+    // A change in place waits for the end of what used the object, which may need its old name.
     assert_eq!(
         of(&[("net", Changed, &[], &[]), ("host", Gone, &[], &["net"])]),
         "-host +net"
@@ -151,12 +151,12 @@ fn objects_end_against_the_recorded_edges_and_are_made_along_the_declared_ones()
         ]),
         "-schema +base +schema"
     );
-    // an edge that is turned round
+    // An edge that is turned round.
     assert_eq!(
         of(&[("a", Replaced, &[], &["b"]), ("b", Replaced, &["a"], &[])]),
         "-a +a -b +b"
     );
-    // the host lets go of the subnet by using the net, whose change can't wait for that
+    // The host lets go of the subnet by using the net, whose change can't wait for that.
     assert_eq!(
         of(&[
             ("net", Changed, &[], &[]),
@@ -193,7 +193,7 @@ fn an_object_ends_before_its_heir_is_made_unless_that_cannot_be() {
     let renamed = [("new", Made, &[][..], &[][..]), ("old", Gone, &[], &[])];
     assert_eq!(of(&renamed, &[]), "+new -old");
     assert_eq!(of(&renamed, &[("old", "new")]), "-old +new");
-    // two that change places
+    // Two that change places.
     assert_eq!(
         of(
             &[("a", Replaced, &[], &[]), ("b", Replaced, &[], &[])],
@@ -201,7 +201,7 @@ fn an_object_ends_before_its_heir_is_made_unless_that_cannot_be() {
         ),
         "-a -b +b +a"
     );
-    // to lose the object is worse than to do without the old host for a while
+    // To lose the object is worse than to do without the old host for a while.
     assert_eq!(
         of(
             &[
@@ -213,7 +213,7 @@ fn an_object_ends_before_its_heir_is_made_unless_that_cannot_be() {
         ),
         "-host -old +new +host"
     );
-    // the host can't let go of the old one before there is a new one
+    // The host can't let go of the old one before there is a new one.
     assert_eq!(
         of(
             &[
@@ -227,10 +227,10 @@ fn an_object_ends_before_its_heir_is_made_unless_that_cannot_be() {
     );
 }
 
-/// An address, the hash of the object that goes, the hash of the one that is made.
+/// An address, the hash of the destroyed object, and the hash of the created one.
 type Line = (&'static str, &'static str, &'static str);
 
-/// The heirs, `=>` where the node looks renamed.
+/// Returns the successors, with `=>` for those that look like a rename.
 fn heirs_of(lines: &[Line]) -> String {
     let addresses: Vec<Address> = lines.iter().map(|(name, _, _)| address(name)).collect();
     let making = |config_hash: &'static str| {
@@ -263,13 +263,13 @@ fn heirs_are_made_as_the_destroyed_objects_were() {
     let cases: &[(&[Line], &str)] = &[
         (&[("new", "", "1"), ("old", "1", "")], "old=>new"),
         (&[("new", "", "2"), ("old", "1", "")], ""),
-        // nothing is known of the new one, or of the old one
+        // Nothing is known of the new one, or of the old one.
         (&[("new", "", ""), ("old", "1", "")], ""),
         (&[("new", "", "1"), ("old", "", "")], ""),
-        // replaced as it was
+        // Replaced as it was.
         (&[("same", "1", "1"), ("old", "1", "")], ""),
         (&[("a", "1", "2"), ("b", "2", "1")], "a=>b b=>a"),
-        // many alike: by address, and every one has an heir
+        // Many alike: by address, and every one has an heir.
         (
             &[
                 ("f2.b", "", "1"),
@@ -293,7 +293,7 @@ fn heirs_are_made_as_the_destroyed_objects_were() {
 #[test]
 fn a_renamed_node_is_known_by_the_steps_around_it() {
     let cases: &[(&[Line], &str)] = &[
-        // two services share a definition, of which a field was renamed
+        // Two services share a definition, of which a field was renamed.
         (
             &[
                 ("s.a.pw", "1", ""),
@@ -303,12 +303,12 @@ fn a_renamed_node_is_known_by_the_steps_around_it() {
             ],
             "s.a.pw=>s.a.secret s.b.pw=>s.b.secret",
         ),
-        // one of them went, and the other has a new name
+        // One of them went, and the other has a new name.
         (
             &[("s.a.pw", "1", ""), ("s.b.pw", "1", ""), ("s.b.x", "", "1")],
             "s.a.pw->s.b.x s.b.pw=>s.b.x",
         ),
-        // into a struct of its own
+        // Into a struct of its own.
         (
             &[
                 ("pw", "1", ""),
@@ -396,7 +396,7 @@ proptest! {
         heirs in prop::collection::vec(prop::option::of(0usize..12), 12),
     ) {
         let nodes: Vec<Address> = (0..12).map(|n| address(&format!("n{n:02}"))).collect();
-        // What a renewed node reads is renewed with it.
+        // `create_before_destroy` extends to the dependencies of a node.
         let mut follows = [false; 12];
         for by in (0..12).rev() {
             if fates[by] == Some(Fate::Gone) {

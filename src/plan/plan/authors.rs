@@ -1,5 +1,6 @@
-//! Says whose work a plan removes. A checkout that never declared a resource plans the same delete
-//! as one that dropped it on purpose, and only the person can tell them apart.
+//! Finds the authors of the resources that a plan removes. A checkout that never declared a
+//! resource plans the same delete as one that dropped it on purpose, and only the user can tell
+//! them apart.
 
 use super::Plan;
 use crate::{Action, Change};
@@ -10,14 +11,15 @@ use pravo_state::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// How long the work of another actor is warned of.
+/// Removing another actor's work causes a warning if the work is newer than this.
 const RECENT: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// How many addresses a warning names.
+/// The maximum number of addresses in one warning.
 const MAX_NAMED: usize = 5;
 
 impl Plan {
-    /// The transactions that made the undeclared resources and policies which the plan removes.
+    /// Returns the transactions that created the undeclared resources and policies which the plan
+    /// removes.
     pub fn removed_work(&self, policies: &Policies) -> BTreeSet<TransactionId> {
         let created = self.changes.iter().filter_map(|change| self.maker(change));
         let removed = self.policies.iter().filter(|change| change.after.is_none());
@@ -61,7 +63,8 @@ impl Plan {
         }));
     }
 
-    /// The transaction that made the record, if the change deletes something undeclared.
+    /// Returns the transaction that created the record, if the change deletes an undeclared
+    /// resource.
     fn maker(&self, change: &Change) -> Option<&TransactionId> {
         let is_undeclared = change.removed && change.action == Action::Delete && !self.is_destroy();
         let expected = self.expects.get(&change.address).filter(|_| is_undeclared);

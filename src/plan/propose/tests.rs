@@ -1,4 +1,4 @@
-//! The merge rule by rule, for each place an attribute can stand.
+//! Tests for each merge rule, at each kind of nesting.
 
 use super::{Element, derived_attributes, empty_value, merge_object, merge_set, proposed_new};
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
@@ -78,7 +78,7 @@ fn every_nesting_of_a_block_merges_its_object() {
             };
             object(&[("n", value)])
         };
-        // an element of a set is only the same one when nothing but computed parts differ
+        // An element of a set is only the same one when nothing but computed parts differ.
         let (prior, expected) = if nesting == Nesting::Set {
             let mut same = prior();
             if let Data::Map(entries) = &mut same {

@@ -1,4 +1,4 @@
-//! Which records a plan reads from their providers, besides those whose age or state calls for it.
+//! The modes of `-refresh`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,19 +6,19 @@ use std::str::FromStr;
 /// The value of `-refresh`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Refresh {
-    /// What the plan looks at, where it is older than its refresh age.
+    /// Reads the records that the plan uses, if they are older than their refresh age.
     #[default]
     Age,
-    /// Every record that is older than its refresh age.
+    /// Reads every record that is older than its refresh age.
     Expired,
-    /// Nothing, whatever suggests that a record is wrong.
+    /// Reads nothing, even if a record is likely to be wrong.
     Nothing,
-    /// Every record; every provider is started.
+    /// Reads every record, and starts every provider.
     All,
 }
 
 impl Refresh {
-    /// The word on the command line and in documents.
+    /// Returns its name on the command line and in documents.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Age => "age",
@@ -29,7 +29,7 @@ impl Refresh {
     }
 }
 
-/// A word that is no value of `-refresh`.
+/// The error for an invalid value of `-refresh`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnknownRefresh(String);
 

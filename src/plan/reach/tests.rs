@@ -1,4 +1,4 @@
-//! Causes and reads, case by case.
+//! Tests for the reasons to plan and to refresh.
 
 use super::{Age, Look, Present, ReadCause, causes, fits, not_read, read_cause};
 use crate::{Reason, Refresh};

@@ -1,6 +1,6 @@
-//! How fields are written into a plan file where serde has no form for them.
+//! Custom serde formats for the fields of a plan file.
 
-/// A value that may be absent and, apart from that, null: absent is a field that is left out.
+/// Deserialises a value for which null differs from a missing field.
 pub(crate) fn present<'de, D: serde::Deserializer<'de>>(
     from: D,
 ) -> Result<Option<pravo_state::Data>, D::Error> {

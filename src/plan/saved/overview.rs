@@ -1,4 +1,4 @@
-//! The fields of a plan file that other programs may read. pravo writes them anew each time.
+//! The fields of a plan file that other programs may read. pravo regenerates them on every write.
 
 use super::Saved;
 use crate::{PlanProvider, Shown, document};

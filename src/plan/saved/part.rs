@@ -5,32 +5,32 @@ use crate::{Action, Change, Plan};
 use pravo_state::Address;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Which changes are asked for.
+/// The changes that the user selected.
 #[derive(Clone, Debug)]
 pub enum Selection {
-    /// All that are not applied yet.
+    /// All changes that are not applied yet.
     All,
-    /// These.
+    /// Only these changes.
     Only(Vec<Address>),
-    /// All but these and those that need them.
+    /// All changes except these and those that depend on them.
     Except(Vec<Address>),
 }
 
-/// Why a selection can't be applied.
+/// The reason why a selection can't be applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unselectable {
     /// The plan has no change of this node.
     NoChange(Address),
-    /// It lacks changes that those in it need.
+    /// The selection lacks changes that it depends on.
     NotClosed {
-        /// What it lacks, sorted.
+        /// The missing changes, sorted.
         missing: Vec<Address>,
-        /// The smallest selection that lacks nothing, sorted.
+        /// The smallest complete selection, sorted.
         closed: Vec<Address>,
     },
 }
 
-/// What one apply does of a saved plan.
+/// The part of a saved plan that one apply carries out.
 #[derive(Clone, Debug)]
 pub struct Part {
     /// The plan, with the chosen changes alone.
@@ -41,13 +41,14 @@ pub struct Part {
 
 type Nodes<'a> = BTreeSet<&'a Address>;
 
-/// Whether people count it as a change. The others only write a record, and go with whatever needs
-/// them.
+/// Returns true if users count the entry as a change. Other entries only write a record, and are
+/// included with whatever needs them.
 fn counts(change: &Change) -> bool {
     must_be_named(change) || change.heading(false).is_some()
 }
 
-/// Returns true if `-only` takes it only by name. A move or an import also goes with what needs it.
+/// Returns true if `-only` selects it only by name. A move or an import is also included with
+/// whatever needs it.
 fn must_be_named(change: &Change) -> bool {
     change.action != Action::NoOp || change.needs_consent()
 }
@@ -79,7 +80,7 @@ pub fn closure<'a>(mut found: Nodes<'a>, edges: &'a BTreeMap<Address, Vec<Addres
 }
 
 impl Part {
-    /// How many changes it has.
+    /// Returns the number of its changes.
     pub fn count(&self) -> usize {
         self.plan
             .changes
@@ -90,7 +91,7 @@ impl Part {
 }
 
 impl Saved {
-    /// The changes that are not applied yet.
+    /// Returns the changes that are not applied yet.
     pub fn pending(&self) -> impl Iterator<Item = &Change> {
         self.plan
             .changes
@@ -98,15 +99,15 @@ impl Saved {
             .filter(|change| change.extras.applied.is_none())
     }
 
-    /// How many changes remain.
+    /// Returns the number of changes that are not applied yet.
     pub fn remaining(&self) -> usize {
         self.pending().filter(|change| counts(change)).count()
     }
 
-    /// The part that a selection asks for.
+    /// Returns the part for a selection.
     ///
     /// # Errors
-    /// A name that is no change, or a change without those that it needs.
+    /// Fails if a name is not a change, or a selected change depends on one that is not selected.
     pub fn select(&self, selection: &Selection) -> Result<Part, Unselectable> {
         match selection {
             Selection::All => Ok(self.rest()),
@@ -115,12 +116,12 @@ impl Saved {
         }
     }
 
-    /// All that is not applied yet.
+    /// Returns everything that is not applied yet.
     pub fn rest(&self) -> Part {
         self.part(|_| true)
     }
 
-    /// The pending changes among these names.
+    /// Returns the pending changes among these names.
     fn named<'a>(&self, names: &'a [Address]) -> Result<Nodes<'a>, Unselectable> {
         if let Some(name) = names
             .iter()
@@ -162,14 +163,14 @@ impl Saved {
         let mut plan = self.plan.clone();
         plan.changes
             .retain(|change| chosen.contains(&change.address));
-        // What an earlier part wrote is read by this one.
+        // This part reads the records that earlier parts wrote.
         plan.reads.extend(
             plan.expects
                 .extract_if(.., |address, _| !chosen.contains(address)),
         );
         plan.reads.retain(|address, _| needed.contains(address));
         if !later.is_empty() {
-            // The old rules judge every part.
+            // Every part is checked against the old policies.
             plan.policies.clear();
         }
         Part {

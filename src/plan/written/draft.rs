@@ -1,4 +1,5 @@
-//! A configuration for an imported object that grows by the attributes its provider accepts.
+//! Builds the configuration of an imported object step by step, adding the attributes that its
+//! provider needs.
 
 use super::{Extent, is_blank, is_named, is_null, only};
 use pravo_state::schema::{Attribute, AttributeKind, Block};

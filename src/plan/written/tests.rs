@@ -1,4 +1,4 @@
-//! What is written down of an object, and what is not.
+//! Tests for deriving configurations.
 
 use super::*;
 use crate::schema_for_tests::{block, list, nested, object, text};

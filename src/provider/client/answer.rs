@@ -1,4 +1,4 @@
-//! From wire answers to ours: diagnostics, values, identities.
+//! Converts diagnostics, values and identities between the wire format and pravo's types.
 
 use super::provider::IdentitySchema;
 use crate::error::CallError;
@@ -12,10 +12,10 @@ use std::time::{Duration, SystemTime};
 use wire::attribute_path::step::Selector;
 use wire::deferred::Reason;
 
-/// Splits diagnostics: warnings where there is no error.
+/// Returns the warnings of a response.
 ///
 /// # Errors
-/// All of them, when there is an error among them.
+/// Returns all diagnostics if one of them is an error.
 pub(super) fn warnings(diagnostics: Vec<wire::Diagnostic>) -> Result<Vec<Diagnostic>, CallError> {
     let read = diagnostic::from_wire(diagnostics);
     match read.iter().any(|d| d.severity == Severity::Error) {
@@ -24,8 +24,8 @@ pub(super) fn warnings(diagnostics: Vec<wire::Diagnostic>) -> Result<Vec<Diagnos
     }
 }
 
-/// Ends the path of each diagnostic at the first set on its way: how the plugin counts the elements
-/// of a set says nothing about how they are written.
+/// Truncates each diagnostic's path at the first set, because the plugin's numbering of set
+/// elements says nothing about how they are written.
 pub(super) fn end_at_sets(
     mut diagnostics: Vec<wire::Diagnostic>,
     of: &Type,
@@ -49,10 +49,10 @@ pub(super) fn end_at_sets(
     diagnostics
 }
 
-/// A value of ours for the wire.
+/// Encodes a value for the wire.
 ///
 /// # Errors
-/// When it does not fit the type; `what` names it then.
+/// Fails if it does not fit the type. The error names it as `what`.
 pub(super) fn to_wire(
     what: &'static str,
     value: &Data,
@@ -63,7 +63,7 @@ pub(super) fn to_wire(
         .map_err(|error| CallError::Value { what, error })
 }
 
-/// What this program can do besides the basic calls.
+/// Returns the client capabilities that pravo announces.
 pub(super) fn capabilities() -> Option<wire::ClientCapabilities> {
     Some(wire::ClientCapabilities {
         deferral_allowed: false,
@@ -71,7 +71,7 @@ pub(super) fn capabilities() -> Option<wire::ClientCapabilities> {
     })
 }
 
-/// A time of the wire; nothing for one that no clock can show.
+/// Converts a protobuf timestamp. Returns `None` if it is out of range.
 pub(super) fn time(seconds: i64, nanos: i32) -> Option<SystemTime> {
     let past = Duration::from_secs(u64::try_from(seconds).ok()?);
     let rest = Duration::from_nanos(u64::try_from(nanos).ok()?);
@@ -79,7 +79,7 @@ pub(super) fn time(seconds: i64, nanos: i32) -> Option<SystemTime> {
 }
 
 impl Client {
-    /// A value of an answer.
+    /// Decodes a value of a response.
     pub(super) fn read_value(
         &self,
         what: &str,
@@ -91,7 +91,7 @@ impl Client {
         })
     }
 
-    /// Refuses a value that holds something in an attribute that must never be recorded.
+    /// Rejects a value in which a write-only attribute is set.
     pub(super) fn refuse_write_only(&self, block: &Block, value: &Data) -> Result<(), CallError> {
         match contract::write_only(block, value).first() {
             None => Ok(()),
@@ -101,7 +101,7 @@ impl Client {
         }
     }
 
-    /// Refuses an answer that puts the work off, which was not allowed.
+    /// Rejects a deferred response, which pravo did not allow.
     pub(super) fn refuse_deferral(
         &self,
         deferred: Option<wire::Deferred>,
@@ -120,7 +120,7 @@ impl Client {
         )))
     }
 
-    /// The identity of an answer.
+    /// Decodes the identity of a response.
     pub(super) async fn identity_from_wire(
         &self,
         kind: &str,
@@ -139,8 +139,8 @@ impl Client {
         }))
     }
 
-    /// An identity of ours for the wire, in the form that the plugin knows now. One of a type of
-    /// resource that has none any more is left out.
+    /// Encodes an identity for the wire, upgraded to the plugin's current schema. It is left out if
+    /// the type no longer has identities.
     pub(super) async fn identity_to_wire(
         &self,
         kind: &str,

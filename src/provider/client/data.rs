@@ -11,7 +11,7 @@ impl Client {
     /// Checks the configuration of a data source, unknown values included. Returns warnings.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn validate_data(
         &self,
         kind: &str,
@@ -33,7 +33,7 @@ impl Client {
     /// Reads a data source by its configuration, which must be wholly known.
     ///
     /// # Errors
-    /// The plugin's complaints among others; an answer that is null or not wholly known.
+    /// Fails if the plugin reports errors, the call fails, or the result is null or unknown.
     pub async fn read_data(&self, kind: &str, config: &Data) -> Result<ReadData, CallError> {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.data_sources, "data source", kind)?;

@@ -12,7 +12,7 @@ impl Client {
     /// warnings.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn validate_ephemeral(
         &self,
         kind: &str,
@@ -31,11 +31,11 @@ impl Client {
         warnings(answer.diagnostics)
     }
 
-    /// Opens an ephemeral resource, whose configuration must be wholly known. One whose answer
-    /// cannot be used is closed again.
+    /// Opens an ephemeral resource, whose configuration must be fully known. If the result is
+    /// unusable, it is closed again.
     ///
     /// # Errors
-    /// The plugin's complaints among others; an answer that is null or not wholly known.
+    /// Fails if the plugin reports errors, the call fails, or the result is null or unknown.
     pub async fn open(&self, kind: &str, config: &Data) -> Result<Opened, CallError> {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.ephemerals, "ephemeral resource", kind)?;
@@ -78,7 +78,7 @@ impl Client {
     /// Renews an ephemeral resource.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn renew(&self, kind: &str, private: Option<Vec<u8>>) -> Result<Renewed, CallError> {
         let request = wire::renew_ephemeral_resource::Request {
             type_name: kind.to_owned(),
@@ -96,7 +96,7 @@ impl Client {
     /// Closes an ephemeral resource. Returns warnings.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn close_ephemeral(
         &self,
         kind: &str,

@@ -7,12 +7,12 @@ use pravo_proto::tfplugin6 as wire;
 use pravo_state::{Data, Function, Parameter};
 
 impl Client {
-    /// Calls a function. It needs no configured provider. The answer is unknown, without a call,
-    /// when an argument is or holds an unknown value that the function does not take.
+    /// Calls a function, which needs no configured provider. If an argument has an unknown value
+    /// that the function does not accept, the result is unknown and no call is made.
     ///
     /// # Errors
-    /// The failure of the function among others; too many or too few arguments, and null where
-    /// the function does not take it.
+    /// Fails if the function or the call fails, or on a wrong number of arguments or a forbidden
+    /// null.
     pub async fn call_function(&self, name: &str, arguments: &[Data]) -> Result<Data, CallError> {
         let offer = self.schema().await?;
         let function = offer.schema.functions.get(name);
@@ -54,7 +54,7 @@ impl Client {
     }
 }
 
-/// The parameter of each argument.
+/// Returns the parameter of each argument.
 fn parameters<'a>(
     name: &str,
     function: &'a Function,

@@ -1,4 +1,4 @@
-//! Calls about the provider itself: what it offers, its configuration, its interruption.
+//! Calls about the provider itself: its schema, its configuration, and stopping it.
 
 use super::answer::{capabilities, to_wire, warnings};
 use crate::error::CallError;
@@ -11,16 +11,16 @@ use pravo_state::{Data, Diagnostic, Schema, Type};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, PoisonError};
 
-/// The version that plugins are told their host has. They decide by it what the host can do, so it
-/// is that of a host with the same abilities.
+/// The Terraform version that pravo reports to plugins. They derive the host's abilities from it,
+/// so it is that of a release with the same abilities.
 const HOST_VERSION: &str = "1.13.0";
 
 impl Client {
-    /// What the plugin offers. It is asked once, unless that is known of its files and it allows
-    /// to be called without.
+    /// Returns the plugin's schema. It is requested once, or never if it is cached and the plugin
+    /// allows that.
     ///
     /// # Errors
-    /// When the call fails, or a schema breaks the protocol's rules.
+    /// Fails if the call fails, or a schema breaks the protocol's rules.
     pub async fn schema(&self) -> Result<Arc<Offer>, CallError> {
         match self.0.offer.get() {
             Some(offer) => Ok(Arc::clone(offer)),
@@ -46,7 +46,7 @@ impl Client {
         offer.await.cloned()
     }
 
-    /// The versions and types of the identities of resources, by their type. They are asked once.
+    /// Returns the identity schemas by resource type. They are requested once.
     pub(super) async fn identities(&self) -> Result<&HashMap<String, IdentitySchema>, CallError> {
         let ask = || async {
             let request = wire::get_resource_identity_schemas::Request {};
@@ -72,7 +72,7 @@ impl Client {
         Box::pin(self.0.identities.get_or_try_init(ask)).await
     }
 
-    /// The type of the objects of a resource. It is kept, as a large one is slow to make.
+    /// Returns the object type of a resource. It is cached, because a large one is slow to build.
     pub(super) fn type_of(&self, name: &str, schema: &Schema) -> Arc<Type> {
         let mut types = self.0.types.lock().unwrap_or_else(PoisonError::into_inner);
         if !types.contains_key(name) {
@@ -81,7 +81,7 @@ impl Client {
         Arc::clone(&types[name])
     }
 
-    /// The schema of a type, out of the table that `word` names.
+    /// Returns the schema of a type, out of the table that `word` names.
     pub(super) fn find_schema<'a>(
         &self,
         schemas: &'a BTreeMap<String, Schema>,
@@ -95,7 +95,7 @@ impl Client {
         })
     }
 
-    /// The value that each call carries besides: null of its type, where the plugin has one.
+    /// Returns the `provider_meta` for a call: a null of its type, if the plugin has one.
     pub(super) fn meta(&self, offer: &Offer) -> Result<Option<wire::DynamicValue>, CallError> {
         match &offer.meta {
             None => Ok(None),
@@ -106,7 +106,7 @@ impl Client {
     /// Checks the provider's configuration, unknown values included. Returns warnings.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn validate_provider_config(
         &self,
         config: &Data,
@@ -117,7 +117,7 @@ impl Client {
             config: to_wire("the provider's configuration", config, &of)?,
         };
         let name = self.names().validate_provider;
-        // Version 5 answers a configuration as well, in a field that is skipped here.
+        // Version 5 also returns a configuration, in a field that is skipped here.
         let answer: wire::validate_provider_config::Response = self.call(name, request).await?;
         warnings(answer.diagnostics)
     }
@@ -125,7 +125,7 @@ impl Client {
     /// Configures the plugin. A second time replaces the first. Returns warnings.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn configure(&self, config: &Data) -> Result<Vec<Diagnostic>, CallError> {
         let offer = self.schema().await?;
         let of = offer.schema.provider.block.implied_type();
@@ -139,11 +139,11 @@ impl Client {
         warnings(answer.diagnostics)
     }
 
-    /// Asks the plugin to bring calls in flight to an early end; they still answer. For an
-    /// interruption only: some plugins end by it. A text that the plugin answers is returned.
+    /// Asks the plugin to cancel its running calls, which still respond. Use it only on an
+    /// interrupt, because some plugins exit. Returns the plugin's error text, if any.
     ///
     /// # Errors
-    /// When the call fails.
+    /// Fails if the call fails.
     pub async fn stop(&self) -> Result<Option<String>, CallError> {
         let request = wire::stop_provider::Request {};
         let path = format!("{}{}", self.names().service, self.names().stop);
@@ -157,7 +157,7 @@ impl Client {
     }
 }
 
-/// What a plugin offers that need not be asked.
+/// Returns the cached schema of a plugin, if it may be used without asking.
 pub(super) fn known(located: &Located) -> Option<Arc<Offer>> {
     let schema = located.known.clone()?;
     let unasked = schema.unasked.clone()?;
@@ -173,7 +173,7 @@ pub(super) fn known(located: &Located) -> Option<Arc<Offer>> {
     }))
 }
 
-/// What the identity of a type of resource consists of.
+/// The identity schema of a resource type.
 #[derive(Debug)]
 pub(super) struct IdentitySchema {
     pub(super) version: i64,

@@ -12,11 +12,11 @@ use pravo_proto::{diagnostic, json, value};
 use pravo_state::{Data, Diagnostic, Entries, Severity};
 
 impl Client {
-    /// Checks the configuration of a resource, unknown values included. Returns warnings. It
-    /// belongs before each plan: some plugins end on a configuration that nobody checked.
+    /// Validates the configuration of a resource, which may have unknown values. Returns the
+    /// warnings. Call it before each plan, because some plugins crash on an invalid configuration.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn validate_resource(
         &self,
         kind: &str,
@@ -35,11 +35,11 @@ impl Client {
         warnings(end_at_sets(answer.diagnostics, &of))
     }
 
-    /// Brings a recorded object, as JSON and of a schema version, into the form of the plugin. It
-    /// belongs before each use of a record, also one of the same version: plugins repair there.
+    /// Upgrades a recorded object to the plugin's schema. Call it before each use of a record, even
+    /// of the same version, because plugins also repair objects there.
     ///
     /// # Errors
-    /// The plugin's complaints among others; a record of a newer version.
+    /// Fails if the plugin reports errors, the call fails, or the record has a newer version.
     pub async fn upgrade(
         &self,
         kind: &str,
@@ -78,10 +78,10 @@ impl Client {
         })
     }
 
-    /// Reads an object as it is.
+    /// Reads the current state of an object.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn read(&self, request: &ReadRequest) -> Result<Read, CallError> {
         let offer = self.schema().await?;
         let kind = request.kind.as_str();
@@ -114,10 +114,10 @@ impl Client {
         })
     }
 
-    /// Plans a change. Whether the answer keeps the rules [`crate::contract::check_plan`] says.
+    /// Plans a change. Use [`crate::contract::check_plan`] to verify the result.
     ///
     /// # Errors
-    /// The plugin's complaints among others.
+    /// Fails if the plugin reports errors or the call fails.
     pub async fn plan(&self, request: &PlanRequest) -> Result<Planned, CallError> {
         let offer = self.schema().await?;
         let kind = request.kind.as_str();
@@ -152,11 +152,11 @@ impl Client {
         })
     }
 
-    /// Makes a change. The plugin's own complaints are in the answer, since an object may come
-    /// with them; [`crate::contract::settle`] says what is to be recorded.
+    /// Applies a change. The plugin's errors are part of the result, because an object may come
+    /// with them. [`crate::contract::settle`] decides what to record.
     ///
     /// # Errors
-    /// When no answer came, or none that can be read; see [`CallError::is_outcome_unknown`].
+    /// Fails if there is no readable response. See [`CallError::is_outcome_unknown`].
     pub async fn apply(&self, request: &ApplyRequest) -> Result<Applied, CallError> {
         let offer = self.schema().await?;
         let kind = request.kind.as_str();
@@ -190,10 +190,10 @@ impl Client {
         })
     }
 
-    /// Converts an object of another type or provider. It takes the place of an upgrade.
+    /// Converts an object of another type or provider. It replaces the upgrade call.
     ///
     /// # Errors
-    /// A plugin that does not take over that type, among others.
+    /// Fails if the plugin does not support that source type, or the call fails.
     pub async fn move_state(&self, request: &MoveRequest) -> Result<Read, CallError> {
         let offer = self.schema().await?;
         let kind = request.kind.as_str();
@@ -261,10 +261,10 @@ impl Client {
         })
     }
 
-    /// Finds an object that exists already.
+    /// Imports an existing object.
     ///
     /// # Errors
-    /// The plugin's complaints among others; no object, or more than one.
+    /// Fails if the plugin reports errors, the call fails, or it does not find exactly one object.
     pub async fn import(&self, kind: &str, key: &ImportKey) -> Result<Imported, CallError> {
         let offer = self.schema().await?;
         let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
@@ -312,7 +312,7 @@ fn refusal(text: String) -> CallError {
     CallError::Diagnostics(vec![Diagnostic::error(text)])
 }
 
-/// A breach in an answer to a change, with what the plugin itself complained of.
+/// Adds the plugin's own errors to the error for an invalid apply response.
 fn with_reasons(error: CallError, diagnostics: &[Diagnostic]) -> CallError {
     let CallError::Breach { plugin, problem } = error else {
         return error;
@@ -326,7 +326,7 @@ fn with_reasons(error: CallError, diagnostics: &[Diagnostic]) -> CallError {
     CallError::Breach { plugin, problem }
 }
 
-/// An object must not be forgotten because its identity cannot be read.
+/// Turns an unreadable identity into a diagnostic, so that the object is still recorded.
 fn keep_object(
     identity: Result<Option<Identity>, CallError>,
     diagnostics: &mut Vec<Diagnostic>,

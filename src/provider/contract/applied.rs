@@ -1,23 +1,23 @@
-//! What is to be recorded after a change, whatever the plugin answered.
+//! Decides what to record after an apply call, whatever the plugin returned.
 
 use super::values::{check_result, clear_write_only, report_write_only, unknowns};
 use super::{Report, Typed, Violation};
 use crate::Applied;
 use pravo_state::{AttributePath, Data, Severity};
 
-/// An answer to a change, made fit to be recorded.
+/// The result of an apply call, cleaned up so that it can be recorded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settled {
     /// The object, without unknown and write-only values; null when there is none.
     pub state: Data,
-    /// Rules that the answer breaks: errors, as the plugin's own are.
+    /// The violations that count as errors.
     pub errors: Vec<Violation>,
-    /// Rules that the answer breaks, of a plugin that may break them: to be logged.
+    /// The violations of a legacy plugin, which are only logged.
     pub tolerated: Vec<Violation>,
 }
 
-/// Judges the answer to a change by its plan. The caller then records, by whether there were
-/// errors of the plugin or of this, the object, the prior one, or nothing.
+/// Checks the result of an apply call against its plan. Depending on the errors, the caller then
+/// records the new object, the prior one, or nothing.
 pub fn settle((block, of): Typed<'_>, planned: &Data, answer: &Applied) -> Settled {
     let mut errors = Report::default();
     let mut state = answer.state.clone();

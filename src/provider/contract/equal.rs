@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 static NULL: Data = Data::Null;
 
-/// The type of a value that may be of any type, and the value without it.
+/// Returns the type of a value that may be of any type, and the value without it.
 pub(super) fn own_type(value: &Data) -> (Cow<'_, Type>, &Data) {
     match value {
         Data::Dynamic(own, inner) => (Cow::Borrowed(own), inner),
@@ -14,7 +14,7 @@ pub(super) fn own_type(value: &Data) -> (Cow<'_, Type>, &Data) {
     }
 }
 
-/// Whether a value is null, of whatever type.
+/// Returns true if a value is null, of whatever type.
 pub(super) fn is_null(value: &Data) -> bool {
     match value {
         Data::Dynamic(_, inner) => inner.is_null(),
@@ -22,17 +22,17 @@ pub(super) fn is_null(value: &Data) -> bool {
     }
 }
 
-/// The attribute of an object; null where the object is null.
+/// Returns the attribute of an object; null where the object is null.
 pub(super) fn part<'a>(object: &'a Data, name: &str) -> &'a Data {
     object.get(name).unwrap_or(&NULL)
 }
 
-/// The element of a list; null where there is none.
+/// Returns the element of a list; null where there is none.
 pub(super) fn element(list: &Data, index: usize) -> &Data {
     items(list).get(index).unwrap_or(&NULL)
 }
 
-/// The elements of a list; none where it is null.
+/// Returns the elements of a list; none where it is null.
 pub(super) fn items(list: &Data) -> &[Data] {
     match list {
         Data::List(items) => items,
@@ -41,7 +41,7 @@ pub(super) fn items(list: &Data) -> &[Data] {
     }
 }
 
-/// The keys of a map; none where it is null.
+/// Returns the keys of a map; none where it is null.
 pub(super) fn keys(map: &Data) -> Vec<&str> {
     match map {
         Data::Map(entries) => entries.keys().collect(),
@@ -50,17 +50,17 @@ pub(super) fn keys(map: &Data) -> Vec<&str> {
     }
 }
 
-/// A path, one attribute deeper.
+/// Appends an attribute to a path.
 pub(super) fn at(path: &AttributePath, name: &str) -> AttributePath {
     path.then(PathStep::Attribute(name.to_owned()))
 }
 
-/// A path, one element deeper.
+/// Appends an index to a path.
 pub(super) fn at_index(path: &AttributePath, index: usize) -> AttributePath {
     path.then(PathStep::Index(index))
 }
 
-/// A path, one entry deeper.
+/// Appends a key to a path.
 pub(super) fn at_key(path: &AttributePath, key: &str) -> AttributePath {
     path.then(PathStep::Key(key.to_owned()))
 }

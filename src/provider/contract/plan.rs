@@ -1,13 +1,13 @@
-//! What a planned object may hold.
+//! Checks a planned object against its configuration.
 
 use super::equal::{at, at_index, at_key, element, is_null, items, keys, part};
 use super::{Report, Typed, Violation};
 use pravo_proto::value::canonical;
 use pravo_state::{Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting};
 
-/// What a plan breaks: it may set what the configuration leaves to the provider, and keep a prior
-/// value that means the same as the configured one; everything else must be as configured. Neither
-/// configuration nor plan is null: a delete has no such plan.
+/// Returns the violations of a plan. It may set what the configuration leaves to the provider, and
+/// keep a prior value that is equivalent to the configured one. Everything else must be as
+/// configured. Neither argument may be null, so this is not for deletes.
 pub fn check_plan(
     (block, of): Typed<'_>,
     prior: &Data,
@@ -34,7 +34,7 @@ pub fn check_plan(
     report.0
 }
 
-/// Prior, configured and planned value of one place.
+/// The prior, configured and planned value at one path.
 type Three<'a> = [&'a Data; 3];
 
 fn parts<'a>(three: Three<'a>, name: &str) -> Three<'a> {

@@ -1,14 +1,13 @@
-//! Elements of sets have no names: which one became which has to be found out.
+//! Matches the planned elements of a set with the actual ones.
 
 use super::equal::part;
 use pravo_state::Data;
 use std::collections::{HashMap, HashSet};
 
-/// Whether each planned element has an actual one that it may be, and each actual one a planned
-/// one.
+/// Returns true if each planned element matches an actual one, and each actual one a planned one.
 ///
-/// Equal elements are found by their values. Of the others `may_be` compares only those that are
-/// equal wherever the planned one is fixed, so that a large set takes little longer than a list.
+/// Equal elements are found by value. For the others, `may_be` compares only those that agree in
+/// all known parts, so that a large set takes little longer than a list.
 pub(super) fn match_up(
     planned: &[Data],
     actual: &[Data],
@@ -37,7 +36,7 @@ pub(super) fn match_up(
     lonely.is_empty()
 }
 
-/// Where a planned element is fixed.
+/// The known parts of a planned element.
 #[derive(PartialEq, Eq, Hash)]
 enum Places<'a> {
     /// As a whole.
@@ -47,7 +46,7 @@ enum Places<'a> {
 }
 
 impl Places<'_> {
-    /// The values that an element has there.
+    /// Returns the values that an element has in those parts.
     fn of<'d>(&self, element: &'d Data) -> Vec<&'d Data> {
         match self {
             Self::Whole => vec![element],
@@ -56,7 +55,7 @@ impl Places<'_> {
     }
 }
 
-/// Planned elements that have the same values in their fixed places.
+/// Planned elements that have the same values in their known parts.
 #[derive(Default)]
 struct Group<'a> {
     all: Vec<&'a Data>,
@@ -88,8 +87,8 @@ fn by_fixed_places<'a>(
     all
 }
 
-/// Whether the value cannot become another one: a scalar, or a collection of scalars. A null or
-/// empty one may be a block that its plugin writes in the other way.
+/// Returns true if a value can't change: it is a scalar, or a collection of scalars. A null or
+/// empty one may be a block, which its plugin may write either way.
 fn is_fixed(value: &Data) -> bool {
     let is_scalar =
         |value: &Data| matches!(value, Data::Bool(_) | Data::Number(_) | Data::String(_));

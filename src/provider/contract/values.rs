@@ -1,4 +1,4 @@
-//! What a later value may be after an earlier one that was planned, and values that must not be.
+//! Checks that a later value is consistent with a planned one, and finds forbidden values.
 
 use super::equal::{at, at_index, at_key, element, is_null, items, keys, own_type, part};
 use super::sets::match_up;
@@ -8,8 +8,8 @@ use pravo_state::{
     Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting, Type,
 };
 
-/// Where an object differs from the planned one: what was known must be the same, what was unknown
-/// may be anything. It compares a result with its plan, and a plan made again with the first one.
+/// Returns the paths at which an object differs from the planned one. Known values must be the
+/// same, and unknown ones may be anything. It is used for results and for repeated plans.
 pub fn check_result((block, of): Typed<'_>, planned: &Data, actual: &Data) -> Vec<Violation> {
     let mut report = Report::default();
     match (canonical(planned, of), canonical(actual, of)) {
@@ -137,7 +137,7 @@ impl Report {
         }
     }
 
-    /// Reports a value that is there on one side only. Returns whether it did.
+    /// Reports a value that exists on only one side. Returns true if it did.
     fn presence(&mut self, path: &AttributePath, planned: &Data, actual: &Data) -> bool {
         let problem = match (is_null(planned), is_null(actual)) {
             (true, false) => "was absent, but is now present",
@@ -196,7 +196,7 @@ impl Report {
     }
 }
 
-/// The places of write-only attributes that hold a value. An answer of a plugin has none.
+/// Returns the paths of the write-only attributes that are set. A plugin's response must have none.
 pub fn write_only(block: &Block, value: &Data) -> Vec<AttributePath> {
     let mut found = Vec::new();
     if !block.has_write_only() {
@@ -287,7 +287,7 @@ fn visit_each(path: &AttributePath, nesting: Nesting, value: &mut Data, one: &mu
     }
 }
 
-/// The places of a value that are unknown. Those inside a set have the set's path.
+/// Returns the paths of the unknown parts of a value. Those inside a set have the set's path.
 pub fn unknowns(value: &Data, of: &Type) -> Vec<AttributePath> {
     let mut found = Vec::new();
     find_unknowns(&AttributePath::default(), value, of, &mut found);

@@ -1,11 +1,11 @@
-//! Which file says where plugins come from, and what it says.
+//! Finds and reads the CLI configuration, which says where plugins come from.
 
 use super::hcl::{self, Value};
 use super::{FindError, Source};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-/// Where the CLI configuration may lie. The caller reads the environment.
+/// The possible locations of the CLI configuration. The caller reads them from the environment.
 #[derive(Clone, Debug, Default)]
 pub struct ConfigPlaces {
     /// The root of the specification, from which relative paths in the configuration start.
@@ -19,7 +19,7 @@ pub struct ConfigPlaces {
 }
 
 impl ConfigPlaces {
-    /// The files that count: the named one alone; or the first that exists of `~/.tofurc`,
+    /// Returns the files that count: the named one alone; or the first that exists of `~/.tofurc`,
     /// `~/.terraformrc` and `opentofu/tofurc` in the configuration folder, and after it every
     /// `*.tfrc` and `*.tfrc.json` of `~/.terraform.d`, by name.
     fn files(&self) -> Vec<PathBuf> {
@@ -45,8 +45,7 @@ impl ConfigPlaces {
         files
     }
 
-    /// What the tools that own the format do where nothing is configured: they search these
-    /// folders, then the registry.
+    /// Returns Terraform's default methods: its default mirror directories, and then the registry.
     fn implied(&self) -> Vec<Method> {
         let home = self.home.iter().flat_map(|home| {
             [
@@ -68,14 +67,14 @@ impl ConfigPlaces {
         places.map(Method::everything).collect()
     }
 
-    /// The file that `TF_CLI_CONFIG_FILE` names, where there is none. People have to be told: the
-    /// search goes on as if nothing were configured, as in the tools that own the format.
+    /// Returns the file that `TF_CLI_CONFIG_FILE` names if it does not exist. As in Terraform, the
+    /// search then continues without a configuration, so the user has to be warned.
     pub fn missing(&self) -> Option<&Path> {
         self.named.as_deref().filter(|named| !named.exists())
     }
 }
 
-/// The configuration files of a folder, by name.
+/// Returns the configuration files of a folder, by name.
 fn fragments(folder: &Path) -> Vec<PathBuf> {
     let is_one = |path: &PathBuf| {
         let name = path.to_string_lossy();
@@ -88,30 +87,30 @@ fn fragments(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// What the CLI configuration says about plugins and the servers they come from.
+/// The settings of the CLI configuration for plugins and registries.
 #[derive(Clone, Debug, Default)]
 pub struct Config {
     /// The file that holds the `provider_installation`, when there is one.
     file: Option<PathBuf>,
     /// Folders that hold the executable of a provider.
     pub overrides: Vec<(Source, PathBuf)>,
-    /// Where plugins are looked for, in order.
+    /// The installation methods, in order.
     pub methods: Vec<Method>,
-    /// Whether the methods are those of a person who configured none.
+    /// True if the methods are the defaults.
     pub implied: bool,
-    /// The folder that roots share their plugins in, as it is written.
+    /// The value of `plugin_cache_dir`.
     pub cache: Option<String>,
-    /// Whether a plugin of that folder may be taken although no lock file knows its checksum.
+    /// True if a cached plugin may be used although the lock file lacks its checksum.
     pub cache_without_lock: bool,
     /// Tokens, each with the host that it is for.
     pub credentials: Vec<(String, Secret)>,
-    /// The name of a program that knows tokens, and its arguments.
+    /// The name and arguments of the credentials helper.
     pub helper: Option<(String, Vec<String>)>,
-    /// The services of hosts that are not asked for them: host, service and address.
+    /// Services that are configured instead of discovered: host, service and address.
     pub services: Vec<(String, String, String)>,
 }
 
-/// A text that nothing prints.
+/// A string that is never printed.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(pub String);
 
@@ -121,16 +120,16 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// A place that plugins come from, and for which providers it is asked.
+/// An installation method: a source of plugins, and the providers that it is used for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Method {
-    /// The place.
+    /// The source of plugins.
     pub place: Place,
     include: Vec<String>,
     exclude: Vec<String>,
 }
 
-/// A place that plugins come from.
+/// A source of plugins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Place {
     /// A folder of packages, packed or unpacked: a `filesystem_mirror`.
@@ -155,7 +154,7 @@ impl fmt::Display for Place {
 }
 
 impl Method {
-    /// A method that is asked for every provider.
+    /// Creates a method that is used for every provider.
     fn everything(place: Place) -> Self {
         Self {
             place,
@@ -164,7 +163,7 @@ impl Method {
         }
     }
 
-    /// Whether the place is asked for a provider.
+    /// Returns true if the method is used for a provider.
     pub fn handles(&self, source: &Source) -> bool {
         let any = |patterns: &[String]| patterns.iter().any(|p| source.matches(p));
         !any(&self.exclude) && (self.include.is_empty() || any(&self.include))
@@ -174,7 +173,7 @@ impl Method {
 /// Reads the files that count.
 ///
 /// # Errors
-/// A file that cannot be read, or says what none may say.
+/// Fails if a file is unreadable or invalid.
 pub fn load(places: &ConfigPlaces) -> Result<Config, FindError> {
     let mut config = Config::default();
     for file in places.files() {
@@ -215,8 +214,8 @@ pub fn load(places: &ConfigPlaces) -> Result<Config, FindError> {
 }
 
 impl Config {
-    /// Takes the `provider_installation` of a file; whether there is one. Relative folders stay as
-    /// they are.
+    /// Reads the `provider_installation` block of a file. Returns true if there is one. Relative
+    /// paths are left unchanged.
     pub(crate) fn installation(&mut self, root: &Value) -> Result<bool, String> {
         let blocks = root.entries().into_iter();
         let mut blocks = blocks.filter(|(key, _)| *key == "provider_installation");
@@ -252,8 +251,7 @@ impl Config {
         Ok(true)
     }
 
-    /// Takes what a file says of servers and of the shared folder. The first file that says it
-    /// wins.
+    /// Reads a file's settings for hosts and the plugin cache. The first file with a setting wins.
     pub(crate) fn servers(&mut self, root: &Value) -> Result<(), String> {
         for (host, body) in root.labelled("credentials") {
             let token = body.entries().into_iter().find(|(key, _)| *key == "token");
@@ -294,7 +292,7 @@ impl Config {
     }
 }
 
-/// Reads what stands in the block of an installation method.
+/// Reads the block of an installation method.
 fn method(name: &str, mut place: Place, body: &Value) -> Result<Method, String> {
     let (mut include, mut exclude) = (Vec::new(), Vec::new());
     for (key, value) in body.entries() {

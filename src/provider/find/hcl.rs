@@ -4,7 +4,7 @@
 use std::iter::Peekable;
 use std::str::Chars;
 
-/// How deep blocks may be nested.
+/// The maximum nesting depth of blocks.
 const MAX_DEPTH: usize = 50;
 
 /// A value of a configuration file.
@@ -27,7 +27,7 @@ enum Token {
 }
 
 impl Value {
-    /// The entries of a body, or of the bodies of a list.
+    /// Returns the entries of a body, or of the bodies of a list.
     pub(crate) fn entries(&self) -> Vec<(&str, &Value)> {
         match self {
             Self::Text(_) => Vec::new(),
@@ -36,7 +36,8 @@ impl Value {
         }
     }
 
-    /// The blocks of a name, each with its label. In JSON the labels are keys below the name.
+    /// Returns the blocks of a name, each with its label. In JSON the labels are keys below the
+    /// name.
     pub(crate) fn labelled(&self, name: &str) -> Vec<(&str, &Value)> {
         let mut found = Vec::new();
         for (key, value) in self.entries() {
@@ -49,7 +50,7 @@ impl Value {
         found
     }
 
-    /// A text alone.
+    /// Returns the value if it is a string.
     pub(crate) fn text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -57,7 +58,7 @@ impl Value {
         }
     }
 
-    /// The texts of a list, or a text alone.
+    /// Returns the texts of a list, or a text alone.
     pub(crate) fn texts(&self) -> Vec<String> {
         match self {
             Self::Text(text) => vec![text.clone()],
@@ -70,7 +71,7 @@ impl Value {
 /// Reads a configuration file into its entries. Text that begins with a brace is JSON.
 ///
 /// # Errors
-/// A sentence with the line.
+/// Returns a sentence that names the line.
 pub(crate) fn read(text: &str) -> Result<Value, String> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     if text.trim_start().starts_with('{') {
@@ -172,7 +173,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Takes a sign if it is the next token.
+    /// Consumes a punctuation character if it is the next token.
     fn skip(&mut self, sign: char) -> Result<bool, String> {
         let there = self.next == Some(Token::Sign(sign));
         if there {
@@ -271,7 +272,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The rest of the line, with its end; nothing at the end of the text.
+    /// Returns the rest of the line, with its end; nothing at the end of the text.
     fn one_line(&mut self) -> Option<String> {
         let mut line = String::new();
         for c in self.characters.by_ref() {
@@ -286,7 +287,8 @@ impl Reader<'_> {
 
     fn quoted(&mut self) -> Result<String, String> {
         let mut text = String::new();
-        // How many braces are open since a `${`: text inside them is left as it is, quotes too.
+        // This counts the braces since a `${`. Text inside them is left unchanged, including
+        // quotes.
         let mut open = 0;
         loop {
             let next = self.characters.next();
@@ -308,7 +310,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The character that an escape stands for.
+    /// Returns the character that an escape stands for.
     fn escaped(&mut self) -> Result<char, String> {
         match self.characters.next() {
             Some('a') => Ok('\u{7}'),
@@ -327,7 +329,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The character of a number with so many more digits.
+    /// Returns the character of a number with so many more digits.
     fn code(&mut self, digits: usize, radix: u32, first: u32) -> Result<char, String> {
         let mut code = Some(first);
         for _ in 0..digits {

@@ -13,10 +13,10 @@ pub struct Running {
     pub(crate) place: Place,
 }
 
-/// The running plugin of a provider, if the variable names one.
+/// Returns the running plugin of a provider, if the variable names one.
 ///
 /// # Errors
-/// What is wrong with the variable's text.
+/// Fails if the variable is invalid.
 pub(super) fn running(text: &str, source: &Source) -> Result<Option<Running>, String> {
     let all: serde_json::Map<String, Value> = serde_json::from_str(text)
         .map_err(|error| format!("it is not the JSON that a plugin prints: {error}"))?;

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-/// The host that a source without one means.
+/// The host of a source that names none.
 pub const DEFAULT_HOST: &str = "registry.opentofu.org";
 
-/// The other host that names the same providers, for most people.
+/// The other public registry, which has the same providers.
 const OTHER_HOST: &str = "registry.terraform.io";
 
 /// The address of a provider, such as `registry.opentofu.org/hashicorp/random`.
@@ -13,7 +13,7 @@ const OTHER_HOST: &str = "registry.terraform.io";
 pub struct Source {
     /// The registry's host, in lower case, with a port where it has one.
     pub host: String,
-    /// Who publishes it.
+    /// The namespace of its publisher.
     pub namespace: String,
     /// Its name, such as `random`.
     pub kind: String,
@@ -24,7 +24,7 @@ impl Source {
     /// `hashicorp`.
     ///
     /// # Errors
-    /// A sentence that says what is wrong with the text.
+    /// Returns a sentence that says what is wrong with the text.
     pub fn parse(text: &str) -> Result<Self, String> {
         let parts: Vec<&str> = text.split('/').collect();
         let (host, namespace, kind) = match parts.as_slice() {
@@ -60,8 +60,8 @@ impl Source {
         })
     }
 
-    /// The hosts under which the provider may lie on disk or in a configuration, its own first:
-    /// the two public registries name the same providers.
+    /// Returns the hosts under which the provider may lie on disk or in a configuration, its own
+    /// first: the two public registries name the same providers.
     pub(crate) fn hosts(&self) -> Vec<&str> {
         match self.host.as_str() {
             DEFAULT_HOST => vec![DEFAULT_HOST, OTHER_HOST],
@@ -70,14 +70,14 @@ impl Source {
         }
     }
 
-    /// Whether another source means the same provider.
+    /// Returns true if another source means the same provider.
     pub fn same(&self, other: &Self) -> bool {
         self.namespace == other.namespace
             && self.kind == other.kind
             && self.hosts().contains(&other.host.as_str())
     }
 
-    /// Whether a pattern of a CLI configuration, such as `acme/*`, means the provider.
+    /// Returns true if a pattern of a CLI configuration, such as `acme/*`, means the provider.
     pub(crate) fn matches(&self, pattern: &str) -> bool {
         let parts: Vec<String> = pattern.split('/').map(str::to_lowercase).collect();
         let (host, namespace, kind) = match parts.as_slice() {

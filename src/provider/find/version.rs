@@ -19,7 +19,7 @@ impl Version {
     }
 }
 
-/// A version, and how many numbers were written.
+/// Parses a version, and returns how many numbers were written.
 fn parse(text: &str) -> Option<(Version, usize)> {
     let (rest, build) = text.split_once('+').unwrap_or((text, ""));
     let (numbers, pre) = match rest.split_once('-') {
@@ -93,7 +93,7 @@ fn compare_pre(a: &[String], b: &[String]) -> Ordering {
     a.len().cmp(&b.len())
 }
 
-/// What the version of a plugin has to meet, such as `>= 3.1, < 4`.
+/// A version constraint, such as `>= 3.1, < 4`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Constraint(Vec<Term>);
 
@@ -111,12 +111,12 @@ enum Operator {
     GreaterOrEqual,
     Less,
     LessOrEqual,
-    /// At least the version, below the next one of the number before the last written.
+    /// The operator `~>`: at least this version, with only the last written number allowed to rise.
     Pessimistic(usize),
 }
 
 impl Operator {
-    /// Where a term of this operator stands among the terms of one version in a lock file.
+    /// Returns the sort key of this operator among the terms of one version in a lock file.
     fn place(self) -> u8 {
         match self {
             Self::Greater => 0,
@@ -149,7 +149,7 @@ impl fmt::Display for Term {
     }
 }
 
-/// The one form of a constraint that lock files hold.
+/// Formats the constraint in the canonical form of lock files.
 impl fmt::Display for Constraint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut terms: Vec<&Term> = self.0.iter().collect();
@@ -167,7 +167,7 @@ impl Constraint {
     /// Reads a constraint: terms between commas that must all hold. An empty text allows all.
     ///
     /// # Errors
-    /// The term that is none.
+    /// Returns the invalid term.
     pub fn parse(text: &str) -> Result<Self, String> {
         if text.trim().is_empty() {
             return Ok(Self::default());
@@ -182,7 +182,7 @@ impl Constraint {
             .map(Self)
     }
 
-    /// The constraint that one version alone meets.
+    /// Returns the constraint that one version alone meets.
     pub fn exactly(version: &Version) -> Self {
         Self(vec![Term {
             operator: Operator::Equal,
@@ -190,7 +190,8 @@ impl Constraint {
         }])
     }
 
-    /// Whether a version meets it. A pre-release does only where it is named itself.
+    /// Returns true if a version meets the constraint. A pre-release does only if it is named
+    /// exactly.
     pub fn allows(&self, version: &Version) -> bool {
         let named = |term: &Term| term.operator == Operator::Equal && term.version == *version;
         (version.pre.is_empty() || self.0.iter().any(named))

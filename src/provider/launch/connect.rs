@@ -27,7 +27,7 @@ pub(crate) struct Connection {
 /// Connects to a plugin, with TLS where it has a certificate.
 ///
 /// # Errors
-/// The innermost reason, such as a certificate that is not the announced one.
+/// Returns the innermost cause, such as a certificate that differs from the announced one.
 pub(crate) async fn connect(place: Place, tls: Option<TlsConnector>) -> Result<Connection, String> {
     let (stream, peer) = open(place, tls).await.map_err(|error| innermost(&error))?;
     // The channel gets this one stream, so its attempts to reconnect fail.
@@ -68,7 +68,7 @@ async fn open(
     Ok((Box::new(tls.connect(name, raw).await?), peer))
 }
 
-/// The text of an error's innermost cause, which says more than the outer ones.
+/// Returns the text of an error's innermost cause, which says more than the outer ones.
 pub(crate) fn innermost(error: &(dyn Error + 'static)) -> String {
     let mut error = error;
     while let Some(source) = error.source() {

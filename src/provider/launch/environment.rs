@@ -1,4 +1,4 @@
-//! What a plugin finds in its environment.
+//! Builds the environment of a plugin.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -9,9 +9,9 @@ pub const COOKIE: (&str, &str) = (
     "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2",
 );
 
-/// The environment of a plugin: the person's own, without what an outer host left there, and what
-/// the protocol asks for. Unless the log is wanted, or the person set them, the variables that
-/// keep a plugin from logging each step are set too: a call is then up to three times faster.
+/// Returns the user's environment without the variables of an outer host, plus those that the
+/// protocol requires. Unless logging is on or the user has set them, it also sets the variables
+/// that turn off the plugin's own logging, which makes calls up to three times faster.
 pub(crate) fn environment(
     own: &[(OsString, OsString)],
     kind: &str,

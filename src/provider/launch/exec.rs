@@ -1,5 +1,4 @@
-//! The last steps of a start, in the new process: what it is to its host and its terminal, and its
-//! turn into the program.
+//! The steps between fork and exec, which tie a plugin to its host and its terminal.
 
 #![expect(
     unsafe_code,
@@ -18,7 +17,7 @@ use tokio::process::Command;
 /// one that asks fails at once, and does not wait for somebody who never sees it.
 ///
 /// # Errors
-/// When a text holds a zero byte.
+/// Fails if a string contains a zero byte.
 pub(crate) fn prepare(command: &mut Command, terminal: bool) -> io::Result<()> {
     let program = Program::of(command.as_std())?;
     let host = std::process::id();
@@ -64,7 +63,7 @@ fn end_with(host: u32) -> io::Result<()> {
     Ok(())
 }
 
-/// Other systems know no such request; a plugin there ends by itself or stays.
+/// Does nothing, because other systems have no such feature.
 #[cfg(not(target_os = "linux"))]
 fn end_with(_host: u32) -> io::Result<()> {
     Ok(())
@@ -108,7 +107,7 @@ impl Program {
     }
 }
 
-/// Texts, and a list of pointers to them that ends in a null.
+/// C strings, and a null-terminated list of pointers to them.
 struct Texts {
     pointers: Vec<*const c_char>,
     _texts: Vec<CString>,

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 /// A shorter last field is text of old plugins, not a certificate.
 const SHORTEST_CERTIFICATE: usize = 50;
 
-/// Which version of the protocol a plugin speaks.
+/// The version of the plugin protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protocol {
     /// Version 5.
@@ -18,7 +18,7 @@ pub enum Protocol {
     V6,
 }
 
-/// Where a plugin listens.
+/// The address at which a plugin listens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
     /// At a unix socket.
@@ -36,21 +36,21 @@ impl fmt::Display for Place {
     }
 }
 
-/// What a plugin says about itself when it is ready.
+/// The content of a plugin's handshake line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Handshake {
     /// The version of the protocol.
     pub(crate) protocol: Protocol,
-    /// Where it listens.
+    /// The address at which it listens.
     pub(crate) place: Place,
-    /// Its certificate, in DER; nothing when it serves without TLS.
+    /// Its certificate, in DER; `None` if it serves without TLS.
     pub(crate) certificate: Option<Vec<u8>>,
 }
 
 /// Reads the line.
 ///
 /// # Errors
-/// A sentence that says what is wrong with it.
+/// Returns a sentence that says what is wrong with it.
 pub(crate) fn parse(line: &str) -> Result<Handshake, String> {
     let fields: Vec<&str> = line.trim().split('|').collect();
     if fields.len() < 4 {

@@ -1,14 +1,14 @@
-//! Why the kernel does not start a program: most often it is made for another kind of machine.
+//! Explains why a program does not start. Most often it was built for another platform.
 
 use crate::package::platform;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
-/// The start of a file that says what it is.
+/// The number of bytes at the start of a file that identify its format.
 const HEADER: usize = 20;
 
-/// What to tell of a program that did not start.
+/// Returns the message for a program that did not start.
 pub(crate) fn why(path: &Path, error: &io::Error) -> String {
     let this = platform();
     match error.raw_os_error() {
@@ -29,8 +29,8 @@ pub(crate) fn why(path: &Path, error: &io::Error) -> String {
     }
 }
 
-/// The system and machine that a program is made for, as packages name them (`linux_arm64`);
-/// nothing for a file that is no program.
+/// Returns the system and machine that a program is made for, as packages name them
+/// (`linux_arm64`); `None` for a file that is no program.
 fn made_for(path: &Path) -> Option<String> {
     let mut header = Vec::new();
     let file = File::open(path).ok()?;

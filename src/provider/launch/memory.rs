@@ -1,7 +1,7 @@
 //! The memory of a plugin's process.
 
-/// Reads how many bytes a process keeps for itself, also in swap and without the files that it has
-/// mapped. Answers nothing where the system does not tell.
+/// Returns the private memory of a process in bytes, including swap but not mapped files. Returns
+/// `None` if the system does not report it.
 pub(crate) fn of_process(pid: u32) -> Option<u64> {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let kibibytes = |name: &str| {

@@ -1,5 +1,5 @@
-//! What a plugin prints. It is read to the end, whatever it is: a plugin whose output nobody
-//! reads stops in the middle of a call.
+//! Reads a plugin's output. It is always read to the end, because a plugin blocks if nobody reads
+//! it.
 
 use serde_json::Value;
 use std::collections::VecDeque;
@@ -8,9 +8,9 @@ use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt};
 
 /// The longest piece of a line that is looked at, in bytes.
 pub(crate) const MAX_LINE: usize = 64 * 1024;
-/// How many lines are kept to explain an end.
+/// The number of lines that are kept to explain an exit.
 const KEPT: usize = 20;
-/// How much of a kept line is kept, in characters.
+/// The number of characters that are kept of each line.
 const KEPT_LENGTH: usize = 2000;
 
 /// The last lines that a plugin wrote to its error output.
@@ -20,12 +20,12 @@ pub(crate) struct Tail(Arc<Mutex<Kept>>);
 #[derive(Debug, Default)]
 struct Kept {
     lines: VecDeque<String>,
-    /// Whether the lines are the message of a crash, which begins with them.
+    /// True if the lines are the start of a crash message.
     crashed: bool,
 }
 
 impl Tail {
-    /// The lines that explain an end: the message of a crash, or the last lines.
+    /// Returns the lines that explain an end: the message of a crash, or the last lines.
     pub(crate) fn text(&self) -> String {
         let kept = self.lock();
         let lines: Vec<&str> = kept.lines.iter().map(String::as_str).collect();
@@ -63,7 +63,7 @@ enum Level {
     Info,
     Warning,
     Error,
-    /// Written by nobody's logger.
+    /// A line that no logger wrote.
     Plain,
 }
 
@@ -93,7 +93,7 @@ pub(crate) async fn read_log(
     }
 }
 
-/// The next line, or a piece of one that is too long; nothing at the end.
+/// Returns the next line, or a piece of one that is too long; nothing at the end.
 pub(crate) async fn next_line(output: &mut (impl AsyncBufRead + Unpin)) -> Option<Vec<u8>> {
     let mut piece = Vec::new();
     let mut limited = output.take(MAX_LINE as u64);
@@ -109,7 +109,7 @@ pub(crate) async fn drain(mut output: impl AsyncRead + Unpin) {
     while let Ok(1..) = output.read(&mut buffer).await {}
 }
 
-/// The level and the text of a line; nothing for an empty one.
+/// Returns the level and the text of a line; `None` for an empty one.
 fn understand(line: &str) -> Option<Line> {
     let line = line.trim_end();
     if line.is_empty() {

@@ -1,4 +1,4 @@
-//! The process of a plugin: its start, its end, and who is told of it.
+//! Starts a plugin's process, and watches for its exit.
 
 use super::exec;
 use super::output::{self, Tail};
@@ -11,10 +11,10 @@ use tokio::runtime::Handle;
 use tokio::sync::{Notify, oneshot, watch};
 use tokio::task::JoinHandle;
 
-/// How long the reader of the error output may take to finish after an end.
+/// The time that the reader of standard error has to finish after the process exits.
 const LAST_WORDS: Duration = Duration::from_secs(1);
 
-/// How a plugin's process ended.
+/// The way in which a plugin's process ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ended {
     /// The exit status, or what ended the process, in words.
@@ -67,7 +67,7 @@ impl Process {
     /// as well. With `terminal` it can ask on the terminal.
     ///
     /// # Errors
-    /// When the program cannot be started.
+    /// Fails if the program can't be started.
     pub(crate) async fn start(
         mut command: Command,
         plugin: &str,
@@ -104,7 +104,7 @@ impl Process {
         Self { ended, killer }
     }
 
-    /// Whether somebody else started it.
+    /// Returns true if somebody else started it.
     pub(crate) fn is_foreign(&self) -> bool {
         matches!(*self.killer, Killer::Foreign { .. })
     }
@@ -122,12 +122,12 @@ impl Process {
         }
     }
 
-    /// Waits for the end of the process, for at most so long.
+    /// Waits for the process to end, up to a timeout.
     pub(crate) async fn wait_up_to(&self, limit: Duration) -> Option<Ended> {
         tokio::time::timeout(limit, self.wait()).await.ok()
     }
 
-    /// How the process ended, if it did.
+    /// Returns how the process ended, or `None` if it is running.
     pub(crate) fn ended(&self) -> Option<Ended> {
         self.ended.borrow().clone()
     }
@@ -138,7 +138,7 @@ impl Process {
     }
 }
 
-/// Waits for the end of the process, or kills it when asked, and tells how it ended.
+/// Waits for the process to end, killing it on request, and publishes how it ended.
 async fn watch_over(
     mut child: Child,
     kill: Arc<Notify>,

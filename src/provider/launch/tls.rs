@@ -29,11 +29,11 @@ pub(crate) struct Identity {
     pub(crate) pem: String,
 }
 
-/// The identity of this process, made once. The first time takes some 30 ms, in which the
+/// Returns the identity of this process, made once. The first time takes some 30 ms, in which the
 /// cryptography collects randomness.
 ///
 /// # Errors
-/// When the cryptography has no randomness.
+/// Fails if there is no source of randomness.
 pub(crate) fn identity() -> Result<&'static Identity, String> {
     static IDENTITY: OnceLock<Result<Identity, String>> = OnceLock::new();
     let made = IDENTITY.get_or_init(|| make().map_err(|error| error.to_string()));
@@ -59,10 +59,10 @@ fn make() -> Result<Identity, rcgen::Error> {
     })
 }
 
-/// What connects to a plugin that has exactly this certificate.
+/// Builds a connector that accepts exactly this certificate.
 ///
 /// # Errors
-/// When the cryptography refuses the own certificate.
+/// Fails if rustls rejects pravo's own certificate.
 pub(crate) fn connector(identity: &Identity, peer: Vec<u8>) -> Result<TlsConnector, String> {
     let provider = Arc::new(aws_lc_rs::default_provider());
     // Version 1.3 has no signature that a short RSA key can make.
@@ -130,8 +130,8 @@ impl ServerCertVerifier for Pinned {
     }
 }
 
-/// Whether a certificate holds an RSA key of less than 2048 bits: behind the name of the algorithm
-/// stands a string of less than 256 bytes.
+/// Returns true if a certificate has an RSA key of less than 2048 bits, which shows as a bit string
+/// of less than 256 bytes after the algorithm's name.
 fn has_short_rsa_key(certificate: &[u8]) -> bool {
     let name = alg_id::RSA_ENCRYPTION.as_ref();
     let mut parts = certificate.windows(name.len() + 2);

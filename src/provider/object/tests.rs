@@ -1,4 +1,4 @@
-//! What absent blocks are, and what plugins of the older kit leave out.
+//! Tests for absent blocks, and for the objects of legacy plugins.
 
 use super::*;
 use pravo_state::{Attribute, AttributeKind, Type};

@@ -12,8 +12,8 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::Path;
 use tempfile::NamedTempFile;
 
-/// How far apart, in nanoseconds, two writes must be to get different times, on file systems with
-/// and without fractions of seconds.
+/// The number of nanoseconds between two writes that guarantees different timestamps, on file
+/// systems with and without fractions of seconds.
 const FINE_TICK: i128 = 20_000_000;
 const COARSE_TICK: i128 = 2_000_000_000;
 
@@ -62,7 +62,7 @@ fn new_entry(cache: &Path) -> io::Result<NamedTempFile> {
     NamedTempFile::new_in(cache)
 }
 
-/// What the file system says about the files of a package.
+/// The file system metadata of a package's files.
 struct Snapshot {
     digest: String,
     /// The time from which any write is certain to change the digest.

@@ -35,7 +35,7 @@ fn fake() -> Located {
     )
 }
 
-/// What the plugin does with a `fake_thing`, by its `do`.
+/// Returns the rules for a `fake_thing`, by the value of its `do`.
 fn rules() -> Value {
     let unknown = json!({"$unknown": true});
     let panic = "panic: the fake fell over\n\ngoroutine 1 [running]:";

@@ -22,10 +22,10 @@ use std::fs;
 use std::path::Path;
 use std::time::Instant;
 
-/// How one plugin ends.
+/// The way in which one plugin ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
-    /// It is asked to.
+    /// The plugin is asked to exit.
     Asked,
     /// This program kills it.
     Killed,
@@ -90,7 +90,7 @@ async fn live(folder: &Path, log: &Path, end: End) {
     }
 }
 
-/// How many files and connections this process holds open.
+/// Returns the number of this process's open files and connections.
 fn handles() -> usize {
     fs::read_dir("/dev/fd").unwrap().count()
 }

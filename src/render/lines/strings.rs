@@ -6,7 +6,7 @@ use crate::text;
 use pravo_state::{Data, json};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
-/// How many unchanged lines are shown on each side of a changed one.
+/// The number of unchanged lines that are shown on each side of a changed one.
 const CONTEXT_LINES: usize = 3;
 
 /// Returns true if a string is laid out over lines: it has several, or it is JSON.

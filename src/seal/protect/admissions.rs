@@ -1,5 +1,5 @@
-//! Who gains access through a rekey. An older checkout would otherwise readmit a removed member
-//! unnoticed.
+//! Finds who gains access through a rekey. An older checkout could otherwise readmit a removed
+//! member unnoticed.
 
 use crate::roster::Keys;
 use crate::{Access, Member, Readers};

@@ -1,4 +1,4 @@
-//! The operations of a place, through the seal.
+//! The backend operations of a sealed state.
 
 use super::{LOG, Sealed, is_sealed};
 use crate::file;

@@ -5,7 +5,7 @@ use crate::Member;
 use crate::roster::Phase;
 use pravo_state::policy::Role;
 
-/// What is in force in a sealed state.
+/// The keys and roles that are in force in a sealed state.
 #[derive(Debug)]
 pub struct Overview {
     /// The version of the roster.

@@ -8,11 +8,11 @@ use pravo_store::{Error, Objects, POLICIES, Version, Written};
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
-/// How often an update of the list starts over when other commands come between.
+/// The maximum number of retries after losing a race to update the list.
 const ROUNDS: usize = 100;
 
-/// How many transactions a fresh machine reads. One whose writer read no policy may name an older
-/// list than the one before it.
+/// The number of transactions that a fresh machine reads. One whose writer read no policy may name
+/// an older list than the one before it.
 const NEWEST: usize = 8;
 
 impl Sealed {

@@ -79,8 +79,8 @@ impl Sealed {
         }
     }
 
-    /// What the machine knew of a record when the state was opened. What this command has read
-    /// since does not count: its reads and writes overlap.
+    /// Returns what the machine knew of a record when the state was opened. Later reads do not
+    /// count, because a command's reads and writes overlap.
     pub(super) fn seen_before(&self, key: &str) -> Option<&Sighting> {
         self.access.seen.as_ref()?.records.get(key)
     }

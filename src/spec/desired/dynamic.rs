@@ -3,8 +3,8 @@
 use crate::body::Body;
 use pravo_state::Type;
 
-/// The type a body has by itself: structs are objects, lists are tuples, and what is not concrete
-/// or null is of any type. What no provider takes is named in the error.
+/// Infers the type of a body: structs are objects, lists are tuples, and null or open values are
+/// dynamic. The error names a type that no provider accepts.
 pub(super) fn infer(body: &Body) -> Result<Type, &'static str> {
     Ok(match body {
         Body::Bool(_) => Type::Bool,

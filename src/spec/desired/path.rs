@@ -5,7 +5,7 @@ use std::fmt;
 /// A path that grows and shrinks with the walk over a body.
 pub(super) struct Path(String);
 
-/// How long a path was.
+/// An earlier length of a path.
 #[derive(Clone, Copy)]
 pub(super) struct Mark(usize);
 
@@ -42,7 +42,7 @@ impl Path {
         mark
     }
 
-    /// Takes away what was appended since.
+    /// Truncates the path to an earlier length.
     pub(super) fn cut(&mut self, mark: Mark) {
         self.0.truncate(mark.0);
     }

@@ -1,4 +1,4 @@
-//! Places where it is not decided what there is.
+//! Finds gaps: paths at which the content is still undecided.
 
 use super::{KIND, Kind};
 use crate::Position;
@@ -11,39 +11,40 @@ use pravo_cue::eval::reference::{Part, Pathless, Undecided};
 use pravo_cue::eval::vertex::VId;
 use std::collections::HashSet;
 
-/// A place where something may stand or not: what an undecided clause, loop or label may add.
+/// A path at which an undecided condition, loop or label may add something.
 #[derive(Clone, Debug)]
 pub(crate) struct Gap {
-    /// The path, which stands for everything below it too.
+    /// The path, which includes everything below it.
     pub path: Path,
     /// The length of the shortest part of the path whose value may turn out differently: a field
     /// that does not exist yet may get a type, and a choice may go to another alternative.
     pub outer: usize,
-    /// What is undecided; nothing where several alternatives fit, of which one holds nodes.
+    /// The undecided part. `None` if several alternatives fit, of which one holds nodes.
     pub part: Option<Undecided>,
-    /// Where that stands.
+    /// The source position of that part.
     pub position: Option<Position>,
-    /// What is known of a value that could not be made as a whole; nothing for other gaps.
+    /// The details, if the gap is a value that could not be evaluated at all.
     pub whole: Option<Whole>,
 }
 
-/// A value that could not be made: something that it is built from is missing or not known.
+/// A value that could not be evaluated, because something that it is built from is missing or
+/// unknown.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Whole {
-    /// What the evaluation says.
+    /// The evaluation error.
     pub error: ErrId,
-    /// Whether nodes, providers or outputs are in what could be made.
+    /// True if the part that could be evaluated contains nodes, providers or outputs.
     pub holds: bool,
-    /// Whether it stays where it is: a provider, an output or the whole package.
+    /// True for a provider, an output or the whole package, which exists in any case.
     pub fixed: bool,
 }
 
-/// The gaps of a struct or list.
+/// Returns the gaps of a struct or list.
 pub(super) fn gaps(view: &View, path: &[Label], v: VId) -> Vec<Gap> {
     let mut gaps = Vec::new();
     let unmade = view.unmade(v).is_some();
     for part in view.ev.undecided(v) {
-        // `whole` answers for these.
+        // `whole` handles these.
         if unmade && matches!(part.part, Part::Value(_)) {
             continue;
         }
@@ -87,8 +88,8 @@ fn affected_length(view: &View, mut v: VId, below: &[Label]) -> usize {
     below.len()
 }
 
-/// The gaps of a value that could not be made as a whole. What could be made of it lacks what the
-/// rest would say, so it is not taken for the value.
+/// Returns the gaps of a value that could not be evaluated. Its partial result lacks whatever the
+/// rest would add, so it is not used as the value.
 pub(super) fn whole(view: &View, path: &[Label], v: VId, kind: Option<Kind>) -> Vec<Gap> {
     let Some(error) = view.unmade(v) else {
         return Vec::new();
@@ -119,7 +120,7 @@ pub(super) fn whole(view: &View, path: &[Label], v: VId, kind: Option<Kind>) -> 
     values.map(|part| gap(Some(*part))).collect()
 }
 
-/// Whether a struct with `$kind` is somewhere in a value.
+/// Returns true if a value contains a struct with `$kind`.
 fn holds_nodes(view: &View, v: VId) -> bool {
     let (mut stack, mut seen) = (vec![v], HashSet::new());
     while let Some(v) = stack.pop() {
@@ -137,7 +138,7 @@ fn holds_nodes(view: &View, v: VId) -> bool {
 }
 
 impl Gap {
-    /// What decides it.
+    /// Returns the references that decide the gap.
     pub(crate) fn deciding(&self, view: &mut View) -> Vec<Reference<Label>> {
         match &self.part {
             Some(part) => view.deciding(part),

@@ -49,7 +49,7 @@ fn show(spec: &Specification) {
     }
 }
 
-/// Asks for what each node wants, and fills what it would then be, in order of dependencies.
+/// Evaluates each node in dependency order, and fills in the result.
 fn walk(spec: &mut Specification, root: &Path) {
     let mut schemas: HashMap<(String, Mode), Schema> = HashMap::new();
     for provider in spec.providers() {

@@ -1,4 +1,4 @@
-//! What stands at a node's address beside what the specification says: `tests/spec/fill.txtar`.
+//! Tests for filling in answers. The cases are in `tests/spec/fill.txtar`.
 
 use super::*;
 use crate::testing;

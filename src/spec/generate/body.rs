@@ -1,4 +1,4 @@
-//! Attributes and blocks as CUE fields.
+//! Writes attributes and blocks as CUE fields.
 
 use super::names;
 use super::sheet::{Field, Sheet};
@@ -21,7 +21,7 @@ pub(super) struct Bodies<'a> {
 }
 
 impl<'a> Bodies<'a> {
-    /// Bodies of the type that these labels below `#Block` lead to.
+    /// Creates a writer for the type with these labels below `#Block`.
     pub(super) fn of(path: Vec<String>) -> Self {
         Self {
             path,
@@ -31,12 +31,14 @@ impl<'a> Bodies<'a> {
         }
     }
 
-    /// Whether a block counts its occurrences, so that the text needs the package `list`.
+    /// Returns true if a block limits its number of occurrences, so that the file must import
+    /// `list`.
     pub(super) fn counts(&self) -> bool {
         self.counts
     }
 
-    /// Writes the attributes of a block, then its blocks. `prefix` says where in the type it is.
+    /// Writes the attributes of a block, then its nested blocks. `prefix` is the block's path in
+    /// the type.
     pub(super) fn block(&mut self, sheet: &mut Sheet, prefix: &str, block: &'a Block) {
         for attribute in sorted(&block.attributes, |a| &a.name) {
             write_attribute(sheet, attribute, !prefix.is_empty());
@@ -101,7 +103,7 @@ impl<'a> Bodies<'a> {
         reference
     }
 
-    /// The definitions below `#Block`, in the order in which they were needed.
+    /// Returns the definitions below `#Block`, in the order in which they were needed.
     pub(super) fn definitions(&mut self) -> String {
         let mut text = String::new();
         let path = self.path.join(": ");
@@ -175,7 +177,7 @@ fn write_attribute(sheet: &mut Sheet, attribute: &Attribute, is_nested: bool) {
     }
 }
 
-/// What the field alone does not say, for readers: who may set it, and what must not be shown.
+/// Returns the `@pravo(…)` attribute of a field, which says who may set it and if it is sensitive.
 fn flags(attribute: &Attribute, scalar: bool) -> Option<String> {
     let both = attribute.optional && attribute.computed;
     let flags: Vec<&str> = [

@@ -5,14 +5,14 @@ use pravo_state::address::is_identifier;
 /// The host that import paths leave out.
 const DEFAULT_HOST: &str = "registry.opentofu.org";
 
-/// What import paths of providers begin with.
+/// The prefix of the import paths of providers.
 pub(super) const PREFIX: &str = "pravo.dev/providers/";
 
-/// The import path of a provider's package, such as `pravo.dev/providers/hashicorp/random`, from
-/// its source address with host.
+/// Returns the import path of a provider's package, such as `pravo.dev/providers/hashicorp/random`,
+/// from its source address with host.
 ///
 /// # Errors
-/// The sentence of the error, when the source is no source address.
+/// Fails if `source` is not a valid source address.
 pub fn import_path(source: &str) -> Result<String, String> {
     let [host, namespace, kind] = parts(source)?;
     Ok(if host == DEFAULT_HOST {
@@ -22,9 +22,9 @@ pub fn import_path(source: &str) -> Result<String, String> {
     })
 }
 
-/// The source address, with host, of the provider whose package has that import path; nothing when
-/// it is not the path of a provider's package. A package name after `:` or a version after `@` is
-/// left out.
+/// Returns the source address, with host, of the provider whose package has that import path;
+/// `None` if it is not the path of a provider's package. A package name after `:` or a version
+/// after `@` is left out.
 pub fn source_of_import(path: &str) -> Option<String> {
     let path = path.strip_prefix(PREFIX)?;
     let path = path.split_once([':', '@']).map_or(path, |(path, _)| path);
@@ -35,7 +35,7 @@ pub fn source_of_import(path: &str) -> Option<String> {
     parts(&source).is_ok().then_some(source)
 }
 
-/// The last part of a source address.
+/// Returns the last part of a source address.
 pub(super) fn provider_type(source: &str) -> Result<String, String> {
     Ok(parts(source)?[2].to_owned())
 }
@@ -54,8 +54,8 @@ fn parts(source: &str) -> Result<[&str; 3], String> {
     Err(wanted())
 }
 
-/// The package clause of a provider's package, from the type in its source address: an identifier
-/// that is neither a keyword nor a predeclared name.
+/// Returns the package clause of a provider's package, from the type in its source address: an
+/// identifier that is neither a keyword nor a predeclared name.
 pub fn package_name(kind: &str) -> String {
     let mut name: String = kind
         .chars()
@@ -70,8 +70,8 @@ pub fn package_name(kind: &str) -> String {
     name
 }
 
-/// A name as the label of a field. One that could be taken for something else, a keyword, a name
-/// that types or imports use or a hidden field, is quoted: quoted labels capture no reference.
+/// Formats a name as a field label. Keywords, predeclared and imported names, and names that would
+/// be hidden are quoted, because a quoted label captures no reference.
 pub(super) fn label(name: &str) -> String {
     if is_identifier(name) && !name.starts_with(['_', '#', '$']) && !RESERVED.contains(&name) {
         return name.to_owned();

@@ -8,13 +8,13 @@ use pravo_load::{Definition, Member};
 use pravo_state::schema::Function;
 use pravo_state::{ProviderSchema, Schema, Type};
 
-/// What a provider offers types of.
+/// A category of types that a provider offers.
 struct Kind {
-    /// The definition in the package, and pravo's own that it builds on.
+    /// The name of the definition in the package, and of pravo's own that it builds on.
     definition: &'static str,
     /// The name in labels and file names.
     name: &'static str,
-    /// Where the package has a member for each type.
+    /// The definitions that have a member for each type.
     of: &'static [Definition],
 }
 
@@ -36,8 +36,8 @@ const KINDS: [Kind; 3] = [
     },
 ];
 
-/// The type that a file of a provider's package defines, by the file's path below `cue.mod/gen`;
-/// nothing for a file that defines more.
+/// Returns the type that a generated file defines, given its path below `cue.mod/gen`. Returns
+/// `None` for a file that defines more than one type.
 pub(crate) fn member_of(path: &str) -> Option<Member> {
     let (folder, file) = path.rsplit_once('/')?;
     names::source_of_import(folder)?;
@@ -48,8 +48,8 @@ pub(crate) fn member_of(path: &str) -> Option<Member> {
     })
 }
 
-/// Whether a file in the folder of a provider's package is named as those that hold one type each.
-/// Where [`generate`](super::generate) does not return it, the provider no longer has the type.
+/// Returns true if a file name has the form used for the file of one type. If
+/// [`generate`](super::generate) does not return that file, the provider no longer has the type.
 pub fn is_part(file: &str) -> bool {
     type_of(file).is_some()
 }
@@ -60,14 +60,14 @@ fn type_of(file: &str) -> Option<(&str, &'static Kind)> {
     has_own_file(name).then_some((name, kind))
 }
 
-/// Whether the definition of a type has a file of its own. A name that some system would not keep
-/// apart from another one, or that the `cue` command passes over, has none.
+/// Returns true if a type gets its own file. It does not if the name could collide on some file
+/// system, or if the `cue` command would skip the file.
 fn has_own_file(name: &str) -> bool {
     let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
     name.starts_with(|c: char| c.is_ascii_lowercase()) && name.chars().all(plain)
 }
 
-/// File name and text of each file, first the one with the provider's configuration.
+/// Returns the name and text of each file, starting with the provider's configuration.
 pub(super) fn texts(
     source: &str,
     version: Option<&str>,
@@ -94,7 +94,7 @@ pub(super) fn texts(
     Ok(files)
 }
 
-/// What follows the imports of a file, and which packages it uses.
+/// The text of a file after its imports, and the packages that it uses.
 struct Body {
     text: String,
     list: bool,
@@ -158,7 +158,7 @@ impl Body {
     }
 }
 
-/// What a definition takes over from pravo's own, and which type it is.
+/// Writes the start of a definition: the embedded definition of pravo, and the type name.
 fn head(sheet: &mut Sheet, definition: &str, name: &str) {
     sheet.line(&format!("pravo.{definition}"));
     sheet.field(
@@ -167,7 +167,7 @@ fn head(sheet: &mut Sheet, definition: &str, name: &str) {
     sheet.field(Field::new("$source:", "#source"));
 }
 
-/// Parameters by name, a variadic one as a list, the answer as `result`.
+/// Writes a function: its parameters by name, a variadic one as a list, and `result`.
 fn function_text(sheet: &mut Sheet, name: &str, function: &Function) {
     sheet.blank();
     sheet.describe(&function.summary);
@@ -194,8 +194,7 @@ fn function_text(sheet: &mut Sheet, name: &str, function: &Function) {
     sheet.close("}");
 }
 
-/// The field a parameter has in a call: its name, but `result_` for one that is named as the
-/// answer is.
+/// Returns the field name of a parameter. One that is called `result` becomes `result_`.
 pub fn parameter_name(name: &str) -> &str {
     if name == "result" { "result_" } else { name }
 }

@@ -38,7 +38,7 @@ struct RawSchema<'a> {
 pub fn read_schema_of(bytes: &[u8], types: &BTreeSet<String>) -> Result<StoredSchema, String> {
     let stored = serde_json::from_slice::<RawStored<'_>>(bytes).ok();
     let Some(stored) = stored.filter(|stored| stored.format == FORMAT) else {
-        // That explains what is wrong.
+        // The full parser reports the error.
         return read_schema(bytes);
     };
     let parse = |all: RawTypes<'_>| -> Result<BTreeMap<String, Schema>, String> {

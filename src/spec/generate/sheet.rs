@@ -23,7 +23,8 @@ impl Field {
         }
     }
 
-    /// A field whose value is, or has as operand, a struct or list: it stands in no column.
+    /// Creates a field whose value is or contains a struct or list. It is not aligned with its
+    /// neighbours.
     pub(super) fn block(label: impl Into<String>, value: impl Into<String>) -> Self {
         Self {
             block: true,
@@ -39,7 +40,7 @@ impl Field {
         }
     }
 
-    /// The same field with an attribute such as `@pravo(optional)`.
+    /// Adds an attribute such as `@pravo(optional)`.
     pub(super) fn attribute(mut self, attribute: Option<String>) -> Self {
         self.attribute = attribute;
         self
@@ -55,19 +56,19 @@ pub(super) struct Sheet {
 }
 
 impl Sheet {
-    /// One line as it stands.
+    /// Writes one line unchanged.
     pub(super) fn line(&mut self, text: &str) {
         self.flush();
         self.put(text);
     }
 
-    /// A line that opens a bracket; the lines after it stand one deeper.
+    /// Writes a line that opens a bracket, and indents the following lines.
     pub(super) fn open(&mut self, text: &str) {
         self.line(text);
         self.indent += 1;
     }
 
-    /// A line that closes what [`Sheet::open`] opened.
+    /// Writes the line that closes the bracket of [`Sheet::open`].
     pub(super) fn close(&mut self, text: &str) {
         self.flush();
         self.indent -= 1;
@@ -85,7 +86,7 @@ impl Sheet {
         self.line(&format!("// {text}"));
     }
 
-    /// The first sentence of a description as a comment; nothing when there is none.
+    /// Writes the first sentence of a description as a comment, if there is one.
     pub(super) fn describe(&mut self, description: &str) {
         if let Some(sentence) = first_sentence(description) {
             self.comment(&sentence);
@@ -106,7 +107,7 @@ impl Sheet {
         self.line(&line);
     }
 
-    /// The text.
+    /// Returns the text.
     pub(super) fn finish(mut self) -> String {
         self.flush();
         self.text
@@ -137,7 +138,7 @@ impl Sheet {
     }
 }
 
-/// The first sentence of a text, on one line, without its dot; nothing when there is none.
+/// Returns the first sentence of a text, on one line, without its dot; `None` if there is none.
 fn first_sentence(text: &str) -> Option<String> {
     let paragraph = text.trim().split("\n\n").next()?;
     let words: Vec<&str> = paragraph.split_whitespace().collect();

@@ -1,4 +1,4 @@
-//! Generated packages against the ones the real `cue` was seen to accept.
+//! Compares generated packages with golden files that the real `cue` accepts.
 
 use super::*;
 use crate::testing::schema;
@@ -22,7 +22,7 @@ fn generated(name: &str) -> Vec<GeneratedFile> {
     generate(&source, Some("1.2.3"), &schema).unwrap()
 }
 
-/// Whoever writes them anew shows them to the real `cue` before committing.
+/// After regenerating the golden files, check them with the real `cue` before committing.
 #[test]
 fn packages_are_the_golden_ones() {
     for name in CASES {

@@ -3,7 +3,7 @@
 use super::names;
 use pravo_state::{AttributeKind, Type};
 
-/// Whether a value of the type is a scalar: its attribute may be null where it is not required.
+/// Returns true for a scalar type, whose attribute may be null unless it is required.
 pub(super) fn is_scalar(kind: &Type) -> bool {
     matches!(kind, Type::Bool | Type::Number | Type::String)
 }
@@ -21,7 +21,7 @@ pub(crate) fn is_flat(kind: &AttributeKind) -> bool {
     }
 }
 
-/// A type, of a value that is there. Never with `| null` outside of elements.
+/// Formats a type. Only its elements allow null.
 pub(super) fn value(kind: &Type) -> String {
     match kind {
         Type::Bool => "bool".into(),
@@ -44,7 +44,7 @@ pub(super) fn value(kind: &Type) -> String {
     }
 }
 
-/// A type inside a list, map, tuple or object: a scalar may be null there.
+/// Formats the type of an element of a list, map, tuple or object, where a scalar may be null.
 fn element(kind: &Type) -> String {
     let text = value(kind);
     if is_scalar(kind) {

@@ -1,9 +1,9 @@
-//! Nodes that depend on each other in a circle.
+//! Finds dependency cycles.
 
 use std::collections::BTreeSet;
 
-/// The groups of nodes that depend on each other in a circle, each sorted; `edges` holds the
-/// direct dependencies of each node, and a node that depends on itself is a group of its own.
+/// Returns the groups of nodes that form cycles, each sorted. `edges` has the direct dependencies
+/// of each node. A node that depends on itself is a group.
 pub(crate) fn cycles(edges: &[Vec<usize>]) -> Vec<Vec<usize>> {
     let mut search = Search {
         edges,

@@ -1,4 +1,4 @@
-//! Which found thing a path leads to: a tree of all their paths.
+//! A trie of the paths of all nodes, providers and gaps.
 
 use super::{Step, Target};
 use rustc_hash::FxHashMap;
@@ -15,7 +15,7 @@ struct Entry {
     target: Option<Target>,
     /// The number of the gap there.
     gap: Option<usize>,
-    /// Whether a node or provider is there or below.
+    /// True if a node or provider is there or below.
     holds: bool,
     /// True if a node or gap is there or below.
     has_members: bool,
@@ -28,27 +28,27 @@ impl Entry {
     }
 }
 
-/// What a path leads to.
+/// The classification of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Place {
     /// A node or a part of it: its number, and how many steps its address has.
     Node(usize, usize),
     /// A provider or a part of it.
     Provider(usize),
-    /// A struct or list that holds nodes or gaps and is neither, by its place in the tree.
+    /// A struct or list that contains nodes or gaps, by its index in the trie.
     Container(usize),
-    /// Something that may stand in a gap: its number, and how many steps its path has.
+    /// A path in a gap: the gap's number, and the length of its path.
     Gap(usize, usize),
     /// None of these.
     Plain,
 }
 
-/// What a container holds.
+/// A member of a container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Held {
     /// A node.
     Node(usize),
-    /// A place where it is not decided what there is.
+    /// A gap.
     Gap(usize),
 }
 
@@ -92,7 +92,7 @@ impl<S: Step> Index<S> {
         }
     }
 
-    /// What a path leads to.
+    /// Classifies a path.
     pub(super) fn place(&self, path: &[S]) -> Place {
         let mut at = 0;
         let mut gap = self
@@ -119,7 +119,7 @@ impl<S: Step> Index<S> {
         }
     }
 
-    /// Whether anything was found below a path, and nothing at it or above.
+    /// Returns true if anything was found below a path, and nothing at it or above.
     pub(super) fn is_container(&self, path: &[S]) -> bool {
         let mut at = 0;
         for step in path {
@@ -131,7 +131,7 @@ impl<S: Step> Index<S> {
         true
     }
 
-    /// The nodes and gaps below a place, not looking into nodes and providers.
+    /// Returns the nodes and gaps below a place, not looking into nodes and providers.
     pub(super) fn below(&self, at: usize) -> Vec<Held> {
         let mut found = Vec::new();
         let mut stack = vec![at];

@@ -1,17 +1,16 @@
-//! What to do about a load that fails for want of something that `pravo init` makes, or of a name
-//! that nobody can guess.
+//! Adds advice to load errors, such as running `pravo init` or using the right name.
 
 use crate::generate::package_name;
 use pravo_cue::print::Report;
 use pravo_cue::syntax::source::Sources;
 
-/// What the errors of imports say of a package that is not there.
+/// The messages for an imported package that does not exist.
 const MISSING: [&str; 2] = [
     "cannot find package \"",
     "no dependency found for package \"",
 ];
 
-/// Advice on the errors of a load, one line for each kind.
+/// Returns advice for the errors of a load, one line for each kind.
 pub(super) fn of(reports: &[Report], sources: &Sources) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let explain =
@@ -24,7 +23,7 @@ pub(super) fn of(reports: &[Report], sources: &Sources) -> Vec<String> {
     lines
 }
 
-/// Names that people read out of habit, and how that is read here.
+/// Names that Terraform users write out of habit, with advice for each.
 const HABITS: [(&[&str], &str); 6] = [
     (
         &["var"],

@@ -3,10 +3,10 @@
 //! It checks the normal evaluation, so it shares none of its shortcuts. It has its own evaluator,
 //! knows nothing about edges or unknown values, and always evaluates the whole package.
 //!
-//! An answer stands only where the text leaves an attribute open, and what the text leaves open
-//! depends on the other answers. So the first pass writes what only a provider can know, and each
-//! [`PlainEvaluation::refine`] corrects all nodes at once. The number of passes does not grow with
-//! the length of a chain.
+//! An answer is filled in only where the text leaves an attribute open, and what the text leaves
+//! open depends on the other answers. So the first pass writes what only a provider can know, and
+//! each [`PlainEvaluation::refine`] corrects all nodes at once. The number of passes does not grow
+//! with the length of a chain.
 
 mod read;
 mod write;
@@ -44,7 +44,7 @@ pub struct PlainEvaluation {
     view: View,
     environment: Environment,
     answers: Vec<(Path, Answer)>,
-    /// The values that stand at each path: answers, variables and remote outputs.
+    /// The values that are filled in at each path: answers, variables and remote outputs.
     written: BTreeMap<Path, Filling>,
     /// The expressions that were made of `written` for the current pass.
     expressions: Option<RangeInclusive<XId>>,

@@ -1,5 +1,5 @@
-//! Values of the command line that do not fit the fields that take them. Whatever reads such a
-//! field fails too, in many lines; the one that says what to give stands alone.
+//! Reports tag values that do not fit their fields. Everything that reads such a field fails too,
+//! so this error is reported alone.
 
 use crate::SpecErrors;
 use crate::view::{Path, View};
@@ -9,7 +9,7 @@ use pravo_cue::print::Report;
 use pravo_cue::syntax::literal::{quote_string, unquote_string};
 use pravo_load::Taken;
 
-/// An error for each field whose value does not fit it.
+/// Returns an error for each field whose tag value does not fit it.
 pub(super) fn wrong(view: &mut View, taken: &[Taken]) -> SpecErrors {
     let mut errors = SpecErrors::default();
     for (number, field) in taken.iter().enumerate() {
@@ -40,7 +40,7 @@ fn error(view: &View, field: &Taken, what: &str) -> SpecErrors {
     SpecErrors::at(format!("tag {}: {what}", field.tag), place.as_ref())
 }
 
-/// The path of a field; nothing where a label on the way is computed.
+/// Returns the path of a field; `None` if a label on the way is computed.
 fn path(view: &mut View, field: &Taken) -> Option<Path> {
     let package = view.ev.package_id(view.package).to_owned();
     let labels = field.path.iter().map(|text| match text.chars().next()? {
@@ -50,7 +50,7 @@ fn path(view: &mut View, field: &Taken) -> Option<Path> {
     labels.collect()
 }
 
-/// What is wrong with the value at a path.
+/// Returns the errors of the value at a path.
 fn reports(view: &mut View, path: &Path) -> Vec<Report> {
     let root = view.root();
     let error = match view.ev.eval_path(root, path) {
@@ -70,7 +70,7 @@ fn shown(field: &Taken) -> String {
     }
 }
 
-/// What to say of the errors of a field that took a value.
+/// Describes the errors of a field that got a tag value.
 fn problem(view: &View, field: &Taken, reports: &[Report]) -> Option<String> {
     let value = shown(field);
     let told = reports.iter();
@@ -104,7 +104,7 @@ fn problem(view: &View, field: &Taken, reports: &[Report]) -> Option<String> {
     })
 }
 
-/// What a message says that a value is in conflict with.
+/// Returns the other side of the conflict in a message.
 fn other<'a>(message: &'a str, value: &str) -> Option<&'a str> {
     if let Some(bound) = message.split_once(" (out of bound ") {
         return bound.1.strip_suffix(')');
@@ -116,7 +116,7 @@ fn other<'a>(message: &'a str, value: &str) -> Option<&'a str> {
     first.or_else(|| both.strip_prefix(value)?.strip_prefix(" and "))
 }
 
-/// The type that a tag needs for a field that takes this; nothing for one that takes text.
+/// Returns the `type=` that a tag needs for a field with this constraint, or `None` for a string.
 fn kind_of(taken: &str) -> Option<&'static str> {
     match taken {
         "int" => Some("int"),
@@ -128,7 +128,7 @@ fn kind_of(taken: &str) -> Option<&'static str> {
     }
 }
 
-/// The type for what takes one or the other.
+/// Returns the tag type for a disjunction of two constraints.
 fn joined(one: &'static str, other: Option<&'static str>) -> Option<&'static str> {
     match (one, other?) {
         ("", other) => Some(other),

@@ -1,4 +1,4 @@
-//! What is read of the packages of providers.
+//! Tests for which files of provider packages are read.
 
 use crate::generate::generate;
 use crate::specification::{LoadOptions, Specification};

@@ -1,16 +1,16 @@
-//! Which attributes a node reads of each node that it depends on.
+//! Tracks which attributes a node reads of each of its dependencies.
 
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
-/// The attributes that edges read. Nodes are meant by their place in the specification. An edge
-/// that is not listed reads everything.
+/// The attributes that edges read. Nodes are identified by their index in the specification. An
+/// edge that is not listed reads everything.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct AttributeReads {
     names: Vec<String>,
-    /// For each reader, the index in `edges` behind its last one.
+    /// For each dependent, the index in `edges` after its last edge.
     ends: Vec<u32>,
-    /// The node that is read, and a place in `names`; sorted by reader, then by that node.
+    /// The dependency and an index into `names`, sorted by dependent and then by dependency.
     edges: Vec<[u32; 2]>,
 }
 
@@ -30,7 +30,7 @@ impl AttributeReads {
         self.ends[reader..].iter_mut().for_each(|end| *end += 1);
     }
 
-    /// Whether the edge reads everything, or an attribute that passes the test.
+    /// Returns true if the edge reads everything, or an attribute that passes the test.
     pub fn any(&self, reader: usize, read: usize, test: impl Fn(&str) -> bool) -> bool {
         let own = &self.edges[self.of(reader, read)];
         own.is_empty()

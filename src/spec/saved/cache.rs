@@ -1,4 +1,4 @@
-//! The folder of saved evaluations. Whatever lies there can be lost at any time.
+//! The directory of the evaluation cache. Its files may be deleted at any time.
 
 use crate::specification::LoadOptions;
 use serde::Serialize;
@@ -9,13 +9,13 @@ use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-/// What a file begins with; the digest of the rest follows.
+/// The first bytes of a cache file. The digest of the rest follows.
 const MAGIC: &[u8] = b"pravo evaluation 1\n";
 
-/// How many files are kept; the ones that were written longest ago go first.
+/// The maximum number of cache files. The oldest are removed first.
 const MOST: usize = 64;
 
-/// Where evaluations are saved.
+/// The location of the evaluation cache.
 #[derive(Clone, Debug)]
 pub struct Cache {
     folder: PathBuf,
@@ -23,14 +23,14 @@ pub struct Cache {
 }
 
 impl Cache {
-    /// A cache in a folder, which is made when something is saved. The stamp names the program:
-    /// another program takes nothing that this one saved.
+    /// Creates a cache in a directory, which is created on the first save. `stamp` identifies the
+    /// build, and other builds ignore its entries.
     pub fn new(folder: impl Into<PathBuf>, stamp: impl Into<String>) -> Self {
         let (folder, stamp) = (folder.into(), stamp.into());
         Self { folder, stamp }
     }
 
-    /// The file for a root with its tags.
+    /// Returns the file for a root with its tags.
     fn file(&self, options: &LoadOptions) -> PathBuf {
         let LoadOptions {
             root,
@@ -59,7 +59,7 @@ impl Cache {
         postcard::from_bytes(payload).ok()
     }
 
-    /// Saves, whole or not at all.
+    /// Writes an entry atomically.
     pub(super) fn write<T: Serialize>(&self, options: &LoadOptions, value: &T) -> io::Result<()> {
         let payload = postcard::to_allocvec(value).map_err(io::Error::other)?;
         fs::DirBuilder::new()

@@ -5,7 +5,7 @@ use crate::Specification;
 use pravo_load::{Disk, Question, decode};
 use std::path::Path;
 
-/// A protection of which nobody knows the resource.
+/// A protection whose resource is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnreadProtection {
     /// Its file and line.

@@ -1,4 +1,4 @@
-//! A saved evaluation is used while it holds, and never else.
+//! Tests that a cached evaluation is used exactly while it is valid.
 
 use super::{Cache, Remembered, Subject};
 use crate::specification::{Environment, LoadOptions};
@@ -50,7 +50,7 @@ impl Root {
         Remembered::load(self.options(tags), Some(cache)).unwrap()
     }
 
-    /// Loads, proves something, saves; the answer is what was proved before.
+    /// Loads a root, caches a digest and saves it. Returns the digest that was cached before.
     fn visit(&self, tags: &[&str]) -> Option<u8> {
         let mut loaded = self.load(tags);
         let known = loaded.proof(Subject::Output("o")).map(|proof| proof[0]);

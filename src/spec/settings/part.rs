@@ -1,9 +1,8 @@
-//! A part of a specification on its own: what the commands on a state need, whatever is wrong with
-//! the rest of the files.
+//! Loads only a part of a specification, so that state commands work even if the rest has errors.
 //!
-//! The files are cut into their declarations. What the part does not need is blanked out, so that
-//! lines and columns stay, and the rest is loaded as any specification. Too much may be kept, and
-//! then its errors count; what is needed and cannot be read is an error, never left out.
+//! The files are split into their declarations. Those that the part does not need are blanked out,
+//! which preserves lines and columns, and the result is loaded normally. This may keep too much,
+//! and then its errors count. Anything that is needed but unreadable is an error.
 
 use crate::{LoadOptions, SpecErrors, Specification};
 use pravo_cue::syntax::names::Names;
@@ -15,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// What is needed of a specification.
+/// The part of a specification to load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
     /// `$settings`: where the state is.
@@ -25,10 +24,10 @@ pub enum Part {
 }
 
 impl Specification {
-    /// Loads a part of a specification, and nothing of the rest but what the part reads.
+    /// Loads a part of a specification, and whatever that part reads.
     ///
     /// # Errors
-    /// What is wrong with the part, or with a file in which it may stand.
+    /// Fails if the part has errors, or a file that may contain it does.
     pub fn load_part(options: &LoadOptions, part: Part) -> Result<Self, SpecErrors> {
         let (disk, options) = part.cut_out(options)?;
         Self::load_from(&disk, &options)
@@ -75,7 +74,7 @@ impl Part {
     }
 }
 
-/// A file that cannot be read may hold what is needed.
+/// Fails if a file could not be read, because it may contain the part.
 fn all_read(folder: &Path, found: &[Head]) -> Result<(), SpecErrors> {
     let names = Disk::default().files(folder).unwrap_or_default().known;
     let takes_part = |name: &&String| name.ends_with(".cue") && !name.starts_with(['.', '_']);
@@ -90,8 +89,8 @@ fn all_read(folder: &Path, found: &[Head]) -> Result<(), SpecErrors> {
     }
 }
 
-/// The folders whose files may belong to the package of a root: those above it, up to the one of
-/// the module.
+/// Returns the folders whose files may belong to the package of a root: those above it, up to the
+/// one of the module.
 fn folders(root: &Path) -> Vec<PathBuf> {
     let above: Vec<PathBuf> = root.ancestors().map(Path::to_owned).collect();
     match above
@@ -119,9 +118,9 @@ struct Piece {
     declares: BTreeSet<String>,
     /// Every word in it.
     words: BTreeSet<String>,
-    /// It has no name of its own and may declare anything.
+    /// True if it has no name of its own, and so may declare anything.
     embeds: bool,
-    /// It is a package clause, an import or an attribute of the file.
+    /// True for a package clause, an import or a file attribute.
     is_head: bool,
     kept: bool,
 }
@@ -143,7 +142,7 @@ impl File {
         }
     }
 
-    /// The text without what is not kept, and without imports that nothing needs any more.
+    /// Returns the text without what is not kept, and without imports that nothing needs any more.
     fn reduced(&self) -> String {
         let left_out = self.pieces.iter().filter(|p| !p.kept && !p.is_head);
         let text = blank(&self.text, left_out.map(|piece| piece.range.clone()));
@@ -189,7 +188,7 @@ impl Piece {
             "for" | "if" => ("", !text.contains(':')),
             "let" => (words(text).nth(1).unwrap_or_default(), false),
             _ if is_field => (&text[..end], false),
-            // What begins with a sign, such as the mark of a conflict, is no struct.
+            // Something that begins with punctuation, such as a conflict marker, is not a struct.
             _ => (
                 "",
                 text.starts_with(|c: char| is_inside(c) || matches!(c, '{' | '(')),
@@ -205,15 +204,15 @@ impl Piece {
         }
     }
 
-    /// Whether the part itself may stand in it.
+    /// Returns true if the piece may contain the part itself.
     fn holds(&self, part: Part) -> bool {
         let provider = part == Part::Providers && self.words.contains("#Provider");
         self.embeds || provider || self.words.contains("$settings")
     }
 }
 
-/// Marks the pieces in which the part may stand, also by a definition that holds it, and all that
-/// they name.
+/// Marks the pieces that may contain the part, even through a definition, and everything that they
+/// name.
 fn keep(files: &mut [File], part: Part) {
     let mut needed: BTreeSet<String> = BTreeSet::new();
     let mut holding: BTreeSet<String> = BTreeSet::new();
@@ -240,7 +239,7 @@ fn keep(files: &mut [File], part: Part) {
     }
 }
 
-/// The package of the root: of the files that are kept, else that of most.
+/// Returns the package of the root: that of the kept files, or else the most common one.
 fn package(files: &[File], root: &Path) -> Option<String> {
     let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
     for file in files.iter().filter(|file| file.folder == root) {
@@ -257,7 +256,8 @@ fn package(files: &[File], root: &Path) -> Option<String> {
     most.map(|(package, _)| package.clone())
 }
 
-/// The tree of a text and the place of its first byte; nothing for a text beyond all limits.
+/// Parses a text. Returns its tree and the offset of its first byte, or `None` if it exceeds a
+/// limit.
 fn parse(text: &str) -> Option<(Parsed, u32)> {
     let (mut sources, mut names) = (Sources::new(), Names::new());
     let file = sources.add("", text).ok()?;
@@ -266,7 +266,7 @@ fn parse(text: &str) -> Option<(Parsed, u32)> {
     Some((parsed, base))
 }
 
-/// Where the declarations of a file start; nothing for a file with errors in its syntax.
+/// Returns the offsets of a file's declarations, or `None` if it has syntax errors.
 fn declarations(text: &str) -> Option<Vec<usize>> {
     let (parsed, base) = parse(text)?;
     let tree = &parsed.tree;
@@ -275,8 +275,8 @@ fn declarations(text: &str) -> Option<Vec<usize>> {
     parsed.errors.is_empty().then(|| starts.collect())
 }
 
-/// Where declarations start in a file that cannot be parsed: at lines that are not indented and
-/// close nothing.
+/// Guesses the offsets of the declarations in a file with syntax errors: they are the lines that
+/// are not indented and close no bracket.
 fn lines(text: &str) -> Vec<usize> {
     let mut starts = Vec::new();
     let mut at = 0;
@@ -290,7 +290,7 @@ fn lines(text: &str) -> Vec<usize> {
     starts
 }
 
-/// The text with spaces in place of some of it.
+/// Returns the text with spaces in place of some of it.
 fn blank(text: &str, ranges: impl Iterator<Item = Range<usize>>) -> String {
     let mut bytes = text.as_bytes().to_vec();
     for range in ranges {
@@ -303,7 +303,7 @@ fn blank(text: &str, ranges: impl Iterator<Item = Range<usize>>) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// The text without comments to the end of a line.
+/// Returns the text without comments to the end of a line.
 fn without_comments(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let (mut in_text, mut before) = (false, ' ');
@@ -326,7 +326,7 @@ fn without_comments(text: &str) -> String {
     out
 }
 
-/// The words of a text: names, keywords, numbers.
+/// Returns the words of a text: names, keywords, numbers.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c| !is_inside(c))
         .filter(|word| !word.is_empty())
@@ -336,7 +336,7 @@ fn is_inside(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '_' | '$' | '#')
 }
 
-/// Whether an attribute of the text may ask for a tag of the command line.
+/// Returns true if an attribute in the text may use this tag.
 fn takes(text: &str, tag: &str) -> bool {
     let name = tag.split('=').next().unwrap_or(tag);
     let attributes = text.split('@').skip(1);

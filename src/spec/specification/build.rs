@@ -1,4 +1,4 @@
-//! From an evaluated package to a specification: discovery, settings, edges.
+//! Builds a specification from an evaluated package: its declarations, settings and edges.
 
 mod handed_on;
 
@@ -25,11 +25,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 impl Specification {
-    /// Finds what a package declares and how it hangs together.
+    /// Finds the declarations of a package, and their dependencies.
     ///
     /// # Errors
-    /// A dependency cycle before anything else, as an evaluation cannot name it; then what the
-    /// evaluation says; then what discovery says.
+    /// Reports a dependency cycle first, because the evaluator can't name it, then evaluation
+    /// errors, then discovery errors.
     pub(crate) fn of_package(
         view: View,
         fingerprint: Fingerprint,
@@ -38,7 +38,7 @@ impl Specification {
         Self::find(view, fingerprint, environment, Answers::default())
     }
 
-    /// As [`Specification::of_package`], with the answers that stand in the view.
+    /// Like [`Specification::of_package`], but keeps the answers that are in the view.
     pub(super) fn find(
         mut view: View,
         fingerprint: Fingerprint,
@@ -119,8 +119,8 @@ impl Specification {
     }
 }
 
-/// Evaluates a package and finds what it declares, with what it asks of the environment in place.
-/// Nodes come before transients.
+/// Evaluates a package with the environment filled in, and finds its declarations. Nodes come
+/// before ephemeral values.
 fn evaluated(
     view: &mut View,
     environment: &Environment,
@@ -173,8 +173,8 @@ fn assume_new_labels(view: &mut View, discovery: &Discovery) -> bool {
     is_assumed
 }
 
-/// Looks at names that do not mean what they seem to: in nodes that refer to themselves, and in all
-/// when the evaluation failed, as it cannot tell.
+/// Checks for misleading names: in nodes that refer to themselves, and in all nodes if the
+/// evaluation failed.
 fn names(
     view: &mut View,
     found: &[Found],
@@ -190,7 +190,7 @@ fn names(
     errors.into_result()
 }
 
-/// Whether it is something whose values are known only while a command runs: references end there.
+/// Returns true if its values are known only while a command runs, so that references end there.
 pub(super) fn has_value(kind: Kind) -> bool {
     kind.is_node() || kind.is_transient()
 }
@@ -267,7 +267,7 @@ fn links(found: &[Found], edges: &Edges, nodes: &[(NodeDecl, bool)]) -> Vec<Link
         .collect()
 }
 
-/// Required fields that found structs and the settings lack, below them too.
+/// Checks that the found structs and the settings have all their required fields, at any depth.
 fn required(view: &View, found: &[Found]) -> Result<(), SpecErrors> {
     let mut lines = Vec::new();
     let finished = |thing: &&Found| !(view.unfinished && thing.kind == Kind::Resource);
@@ -316,7 +316,7 @@ pub(super) fn missing(view: &View, path: &[Label], top: VId) -> Vec<Path> {
     found
 }
 
-/// The text of a field, where it is one.
+/// Returns the text of a field, where it is one.
 pub(crate) fn text_of(view: &mut View, v: VId, names: &[&str]) -> Option<String> {
     let mut v = v;
     for name in names {
@@ -368,7 +368,7 @@ pub(super) fn vertex(view: &View, thing: &Found) -> Result<VId, SpecErrors> {
     view.vertex(&thing.path).ok_or_else(lost)
 }
 
-/// The declarations of nodes, and whether each is built from another node.
+/// Returns the declarations of the nodes, each with true if it is built from another node.
 fn nodes(
     view: &mut View,
     found: &[Found],
@@ -437,7 +437,7 @@ fn node(
     Ok((node, copy))
 }
 
-/// Who builds a thing, and whether it is built from another one.
+/// Returns the type and provider of a node, and true if it is built from another one.
 pub(super) fn built(
     view: &mut View,
     thing: &Found,
@@ -499,7 +499,7 @@ fn outputs(view: &mut View, found: &[Found], edges: &Edges) -> Result<Vec<Output
         let flag = flag.map(|field| view.shape(field));
         outputs.push(OutputDecl {
             address: thing.address.clone(),
-            // One that does not say it for certain is not shown.
+            // An output counts as sensitive unless its flag is definitely false.
             sensitive: flag != Some(Shape::Bool(false)),
             dependencies: edges.sorted(reads.iter().copied()),
             position: thing.position.clone(),

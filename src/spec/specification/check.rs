@@ -1,4 +1,4 @@
-//! Mistakes inside nodes that the language has no words for.
+//! Checks for mistakes in nodes that CUE itself does not detect.
 
 use crate::SpecErrors;
 use crate::discover::Found;
@@ -7,7 +7,7 @@ use crate::view::{Path, Shape, View, meant};
 use pravo_cue::eval::label::Label;
 use std::collections::HashSet;
 
-/// Looks at every element of `$depends_on`: each has to lead to something that is built.
+/// Checks that each element of `$depends_on` leads to a node.
 pub(super) fn depends_on(
     view: &mut View,
     graph: &mut Graph<Label>,
@@ -41,7 +41,7 @@ pub(super) fn depends_on(
     errors.into_result()
 }
 
-/// What a value names instead of a node: something that is not there, or is none.
+/// Describes what a value refers to if that is not a node.
 fn named(view: &mut View, path: &[Label]) -> Option<String> {
     let (target, _) = view.own_places(path).into_iter().next()?;
     let name = view.text(&target);
@@ -51,9 +51,8 @@ fn named(view: &mut View, path: &[Label]) -> Option<String> {
     })
 }
 
-/// Looks for references to attributes that no node of that type has, at a path or also below. The
-/// evaluation takes such a one for something that may still come where the type of the node was not
-/// known yet when it looked.
+/// Checks for references to attributes that a node's type lacks. The evaluator treats one as
+/// incomplete if it did not know the node's type yet.
 pub(super) fn wrong_names(
     view: &mut View,
     graph: &Graph<Label>,
@@ -100,8 +99,8 @@ pub(super) fn wrong_names(
     errors
 }
 
-/// Looks for fields of a node that refer to themselves and have no value for it. Those whose label
-/// hides another name are told before anything is evaluated.
+/// Checks for fields of a node that refer to themselves and so have no value. Labels that shadow
+/// another name are reported before evaluation.
 pub(super) fn own_names(view: &mut View, thing: &Found) -> SpecErrors {
     let mut errors = SpecErrors::default();
     let Some(v) = view.vertex(&thing.path) else {
@@ -138,8 +137,8 @@ pub(super) fn own_names(view: &mut View, thing: &Found) -> SpecErrors {
     errors
 }
 
-/// Refuses containers that are taken from another with all its resources: these would be made a
-/// second time, and have the values that the first ones got.
+/// Rejects a container that copies another with all its resources. They would be created a second
+/// time, with the values of the first ones.
 pub(super) fn copied_containers(
     view: &mut View,
     graph: &Graph<Label>,

@@ -1,4 +1,4 @@
-//! Open containers, each path once.
+//! Collects open containers, merging those with the same path.
 
 use crate::{OpenContainer, Undecided};
 use pravo_state::Address;
@@ -12,7 +12,7 @@ pub(super) struct Containers {
 }
 
 impl Containers {
-    /// Adds one, or what it waits for and who reads it to the one of that path.
+    /// Adds a container, or merges it into the one with the same path.
     pub(super) fn add(&mut self, container: OpenContainer) {
         let next = self.list.len();
         let key = (container.path.clone(), container.undecided.clone());
@@ -27,7 +27,7 @@ impl Containers {
         }
     }
 
-    /// All of them, in the order in which they came.
+    /// Returns all of them, in the order in which they came.
     pub(super) fn into_list(self) -> Vec<OpenContainer> {
         self.list
     }

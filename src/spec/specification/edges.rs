@@ -1,4 +1,4 @@
-//! What nodes, outputs and providers read, and where it is not decided which nodes there are.
+//! Computes the dependencies of nodes, outputs and providers, and the gaps that may contain nodes.
 
 use super::build::has_value;
 use super::containers::Containers;
@@ -25,26 +25,27 @@ pub(super) struct Waiting {
     outputs: BTreeSet<Address>,
 }
 
-/// What nodes and outputs read.
+/// The dependencies of nodes and outputs.
 pub(super) struct Edges {
     pub(super) addresses: Vec<Address>,
-    /// Per node: the numbers of the nodes it depends on, and where the first reference stands.
+    /// For each node, the numbers of its dependencies, each with the position of the first
+    /// reference.
     pub(super) nodes: Vec<BTreeMap<usize, Pos>>,
-    /// Per output likewise.
+    /// The dependencies of each output.
     pub(super) outputs: Vec<Vec<usize>>,
     pub(super) reads: AttributeReads,
-    /// Per provider likewise.
+    /// The dependencies of each provider.
     pub(super) providers: Vec<Vec<usize>>,
-    /// What refers to attributes that the types of nodes do not have.
+    /// The paths that refer to attributes which a node's type lacks.
     pub(super) wrong: Vec<Path>,
     /// The nodes that refer to themselves.
     pub(super) to_themselves: Vec<usize>,
-    /// The transients that are read.
+    /// The ephemeral values that are read.
     pub(super) needs: Needs,
     pub(super) gaps: Vec<Waiting>,
     /// The gaps that look like plain data, and the outer parts of the others. They make no edges.
     pub(super) data_gaps: Vec<Gap>,
-    /// What is wrong with gaps that no apply decides.
+    /// The errors of gaps that no apply can decide.
     errors: SpecErrors,
     /// The texts of these errors.
     refused: HashSet<String>,
@@ -115,7 +116,7 @@ impl Edges {
         let mut references = view.node_references(&thing.path);
         references.read.extend(graph.members(references.named));
         let (hits, mut positions) = self.follow(thing, references.read, graph, view);
-        // What passes through a transient or an undecided clause is not followed further.
+        // Attributes are not tracked through an ephemeral value or an undecided clause.
         if hits.iter().all(|hit| hit.node < recorded) {
             self.note_attributes(this, &hits, view);
         }
@@ -193,7 +194,7 @@ impl Edges {
         }
     }
 
-    /// Notes a thing that refers to what no node has.
+    /// Notes a declaration that refers to an attribute which no node has.
     fn look_at(
         &mut self,
         thing: &Found,
@@ -211,12 +212,13 @@ impl Edges {
     fn close(&mut self, gaps: Vec<Gap>, reasons: &mut Reasons<'_>) {
         let mut open: Vec<Gap> = Vec::new();
         for gap in gaps {
-            // What a clause could write into a node is unknown there.
+            // Whatever a clause could write into a node is an unknown value there.
             if reasons.graph.is_in_node(&gap.path) {
                 continue;
             }
             if !gap.may_hold_nodes(reasons.view, reasons.graph) {
-                // A wrong name is one in plain data too: nodes may have been meant by it.
+                // A wrong name is an error in plain data too, because it may have been meant to
+                // declare nodes.
                 let missing = gap
                     .whole
                     .is_some_and(|w| reasons.view.ev.is_missing(w.error));
@@ -274,8 +276,7 @@ impl Edges {
         self.look_through();
     }
 
-    /// Says what is wrong with the bodies of conditions now, as the next plan would be the first to
-    /// see it.
+    /// Reports errors in the bodies of waiting conditions now, instead of in the next plan.
     fn look_into(&mut self, open: &[Gap], reasons: &mut Reasons<'_>) {
         let mut last = None;
         for gap in open {
@@ -292,7 +293,7 @@ impl Edges {
         }
     }
 
-    /// A gap that waits for another waits for the nodes of that one.
+    /// Makes a gap that waits for another gap wait for that one's nodes.
     fn look_through(&mut self) {
         let count = self.addresses.len();
         loop {
@@ -337,7 +338,7 @@ impl Edges {
         }
     }
 
-    /// Puts the nodes that a gap waits for in its place.
+    /// Replaces each gap by the nodes that it waits for.
     fn with_gaps(
         &mut self,
         mut positions: BTreeMap<usize, Pos>,
@@ -354,12 +355,12 @@ impl Edges {
     }
 
     /// # Errors
-    /// What keeps it undecided which nodes there are, where no apply decides it.
+    /// Fails if the set of nodes is undecided and no apply can decide it.
     pub(super) fn decided(&mut self) -> Result<(), SpecErrors> {
         std::mem::take(&mut self.errors).into_result()
     }
 
-    /// The places where only an apply decides which nodes there are.
+    /// Returns the containers whose nodes only an apply decides.
     pub(super) fn open(&self, view: &View) -> Containers {
         let mut open = Containers::default();
         for waiting in &self.gaps {
@@ -386,7 +387,7 @@ impl Edges {
     }
 
     /// # Errors
-    /// Nodes that depend on each other in a circle.
+    /// Fails if there is a dependency cycle.
     pub(super) fn check(&self, view: &View) -> Result<(), SpecErrors> {
         let direct: Vec<Vec<usize>> = self
             .nodes

@@ -80,7 +80,7 @@ impl Environment {
             .outputs(location)
     }
 
-    /// Whether it still gives these answers.
+    /// Returns true if the environment still has these values.
     pub(crate) fn gives(&self, Answers { variables, remote }: &Answers) -> bool {
         variables
             .iter()
@@ -90,7 +90,7 @@ impl Environment {
                 .all(|(place, digest)| self.remote_digest(place).as_ref() == Some(digest))
     }
 
-    /// The digest of what it answers now.
+    /// Returns the digest of a variable's current value.
     fn digest(&self, name: &str) -> String {
         let answer = match self.variable(name) {
             Ok(value) => format!("set {value}"),
@@ -99,7 +99,7 @@ impl Environment {
         hash::sha256_hex(answer.as_bytes())
     }
 
-    /// A variable, with who asks for it in the error.
+    /// Reads a variable. The error names the declaration that needs it.
     pub(super) fn read(
         &self,
         name: &str,
@@ -115,10 +115,10 @@ impl Environment {
         }
     }
 
-    /// Puts the variables that were found at their addresses. Answers whether one is new.
+    /// Fills in the variables that were found. Returns true if any is new.
     ///
     /// # Errors
-    /// A variable that is not set and has no default.
+    /// Fails if a variable is not set and has no default.
     pub(crate) fn fill(
         &self,
         view: &mut View,
@@ -154,7 +154,7 @@ impl Environment {
     }
 }
 
-/// The error about a variable that is not there.
+/// Builds the error for a variable that is not set.
 pub(super) fn unset(
     name: &str,
     (address, position): (&Address, Option<&Position>),
@@ -166,7 +166,7 @@ pub(super) fn unset(
     )
 }
 
-/// An error for each variable whose name is not known.
+/// Fails if the name of any variable is not known.
 pub(super) fn nameless(view: &mut View, found: &[Found]) -> Result<(), SpecErrors> {
     let mut errors = SpecErrors::default();
     let variables = |f: &&Found| matches!(f.kind, Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv);

@@ -4,8 +4,8 @@ use crate::Specification;
 use pravo_state::{Address, AttributePath, Data, Diagnostic, PathStep};
 
 impl Specification {
-    /// A warning for each text in the configuration of a node that refers to another one in that
-    /// syntax, with its place.
+    /// Returns a warning, with its position, for each string in a node's configuration that refers
+    /// to another node in that syntax.
     pub fn foreign_references(&mut self, address: &Address, config: &Data) -> Vec<Diagnostic> {
         let mut found = foreign_references(config, &|address| self.node(address).is_some());
         for warning in &mut found {
@@ -20,7 +20,7 @@ impl Specification {
     }
 }
 
-/// A warning for each text of a configuration that refers to a node in that syntax.
+/// Returns a warning for each text of a configuration that refers to a node in that syntax.
 pub fn foreign_references(config: &Data, is_node: &dyn Fn(&Address) -> bool) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     if may_refer(config) {
@@ -29,7 +29,7 @@ pub fn foreign_references(config: &Data, is_node: &dyn Fn(&Address) -> bool) -> 
     found
 }
 
-/// Whether any text has a dollar sign. Most have none, and need no paths then.
+/// Returns true if any string has a dollar sign. Most have none, so no paths are needed.
 fn may_refer(data: &Data) -> bool {
     match data {
         Data::String(text) => text.contains('$'),
@@ -75,7 +75,7 @@ fn find(
     }
 }
 
-/// The first reference in a text that leads to a node or into one.
+/// Returns the first reference in a text that leads to a node or into one.
 fn reference<'a>(text: &'a str, is_node: &dyn Fn(&Address) -> bool) -> Option<&'a str> {
     let mut inner = text.split("${").skip(1).filter_map(|rest| {
         let (inner, _) = rest.split_once('}')?;

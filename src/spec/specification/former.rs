@@ -9,7 +9,7 @@ use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::{Elem, Expr, XId};
 use pravo_state::{Address, Step};
 
-/// The records that a `$from` may name, judged by its text alone.
+/// The records that a `$from` may name, as far as its source text shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FormerName {
     /// A literal: the record at this address, and those below it.
@@ -82,7 +82,8 @@ fn former_name(view: &View, x: XId) -> FormerName {
     FormerName::StartsWith(label.unwrap_or_default().to_owned())
 }
 
-/// The former addresses of a node: by its own `$from`, then by that of each struct around it.
+/// Returns the former addresses of a node: by its own `$from`, then by that of each struct around
+/// it.
 pub(super) fn addresses(view: &mut View, node: &Found) -> Result<Vec<Address>, SpecErrors> {
     let mut all = Vec::new();
     for length in (1..=node.path.len()).rev() {
@@ -95,7 +96,7 @@ pub(super) fn addresses(view: &mut View, node: &Found) -> Result<Vec<Address>, S
     Ok(all)
 }
 
-/// What `$from` of the struct at a path names: one address, or a list of them.
+/// Returns the addresses in the `$from` of the struct at a path.
 fn named_at(view: &mut View, path: &[Label]) -> Result<Vec<Address>, SpecErrors> {
     let inner = view.vertex(path).and_then(|v| view.composite(v));
     let Some(field) = inner.and_then(|inner| view.named(inner, "$from")) else {

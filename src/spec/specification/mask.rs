@@ -1,4 +1,4 @@
-//! What is left out of a value, or masked in it, before a person sees it.
+//! Masks sensitive values, and removes providers, before a value is shown.
 
 use super::{Marks, Showing, Specification};
 use crate::graph::References;
@@ -9,15 +9,15 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
 use pravo_state::{Attribute, AttributeKind, Block, PathStep};
 
-/// What stands in a value for something sensitive; no text of a specification is likely to be it.
+/// The placeholder for a sensitive value. No real string is likely to equal it.
 pub(super) const MASK: &str = "\u{1}sensitive\u{1}";
 
 /// The same as the printer writes it.
 pub(super) const PRINTED_MASK: &str = "\"\\u0001sensitive\\u0001\"";
 
 impl Specification {
-    /// A value without provider structs, if it is the whole one, and with masks over what is
-    /// sensitive below it.
+    /// Returns a value with its sensitive parts masked. For the whole package, provider structs are
+    /// removed too.
     pub(super) fn for_show(
         &mut self,
         value: Val,
@@ -53,8 +53,8 @@ impl Specification {
         Val::bare(Data::Vertex(self.view.ev.altered(v, &parts)))
     }
 
-    /// The paths of everything below a path that nobody may read: attributes and outputs that are
-    /// sensitive, and what is made from such attributes.
+    /// Returns the paths below a path that must be masked: sensitive attributes and outputs, and
+    /// values made from them.
     fn hidden(&mut self, at: &[Label], marks: &Marks<'_>) -> Vec<Path> {
         let mut hidden = self.sensitive_paths(at);
         let outputs = self.outputs.iter().zip(&self.output_paths);
@@ -72,7 +72,8 @@ impl Specification {
                 made.extend(self.marked_paths(number, marks));
             }
         }
-        // What is not concrete is hidden too: it prints its parts, and one may be a recorded value.
+        // Values that are not concrete are masked too, because they print their operands, which may
+        // be recorded values.
         hidden.extend(made);
         let in_state = self.hidden_in_state(at, &hidden);
         hidden.extend(in_state);
@@ -145,7 +146,7 @@ impl Specification {
         found
     }
 
-    /// The paths of sensitive values at nodes below a path, or at the one it leads into.
+    /// Returns the paths of sensitive values at nodes below a path, or at the one it leads into.
     fn sensitive_paths(&mut self, at: &[Label]) -> Vec<Path> {
         let mut found = Vec::new();
         for number in 0..self.nodes.len() {
@@ -200,10 +201,10 @@ fn in_attributes(
     }
 }
 
-/// What is done at each object: where it is, its vertex, and where paths are collected.
+/// A callback for each object. It gets the object's path, its vertex, and the list to add paths to.
 type Element<'a> = dyn Fn(&mut View, &[Label], VId, &mut Vec<Path>) + 'a;
 
-/// Goes to the objects below an attribute or block: the one, or those in the list or map.
+/// Visits the objects of an attribute or block: the single one, or those in the list or map.
 fn in_elements(
     view: &mut View,
     name: &str,

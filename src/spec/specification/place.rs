@@ -1,4 +1,4 @@
-//! Where the specification writes what others have something to say about.
+//! Finds the source position of an attribute, for diagnostics.
 
 use super::Specification;
 use crate::Position;
@@ -6,8 +6,8 @@ use pravo_cue::eval::label::Label;
 use pravo_state::{Address, AttributePath, PathStep};
 
 impl Specification {
-    /// Where an attribute of a node is written: the place of the deepest step of its path that is,
-    /// or else that of the node.
+    /// Returns the source position of a node's attribute: that of the deepest step of its path that
+    /// is written, or else that of the node.
     pub fn place_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
         let number = self.number(address).ok()?;
         let mut place = self.position(number).cloned();

@@ -1,4 +1,4 @@
-//! Takes the rules out of a specification, each as CUE that stands alone.
+//! Extracts the rules of a specification, each as self-contained CUE.
 
 mod check;
 mod file;

@@ -1,4 +1,4 @@
-//! Expressions over values that are given, of which some may not be shown.
+//! Evaluates query expressions over given values, some of which are sensitive.
 
 use super::Showing;
 use super::mask::MASK;
@@ -15,23 +15,23 @@ use pravo_cue::syntax::parser::{Options, parse_file};
 use serde_json::Value;
 use std::sync::Arc;
 
-/// What an expression is over.
+/// The values that an expression can read.
 #[derive(Clone, Debug, Default)]
 pub struct Given {
     /// The fields by name, which the expression reads.
     pub fields: Vec<(&'static str, Value)>,
-    /// The paths of what is sensitive: names of fields, the first of them one of those above.
+    /// The paths of the sensitive values. Each starts with the name of one of the fields.
     pub sensitive: Vec<Vec<String>>,
 }
 
 impl Given {
-    /// The text of an expression over the fields, indented by tabs. Standard packages can be used
-    /// by their names. What is sensitive, or comes out differently for another secret, is shown as
-    /// `_ // (sensitive)`, but in JSON and where the expression leads to it.
+    /// Evaluates an expression over the fields, and formats it with tabs. Standard packages need no
+    /// import. A value that is sensitive, or depends on a secret, is shown as `_ // (sensitive)`,
+    /// except in JSON and when the expression selects it directly.
     ///
     /// # Errors
-    /// An expression that cannot be read, one whose value is an error, or is not concrete where
-    /// JSON is wanted.
+    /// Fails if the expression is invalid, its value is an error, or JSON is requested and it is
+    /// not concrete.
     pub fn query(&self, expression: &str, showing: Showing) -> Result<String, SpecErrors> {
         let mut answer = Answer::of(&self.fields, expression, showing)?;
         if showing.json || answer.leads_into(&self.sensitive) {
@@ -51,7 +51,8 @@ impl Given {
         answer.text()
     }
 
-    /// The fields with another value for each secret; nothing where there is none.
+    /// Returns the fields with a different value for each secret, or `None` if there are no
+    /// secrets.
     fn with_other_secrets(&self) -> Option<Vec<(&'static str, Value)>> {
         let mut fields = self.fields.clone();
         let mut found = false;
@@ -182,7 +183,7 @@ impl Answer {
         }
     }
 
-    /// Whether the expression selects something at one of the paths or below it.
+    /// Returns true if the expression selects one of the paths, or something below it.
     fn leads_into(&self, paths: &[Vec<String>]) -> bool {
         let Data::Vertex(v) = self.value.data else {
             return false;
@@ -197,7 +198,7 @@ impl Answer {
         serde_json::from_str(&text).map_err(|error| SpecErrors::one(error.to_string()))
     }
 
-    /// Puts a mask over parts of the value.
+    /// Masks parts of the value.
     fn mask(&mut self, parts: &[Vec<At>]) {
         let mask = self.ev.new_string(MASK);
         let whole = parts.iter().any(Vec::is_empty);

@@ -1,20 +1,20 @@
-//! Whether a path into a node leads to something sensitive or write-only.
+//! Checks if a path into a node reaches a sensitive or write-only attribute.
 
 use pravo_state::{Attribute, AttributeKind, Block};
 
-/// Whether reading a path of a node reads something sensitive: the path of an attribute that is, of
-/// something inside it, or of something that holds one.
+/// Returns true if a path reads something sensitive: a sensitive attribute, a part of one, or a
+/// value that contains one.
 pub(super) fn reads_sensitive(block: &Block, path: &[&str]) -> bool {
     in_block(block, path, &|attribute| attribute.sensitive)
 }
 
-/// Whether a path of a node leads to an attribute that is write-only.
+/// Returns true if a path leads to a write-only attribute.
 pub(super) fn reads_write_only(block: &Block, path: &[&str]) -> bool {
     let first = path.first().and_then(|name| block.attribute(name));
     first.is_some_and(|attribute| attribute.write_only)
 }
 
-/// Whether a path of a node leads into an attribute that is write-only, at any depth.
+/// Returns true if a path leads into a write-only attribute, at any depth.
 pub(super) fn is_write_only(block: &Block, path: &[&str]) -> bool {
     in_block(block, path, &|attribute| attribute.write_only)
 }

@@ -13,7 +13,7 @@ use pravo_cue::eval::label::{Label, LabelKind};
 use pravo_state::{Address, AttributePath, PathStep};
 use std::collections::HashSet;
 
-/// A place where one node's configuration reads another node.
+/// A reference from one node's configuration to another node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reference {
     /// The part of the configuration that reads.
@@ -83,7 +83,7 @@ impl Specification {
         found
     }
 
-    /// Paths below another, as paths of attributes.
+    /// Converts paths below `top` to attribute paths.
     pub(super) fn below(
         &self,
         top: &[Label],
@@ -106,7 +106,7 @@ impl Specification {
         self.find_parts(node, top, &mut stop_at(test))
     }
 
-    /// Does [`Self::parts_from`] for the reads at which `visit` stops.
+    /// Like [`Self::parts_from`], for the reads at which `visit` stops.
     pub(super) fn find_parts(
         &mut self,
         node: Option<usize>,
@@ -119,7 +119,7 @@ impl Specification {
             if node.is_none() && self.graph.is_in_node(&path) {
                 continue;
             }
-            // Nothing flows into the package itself, but much into what it holds.
+            // No value flows into the package itself, only into its fields.
             let source = match &path[..] {
                 [] => None,
                 path => match self.search_path(node, path, visit) {
@@ -269,11 +269,11 @@ impl Specification {
         [&self.links[hit.node].path[..], &hit.rest].concat()
     }
 
-    /// Refuses labels that are made of what a node keeps secret: of these nodes, and of what may
-    /// come to be. Addresses are shown everywhere, and are the names of files.
+    /// Rejects labels that are made from secrets, in these nodes and in open containers. Addresses
+    /// are shown everywhere, and become file names.
     ///
     /// # Errors
-    /// The first such label, with the secret that it is made of.
+    /// Returns the first such label, with the path of its secret.
     pub fn check_labels(&mut self, nodes: &[Address]) -> Result<(), SpecErrors> {
         let numbers = nodes.iter().filter_map(|address| self.numbers.get(address));
         let paths = numbers.map(|number| &self.links[*number].path);

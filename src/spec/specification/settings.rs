@@ -1,4 +1,4 @@
-//! `$settings`: what it may hold, and what it says.
+//! Validates and reads `$settings`.
 
 pub(super) mod state;
 
@@ -12,14 +12,14 @@ use crate::{Age, Settings, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 
-/// What `$settings.refresh` takes.
+/// The message for an invalid `$settings.refresh`.
 const REFRESH: &str = "want \"always\", \"never\" or a duration such as \"15m\", \"1h\" or \"7d\"";
 
-/// What `$settings` takes.
+/// The message for an invalid `$settings`.
 const SETTINGS: &str = "want {refresh: AGE, state: path: FOLDER}";
 
-/// Refuses fields that `$settings` does not have and values of the wrong kind, also where it is not
-/// built from its definition: a state that is looked for in the wrong place seems to be empty.
+/// Rejects unknown fields and wrong types in `$settings`, even if it does not use its definition. A
+/// state that is looked for in the wrong location would seem to be empty.
 pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
     let root = view.root();
     let Some(top) = view.named(root, "$settings") else {
@@ -53,8 +53,7 @@ pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
     wrong.into_result()
 }
 
-/// Whether a value is a struct, or one that something else complains of: it is not concrete or has
-/// an error.
+/// Returns true if a value is a struct, or is open or an error, which is reported elsewhere.
 fn may_be_struct(view: &View, v: VId) -> bool {
     matches!(
         view.shape(v),
@@ -62,7 +61,7 @@ fn may_be_struct(view: &View, v: VId) -> bool {
     )
 }
 
-/// The same of a text.
+/// Does the same for a string.
 fn may_be_text(view: &View, v: VId) -> bool {
     matches!(
         view.shape(v),
@@ -70,8 +69,8 @@ fn may_be_text(view: &View, v: VId) -> bool {
     )
 }
 
-/// The value of a field below a path, where it is set. One that is not concrete is not taken for
-/// one that is not set.
+/// Returns the value of a setting, or `None` if it is not set. A value that is not concrete is an
+/// error.
 fn setting(view: &mut View, top: &[Label], names: &[&str]) -> Result<Option<Shape>, SpecErrors> {
     let mut path = top.to_vec();
     let Some(mut at) = view.vertex(top) else {

@@ -44,9 +44,9 @@ impl Specification {
         Ok(self)
     }
 
-    /// As [`Specification::settle`], and puts the recorded values of all nodes at their addresses:
-    /// those of a node after those that it reads, so that what its text gives now is not taken for
-    /// open and filled with what it gave once.
+    /// Like [`Specification::settle`], but fills in the recorded values of all nodes. It does so in
+    /// dependency order, so that a value which the source now computes is not mistaken for open and
+    /// overwritten with its old value.
     ///
     /// # Errors
     /// As for [`Specification::settle`] and [`Specification::fill`].
@@ -82,7 +82,7 @@ impl Specification {
         order
     }
 
-    /// The numbers of all nodes, each after those that it depends on.
+    /// Returns the numbers of all nodes, each after those that it depends on.
     pub(super) fn in_order(&self) -> Vec<usize> {
         self.with_dependencies(0..self.nodes.len())
     }
@@ -123,7 +123,7 @@ impl Specification {
         Ok(found)
     }
 
-    /// Takes away the values of all nodes but those that the nodes were found with.
+    /// Removes the values of all nodes, except those that decided which nodes exist.
     ///
     /// A value that replaces a different known one costs an evaluation of the whole package. So
     /// call this before many nodes get other values, as between a plan and its apply.

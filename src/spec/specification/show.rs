@@ -1,4 +1,4 @@
-//! The specification, or expressions over it, as a person reads them.
+//! Formats the specification, or expressions over it, for `pravo eval`.
 
 use super::mask::PRINTED_MASK;
 use super::{Marks, Specification};
@@ -16,23 +16,23 @@ use pravo_cue::syntax::format::Style;
 use pravo_cue::syntax::parser::{Options, Parsed, parse_expr};
 use std::sync::Arc;
 
-/// How values are shown.
+/// The options for formatting values.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Showing {
-    /// Definitions, hidden fields and provider structs too.
+    /// True to include definitions, hidden fields and provider structs.
     pub all: bool,
-    /// As JSON, which has to be concrete.
+    /// True for JSON, which requires concrete values.
     pub json: bool,
 }
 
 impl Specification {
-    /// The texts of expressions over the specification, or of the whole of it when there are none,
-    /// as CUE indented by tabs, or as JSON. Sensitive attributes are shown as `_ // (sensitive)`,
-    /// but in JSON and where an expression leads to one they are shown as they are.
+    /// Formats expressions over the specification, or all of it if there are none, as CUE or JSON.
+    /// Sensitive attributes are shown as `_ // (sensitive)`, except in JSON and when an expression
+    /// selects one directly.
     ///
     /// # Errors
-    /// An expression that cannot be read, a value that is an error, or one that is not concrete
-    /// where JSON is wanted.
+    /// Fails if an expression is invalid, its value is an error, or JSON is requested and it is not
+    /// concrete.
     pub fn show(
         &mut self,
         expressions: &[String],
@@ -41,7 +41,7 @@ impl Specification {
         self.show_marked(expressions, showing, &|_| None)
     }
 
-    /// Does [`Self::show`], and also masks the marked parts of nodes and what is made from them.
+    /// Like [`Self::show`], but also masks the marked parts of nodes and what is made from them.
     ///
     /// # Errors
     /// As for [`Self::show`].
@@ -72,7 +72,7 @@ impl Specification {
     }
 }
 
-/// What stands for values to be shown.
+/// The values that are to be formatted.
 pub(super) struct Shown {
     pub(super) package: PackageId,
     pub(super) directory: String,
@@ -133,7 +133,7 @@ impl Shown {
     }
 }
 
-/// A tree without errors of syntax.
+/// Returns the tree, or fails if it has syntax errors.
 pub(super) fn sound(
     ev: &Evaluator,
     parsed: Parsed,

@@ -250,8 +250,7 @@ fn run(spec: &mut Specification, line: &str) -> String {
     }
 }
 
-/// What is filled into a node in a step of a walk: nothing known, or a number that tells steps
-/// apart.
+/// The data for a node in one step: either unknown, or a number that identifies the step.
 fn step_data(known: bool, step: usize) -> Data {
     let value = |text: String| match known {
         true => serde_json::Value::String(text),

@@ -1,8 +1,7 @@
-//! What has a value only while a command runs: secret variables of the environment, ephemeral
-//! resources, function calls.
+//! Ephemeral values: secret environment variables, ephemeral resources and function calls.
 //!
-//! In the graph they stand behind the nodes, as references end at them too. Whoever reads one
-//! depends on the nodes that it reads itself.
+//! In the graph they are numbered after the nodes, and references end at them too. A node that
+//! reads one depends on the nodes that it reads in turn.
 
 use super::Specification;
 use super::build::{built, has_value, text_of, vertex};
@@ -24,11 +23,11 @@ use pravo_state::{
 use std::collections::{BTreeMap, HashSet};
 
 impl Edges {
-    /// Puts the nodes that transients read in their place, and keeps apart which transients are
-    /// read.
+    /// Replaces each edge to an ephemeral value by edges to the nodes that it reads, and records
+    /// which ephemeral values are needed.
     ///
     /// # Errors
-    /// A transient that decides which nodes there are.
+    /// Fails if an ephemeral value decides which nodes exist.
     pub(super) fn look_past(&mut self, found: &[Found]) -> Result<(), SpecErrors> {
         let first = found.iter().filter(|f| f.kind.is_node()).count();
         let valued: Vec<&Found> = found.iter().filter(|f| has_value(f.kind)).collect();
@@ -70,7 +69,7 @@ impl Edges {
     }
 }
 
-/// The nodes behind some edges, and the places of the transients on the way.
+/// Returns the nodes behind some edges, and the indexes of the ephemeral values on the way.
 fn behind(
     direct: &[BTreeMap<usize, Pos>],
     first: usize,
@@ -95,22 +94,22 @@ fn behind(
 }
 
 impl Specification {
-    /// What has a value only while a command runs.
+    /// Returns the ephemeral values.
     pub fn transients(&self) -> &[TransientDecl] {
         &self.transients
     }
 
-    /// Who reads which transients.
+    /// Returns the ephemeral values that each node, provider and output reads.
     pub fn needs(&self) -> &Needs {
         &self.needs
     }
 
-    /// Whether what is read must never be recorded.
+    /// Returns true if the value that is read must never be recorded.
     pub(super) fn is_unrecorded(&self, hit: &Hit<Label>) -> bool {
         self.transient(hit).is_some_and(|t| t.what.is_secret())
     }
 
-    /// Whether what is read is a transient that must never be shown.
+    /// Returns true if the value that is read is ephemeral and must never be shown.
     pub(super) fn is_hidden(&self, hit: &Hit<Label>) -> bool {
         self.transient(hit).is_some_and(|t| t.what.is_hidden())
     }
@@ -120,11 +119,10 @@ impl Specification {
         self.transients.get(number)
     }
 
-    /// Puts the secret variables of the environment at their addresses, for whoever may read them.
-    /// Answers their values, so that they can be kept out of texts.
+    /// Fills in the secret environment variables. Returns their values, for masking.
     ///
     /// # Errors
-    /// A variable that is not set, or whose value is not what the specification asks for.
+    /// Fails if a variable is not set, or violates its constraint.
     pub fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
         let secrets = secrets(&self.environment, &self.transients)?;
         let first = self.nodes.len();
@@ -135,7 +133,7 @@ impl Specification {
         }
         for (number, _) in &secrets {
             let path = self.links[first + number].path.clone();
-            // What the evaluation says of it would quote the value.
+            // The evaluator's own error would quote the value.
             if self.view.current(&path).is_err() {
                 let TransientDecl {
                     address, position, ..
@@ -151,13 +149,13 @@ impl Specification {
     }
 
     /// # Errors
-    /// Attributes of a node that a record would keep, made of what must never be recorded.
+    /// Fails if a recorded attribute of the node is made from a value that must never be recorded.
     pub(super) fn check_recorded(
         &mut self,
         number: usize,
         block: &Block,
     ) -> Result<(), SpecErrors> {
-        // What a node reads of another may be made of one.
+        // An attribute that it reads of another node may be made from one.
         if !self.transients.iter().any(|t| t.what.is_secret()) {
             return Ok(());
         }
@@ -167,7 +165,7 @@ impl Specification {
             let names = path[top.len()..].iter();
             let names: Vec<String> = names.map(|label| self.view.label(*label)).collect();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            // What stands in pravo's own fields names others, or is looked at by itself.
+            // pravo's own fields only name other nodes, or are checked separately.
             let is_own = names.first().is_none_or(|name| name.starts_with('$'));
             if !is_own && !is_write_only(block, &names) {
                 errors.append(self.would_record(&path, &source));
@@ -176,7 +174,7 @@ impl Specification {
         errors.into_result()
     }
 
-    /// The error about a value that a record would keep and must not.
+    /// Builds the error for a value that would be recorded but must not be.
     pub(super) fn would_record(&mut self, path: &[Label], source: &Hit<Label>) -> SpecErrors {
         let place = self
             .view
@@ -196,7 +194,7 @@ impl Specification {
         SpecErrors::with_detail(what, places.collect::<Vec<_>>().join("\n"))
     }
 
-    /// The parts of a provider's configuration that are made of what must never be recorded.
+    /// Returns the paths in a provider's configuration whose values must never be recorded.
     pub fn provider_secrets(&mut self, key: &str) -> Vec<AttributePath> {
         let Some(number) = self.providers.iter().position(|p| p.key == key) else {
             return Vec::new();
@@ -210,10 +208,10 @@ impl Specification {
     }
 }
 
-/// The secret variables among transients, by number, with their values.
+/// Returns the secret variables among the ephemeral values, by number, with their values.
 ///
 /// # Errors
-/// Those that are not set.
+/// Fails if any is not set.
 pub(crate) fn secrets(
     environment: &Environment,
     transients: &[TransientDecl],
@@ -234,7 +232,7 @@ pub(crate) fn secrets(
     errors.into_result().map(|()| secrets)
 }
 
-/// The declarations of transients, in the order of their numbers.
+/// Returns the declarations of the ephemeral values, in the order of their numbers.
 pub(super) fn declared(
     view: &mut View,
     found: &[Found],
@@ -277,8 +275,8 @@ pub(super) fn declared(
     Ok(transients)
 }
 
-/// What a call holds, as if it was the configuration of a resource: the parameters by name, a
-/// variadic one as a list, and the answer as `result`.
+/// Builds a schema for a function call, as if it were a resource: the parameters by name, a
+/// variadic one as a list, and `result`.
 pub fn function_schema(function: &Function) -> Schema {
     let attribute = |name: &str, kind: Type, required: bool, computed: bool| Attribute {
         name: name.to_owned(),
@@ -319,8 +317,8 @@ pub fn function_schema(function: &Function) -> Schema {
     }
 }
 
-/// The arguments of a call in the order of the parameters, each with the path of the field that
-/// gives it.
+/// Returns the arguments of a call in the order of the parameters, each with the path of the field
+/// that gives it.
 pub fn arguments(function: &Function, config: &Data) -> Vec<(AttributePath, Data)> {
     let field = |parameter: &Parameter| {
         let name = parameter_name(&parameter.name);

@@ -1,4 +1,4 @@
-//! Makes an open container of every undecided place, whatever it seems to hold.
+//! Makes an open container of every undecided path, whatever it seems to hold.
 //!
 //! The type of a resource can come from a pattern, a list type, an optional field or a builtin, so
 //! the text of a clause can't prove that it brings none. Only the type of its value can.
@@ -42,11 +42,11 @@ struct FieldClause {
     unknown: ErrId,
 }
 
-/// What a place waits for.
+/// The thing that a container waits for.
 enum Wait {
     /// The nodes with these numbers.
     Nodes(BTreeSet<usize>),
-    /// Something that no round gives.
+    /// Something that no round can provide.
     Forever(Obstacle),
 }
 

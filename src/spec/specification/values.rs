@@ -1,4 +1,4 @@
-//! What nodes, providers and outputs want now, and known values standing in for the unknown.
+//! Evaluates the configurations of nodes, providers and outputs, and fills in known values.
 
 mod answer;
 
@@ -22,16 +22,16 @@ pub(super) type Schemas = FxHashMap<(Mode, Name, Name), Arc<Block>>;
 /// A way to take the value at a path and a vertex out of the evaluator.
 type Take = fn(&mut Extract<'_>, &[Label], VId) -> Result<Body, SpecErrors>;
 
-/// How many bodies are kept for the fill that follows.
+/// The number of bodies that are cached for a later fill.
 const KEPT_BODIES: usize = 1024;
 
 impl Specification {
-    /// The configuration object of a node or transient under its schema, with the values filled so
-    /// far of all others and none of its own: every attribute and block, null or empty where the
-    /// specification says nothing, unknown where it reads what is not known yet.
+    /// Returns the configuration of a node or ephemeral value, using the answers of all other nodes
+    /// but not its own. Attributes and blocks that are not written are null or empty, and those
+    /// that read unknown values are unknown.
     ///
     /// # Errors
-    /// What does not fit the schema, is missing or is not concrete.
+    /// Fails if a value does not fit the schema, is missing or is not concrete.
     pub fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
         let number = self.number(address)?;
         self.learn(number, schema);
@@ -66,7 +66,7 @@ impl Specification {
         self.has_current_bodies = true;
     }
 
-    /// The configuration object of a provider instance, as [`Self::desired`] gives a node's.
+    /// Returns the configuration of a provider instance, like [`Self::desired`] for a node.
     ///
     /// # Errors
     /// As for [`Self::desired`].
@@ -86,10 +86,10 @@ impl Specification {
         convert(&subject, &schema.block, &body)
     }
 
-    /// The value of an output, with unknown parts where it reads what is not known yet.
+    /// Returns the value of an output, with unknown parts where it reads what is not known yet.
     ///
     /// # Errors
-    /// What is not concrete for another reason; a sensitive value in an output that does not say
+    /// Fails if it is not concrete for another reason, or if it is sensitive without being marked
     /// so.
     pub fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
         let number = self.outputs.iter().position(|o| o.address.as_str() == name);
@@ -116,12 +116,12 @@ impl Specification {
         })
     }
 
-    /// The values for which a node is to be replaced, in the order of their names
-    /// ([`crate::Lifecycle::triggers`]), with unknown parts where they read what is not known yet.
-    /// Nothing for a name that is a node or holds nodes: those have values of their own.
+    /// Returns the values of a node's `replace_triggered_by`, in the order of
+    /// [`crate::Lifecycle::triggers`]. They may be unknown. An entry that is or contains nodes
+    /// gives `None`.
     ///
     /// # Errors
-    /// What is not concrete for another reason.
+    /// Fails if one is not concrete for another reason.
     pub fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
         let number = self.number(address)?;
         let names = self.nodes[number].extras.lifecycle.triggers.clone();
@@ -146,11 +146,10 @@ impl Specification {
         errors.into_result().map(|()| values)
     }
 
-    /// The ID or the identity of the existing object that a node says it is (`$import`), unknown
-    /// where it reads what is not known yet.
+    /// Returns the `$import` of a node: an ID or an identity, which may be unknown.
     ///
     /// # Errors
-    /// What is neither a string nor a struct, or not concrete for another reason.
+    /// Fails if it is neither a string nor a struct, or is not concrete for another reason.
     pub fn import(&mut self, address: &Address) -> Result<Data, SpecErrors> {
         let number = self.number(address)?;
         let mut path = self.links[number].path.clone();
@@ -175,10 +174,10 @@ impl Specification {
         Err(SpecErrors::at(format!("{at}: {what}"), place.as_ref()))
     }
 
-    /// The attributes of a node that the specification sets, by name.
+    /// Returns the attributes of a node that the specification sets, by name.
     ///
     /// # Errors
-    /// A value that cannot be evaluated.
+    /// Fails if a value can't be evaluated.
     pub fn attributes_of(&mut self, address: &Address) -> Result<Vec<String>, SpecErrors> {
         let number = self.number(address)?;
         let Body::Struct(entries) = self.body_of(number)? else {
@@ -191,11 +190,11 @@ impl Specification {
         Ok(set.map(|entry| entry.label).collect())
     }
 
-    /// Puts the known values of a node or transient at its address, for all who read it; an earlier
-    /// fill of the same one is replaced. What the specification says itself stays.
+    /// Fills in the known values of a node or ephemeral value, replacing any earlier ones. Values
+    /// that the specification writes are kept.
     ///
     /// # Errors
-    /// Constraints of the specification that the values do not meet.
+    /// Fails if the values violate a constraint of the specification.
     pub fn fill(
         &mut self,
         address: &Address,
@@ -205,7 +204,7 @@ impl Specification {
         let number = self.number(address)?;
         self.learn(number, schema);
         let filling = match (data, self.bodies.remove(&number)) {
-            // Nothing is evaluated, so that many values are taken away for the cost of one.
+            // Nothing is evaluated here, so that removing many values costs only one evaluation.
             (Data::Unknown, _) => Filling::Unknown,
             (_, Some(body)) => self.filling(number, &schema.block, &body, data),
             (_, None) => {
@@ -222,7 +221,7 @@ impl Specification {
         Ok(())
     }
 
-    /// Takes away the values at the address of a node.
+    /// Removes the values that were filled in for a node.
     pub(super) fn empty(&mut self, address: &Address) {
         if let Some(number) = self.numbers.get(address) {
             let path = &self.links[*number].path;
@@ -230,7 +229,7 @@ impl Specification {
         }
     }
 
-    /// The number of a node or transient.
+    /// Returns the number of a node or transient.
     pub(super) fn number(&self, address: &Address) -> Result<usize, SpecErrors> {
         let transient = || {
             let place = self.transients.iter().position(|t| t.address == *address)?;
@@ -247,7 +246,7 @@ impl Specification {
         self.bodies.insert(number, body);
     }
 
-    /// The body of a node without the values filled at its own address.
+    /// Returns the body of a node without the values filled at its own address.
     fn body_of(&mut self, number: usize) -> Result<Body, SpecErrors> {
         let path = self.links[number].path.clone();
         let body = self.extract(&path, Some(number), |e, path, v| e.body(path, v));
@@ -313,8 +312,8 @@ impl Specification {
         extracted
     }
 
-    /// Whether the specification itself says something about an attribute that is filled, so that
-    /// the value may not fit it.
+    /// Returns true if the specification constrains a filled attribute, so that the value may
+    /// conflict with it.
     fn is_constrained(&self, path: &[Label], filling: &Filling) -> bool {
         let Filling::Struct(fields) = filling else {
             return false;
@@ -329,7 +328,7 @@ impl Specification {
         })
     }
 
-    /// Tells the schema of a node's type, so that what is sensitive is known. [`Self::desired`] and
+    /// Sets the schema of a node, which says what is sensitive. [`Self::desired`] and
     /// [`Self::fill`] do that too.
     pub fn know(&mut self, address: &Address, schema: &Schema) {
         if let Some(number) = self.numbers.get(address) {
@@ -356,12 +355,13 @@ impl Specification {
         )
     }
 
-    /// What a node holds, where its schema is known.
+    /// Returns the schema of a node, if it is known.
     pub(super) fn block_of(&self, number: usize) -> Option<Arc<Block>> {
         self.schemas.get(&self.type_of(number)).cloned()
     }
 
-    /// An output that reads something sensitive must say so, and none may read what is write-only.
+    /// Checks that an output which reads a sensitive value is marked sensitive, and that it reads
+    /// no write-only value.
     fn check_output(&mut self, number: usize, path: &[Label]) -> Result<(), SpecErrors> {
         if let Some(source) = self.source(None, path, &Self::is_unrecorded) {
             return Err(self.would_record(path, &source));
@@ -401,7 +401,7 @@ impl Specification {
     }
 }
 
-/// A value without a type: what an output publishes.
+/// Converts a body to untyped data, for an output.
 fn plain(body: &Body, path: &str, errors: &mut SpecErrors) -> Data {
     let mut fail = |what: String| {
         errors.append(SpecErrors::one(format!("{path}: {what}")));

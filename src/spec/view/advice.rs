@@ -1,4 +1,4 @@
-//! Errors of the evaluation with what to write instead, where that can be told.
+//! Adds advice to evaluation errors.
 
 mod spelling;
 mod types;
@@ -12,14 +12,14 @@ use pravo_cue::syntax::source::Pos;
 use spelling::is_transposition;
 pub(crate) use spelling::nearest;
 
-/// Advice is looked for as often; nobody reads more errors at once.
+/// The maximum number of errors that get advice.
 const MOST: usize = 50;
 
 /// The most attributes that a type may have for swapped letters in one of them to be obvious. The
 /// message then stays exactly as `cue` words it, which the specification of `validate` shows.
 const FEW_ATTRIBUTES: usize = 5;
 
-/// What people write into a resource out of habit, and how it is written here.
+/// Fields that Terraform users write in a resource out of habit, with advice for each.
 const HABITS: [(&[&str], &str); 6] = [
     (
         &["count", "for_each"],
@@ -41,7 +41,7 @@ const HABITS: [(&[&str], &str); 6] = [
     ),
 ];
 
-/// Adds to errors what was probably meant.
+/// Adds suggestions to errors.
 pub(crate) fn explained(view: &mut View, mut reports: Vec<Report>) -> Vec<Report> {
     for report in reports.iter_mut().take(MOST) {
         if let Some(path) = path(view, &report.path) {
@@ -85,7 +85,7 @@ fn explain(view: &mut View, path: &[Label], report: &mut Report) {
     }
 }
 
-/// What to add to an error about a step of a path that is not there: the nearest that is.
+/// Suggests the closest existing name for a missing step of a path.
 pub(crate) fn meant(view: &View, target: &[Label], wrong: Label) -> String {
     let parent = target.iter().position(|label| *label == wrong);
     let above = parent.map(|at| &target[..at]);
@@ -133,7 +133,7 @@ fn wrong_length(message: &str) -> Option<String> {
     ))
 }
 
-/// The labels of a path that an error names; nothing where something on the way is not there.
+/// Returns the labels of a path that an error names; `None` if something on the way is not there.
 fn path(view: &View, texts: &[String]) -> Option<Path> {
     let mut v = view.root();
     let mut path = Path::new();
@@ -146,7 +146,7 @@ fn path(view: &View, texts: &[String]) -> Option<Path> {
                 path.push(view.ev.label(*arc));
                 v = *arc;
             }
-            // What is not allowed does not always stand there.
+            // A field that is not allowed does not always exist as a vertex.
             None if path.len() + 1 == texts.len() => {
                 let name = match text.starts_with('"') {
                     true => unquote_string(text).ok()?,
@@ -160,7 +160,7 @@ fn path(view: &View, texts: &[String]) -> Option<Path> {
     Some(path)
 }
 
-/// The names of the regular fields that a struct has or may have.
+/// Returns the names of the regular fields that a struct has or may have.
 fn fields(view: &View, v: VId) -> Vec<String> {
     let inner = view.ev.deref(v);
     let arcs = view.ev.arcs(inner).iter();
@@ -168,15 +168,14 @@ fn fields(view: &View, v: VId) -> Vec<String> {
     regular.map(|arc| view.label(view.ev.label(*arc))).collect()
 }
 
-/// Whether a vertex was built from a type of a provider.
+/// Returns true if a vertex was built from a type of a provider.
 fn is_node(view: &mut View, v: VId) -> bool {
     let kind = view.named(v, "$kind");
     let kind = kind.map(|kind| view.shape(kind));
     matches!(kind, Some(Shape::String(kind)) if kind == "resource" || kind == "data")
 }
 
-/// What to write instead of a field that a resource does not take, where people bring its name from
-/// elsewhere.
+/// Returns advice for a field name that comes from Terraform.
 fn instead_of_field(view: &mut View, path: &[Label]) -> Option<&'static str> {
     let (last, above) = path.split_last()?;
     let wrong = view.label(*last);
@@ -189,7 +188,7 @@ fn instead_of_field(view: &mut View, path: &[Label]) -> Option<&'static str> {
     Some(advice)
 }
 
-/// The nearest name to one that a value selects and that is not there.
+/// Returns the nearest name to one that a value selects and that is not there.
 fn instead_of_selector(view: &mut View, path: &[Label], wrong: &str) -> Option<String> {
     let targets = view.own_places(path).into_iter();
     let mut found = targets.filter_map(|(target, _)| {
@@ -199,17 +198,17 @@ fn instead_of_selector(view: &mut View, path: &[Label], wrong: &str) -> Option<S
     found.find(|meant| !meant.is_empty())
 }
 
-/// One side of two that do not fit: its text and its type.
+/// One side of a type conflict: its text and its type.
 type Side = (String, String);
 
-/// The sides of an error about types.
+/// Returns the sides of an error about types.
 fn mismatch(message: &str) -> Option<(Side, Side)> {
     let (values, types) = message
         .strip_prefix("conflicting values ")?
         .rsplit_once(" (mismatched types ")?;
     let (one, other) = types.strip_suffix(')')?.split_once(" and ")?;
     let (first, second) = values.split_once(" and ")?;
-    // That an attribute is not null says nothing of what it is to be.
+    // A conflict with null says nothing about the expected type.
     if [one, other].contains(&"null") {
         return None;
     }
@@ -219,7 +218,8 @@ fn mismatch(message: &str) -> Option<(Side, Side)> {
     ))
 }
 
-/// What to say where a whole resource was given for one of its values, and the place of that.
+/// Returns advice, with its position, if a whole resource was given instead of one of its
+/// attributes.
 fn whole_node(
     view: &mut View,
     path: &[Label],
@@ -232,13 +232,13 @@ fn whole_node(
     Some((message, place))
 }
 
-/// A node that a value refers to as a whole, and where.
+/// Returns a node that a value refers to as a whole, and the position of that reference.
 fn node_in(view: &mut View, path: &[Label]) -> Option<(Path, Pos)> {
     let mut targets = view.own_places(path).into_iter();
     targets.find(|(target, _)| view.vertex(target).is_some_and(|v| is_node(view, v)))
 }
 
-/// How to read something of a node.
+/// Returns an example of reading an attribute of a node.
 fn read(view: &mut View, node: &[Label]) -> String {
     let name = view.text(node);
     let v = view.vertex(node);
@@ -248,7 +248,7 @@ fn read(view: &mut View, node: &[Label]) -> String {
     }
 }
 
-/// What to say where a struct was written for a list of them, or the other way round.
+/// Returns advice if a struct was written for a list of structs, or the other way round.
 fn list_or_struct(path: &[Label], view: &View, (one, other): (&Side, &Side)) -> Option<String> {
     let is_type =
         |side: &Side| side.0.starts_with("[...") || side.0.contains("?:") || side.0 == "string";

@@ -1,4 +1,4 @@
-//! The answers of nodes, standing at their addresses.
+//! Fills the answers of nodes into the evaluator.
 
 use super::references::{DEPENDS_ON, LIFECYCLE};
 use super::{Shape, View};
@@ -17,7 +17,7 @@ use pravo_cue::eval::vertex::VId;
 use pravo_cue::number::{Number, parse_decimal};
 use pravo_cue::syntax::source::Pos;
 
-/// The kinds that are no nodes: nobody answers for them.
+/// The kinds that are not nodes, and so get no answer.
 const KINDS_WITHOUT_ANSWER: [&str; 3] = ["provider", "output", "policy"];
 
 /// For a kind, the field that is its answer, whatever type the text gives it.
@@ -44,8 +44,8 @@ impl View {
         ev.expect_answers(self.package, rules);
     }
 
-    /// Puts the answer of a node at its path, in place of an earlier one. [`Filling::Unknown`]
-    /// takes the answer away. Returns true if that changes anything.
+    /// Fills in the answer of a node, replacing any earlier one. [`Filling::Unknown`] removes it.
+    /// Returns true if that changes anything.
     pub(crate) fn answer(&mut self, path: &[Label], filling: Filling) -> bool {
         let earlier = self.answers.get(path).unwrap_or(&Filling::Unknown);
         if *earlier == filling {
@@ -90,7 +90,7 @@ impl View {
         texts.any(|text| text != PRAVO_TEXT && text.contains(STATE))
     }
 
-    /// Returns true if an answer stands at a path.
+    /// Returns true if an answer is filled in at a path.
     pub(crate) fn is_answered(&self, path: &[Label]) -> bool {
         self.answers.contains_key(path)
     }
@@ -98,7 +98,7 @@ impl View {
     /// Returns the value at a path, evaluated with all answers so far.
     ///
     /// # Errors
-    /// Fatal errors at the path or below it, or there is no value.
+    /// Fails if there is no such value, or there are fatal errors at or below it.
     pub(crate) fn current(&mut self, path: &[Label]) -> Result<VId, SpecErrors> {
         let Some(v) = self.ev.refresh(path) else {
             self.check(self.root())?;
@@ -107,7 +107,7 @@ impl View {
         self.check_fields(v).map(|()| v)
     }
 
-    /// As [`View::check`], but it does not follow meta fields into other nodes.
+    /// Like [`View::check`], but it does not follow meta fields into other nodes.
     pub(crate) fn check_fields(&mut self, top: VId) -> Result<(), SpecErrors> {
         let is_error = |v| matches!(self.shape_so_far(v), Shape::Error(_));
         if self.ev.find_below(top, is_error).is_empty() && self.ev.over_limit() == <_>::default() {

@@ -1,4 +1,4 @@
-//! Which errors of an evaluation a person needs: the causes, in one short block for each.
+//! Reduces evaluation errors to their causes, with one short block for each.
 
 use super::GENERATED;
 use crate::{Position, SpecErrors};
@@ -7,20 +7,20 @@ use pravo_cue::print::{Report, ReportStyle, position_text, write_brief};
 use pravo_cue::syntax::source::Pos;
 use std::collections::{BTreeMap, HashSet};
 
-/// Where the packages of others lie, generated ones among them.
+/// The directory of dependencies and generated packages.
 const MODULE: &str = "cue.mod/";
 
-/// It is not said of fewer lines that they are left out.
+/// The number of omitted lines from which a note about them is added.
 const FEW_LINES: usize = 20;
 
-/// How the error of a value begins that a text was to be made of.
+/// The prefix of an error in an interpolation.
 const IN_TEXT: &str = "invalid interpolation: ";
 
-/// How the error of a call begins.
+/// The prefix of an error in a call.
 const IN_CALL: &str = "error in call to ";
 
-/// Writes the errors of an evaluation: a short block for each wrong value, at its place in the
-/// user's own files. How all errors are seen is said where many lines are left out.
+/// Formats evaluation errors: a short block for each wrong value, with its position in the user's
+/// own files. If many lines are omitted, it says how to see them all.
 pub(crate) fn evaluating(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
     let reports = without_null_branches(ev, without_consequences(reports), directory);
     let mut reports = one_for_each_value(reports);
@@ -63,8 +63,8 @@ pub(crate) fn first_position(
         .map(Box::new)
 }
 
-/// Leaves out what only follows from another error: a text or a call with a wrong value in it, and
-/// the count of alternatives that do not fit.
+/// Drops errors that only follow from another: an interpolation or a call with a wrong value in it,
+/// and the count of failed alternatives.
 fn without_consequences(reports: Vec<Report>) -> Vec<Report> {
     let counts = |report: &Report| {
         report
@@ -136,7 +136,7 @@ fn without_null_branches(ev: &Evaluator, reports: Vec<Report>, directory: &str) 
     left.into_iter().chain(alone).collect()
 }
 
-/// Makes one error of those that say of one value which alternatives it does not fit.
+/// Merges the errors about the alternatives that one value does not fit.
 fn one_for_each_value(reports: Vec<Report>) -> Vec<Report> {
     let mut values: BTreeMap<&[String], Vec<&Report>> = BTreeMap::new();
     for report in reports
@@ -161,7 +161,7 @@ fn one_for_each_value(reports: Vec<Report>) -> Vec<Report> {
     reports.iter().filter_map(merged).collect()
 }
 
-/// Names the place of a value before that of the bound that it breaks.
+/// Puts the position of a value before that of the bound that it violates.
 fn value_first(report: &mut Report) {
     if report.message.starts_with("invalid value ")
         && let Some(value) = report.more.first_mut()
@@ -170,7 +170,7 @@ fn value_first(report: &mut Report) {
     }
 }
 
-/// What a value should have been and what was found, where several errors say that of it.
+/// Combines several errors about one value into one that says what was expected and what was found.
 fn wanted(reports: &[&Report]) -> Option<Report> {
     let sides: Option<Vec<Conflict<'_>>> =
         reports.iter().map(|r| Conflict::read(&r.message)).collect();
@@ -207,14 +207,14 @@ fn wanted(reports: &[&Report]) -> Option<Report> {
     Some(one)
 }
 
-/// One side of two values that do not fit, with its type where the types do not fit either.
+/// One side of a conflict, with its type if the types conflict too.
 #[derive(Clone, Copy)]
 struct Side<'a> {
     text: &'a str,
     kind: Option<&'a str>,
 }
 
-/// An error about two values that do not fit.
+/// An error about two conflicting values.
 struct Conflict<'a> {
     values: &'a str,
     kinds: Option<(&'a str, &'a str)>,
@@ -240,7 +240,7 @@ impl<'a> Conflict<'a> {
         })
     }
 
-    /// Both orders of the two sides, for each place where the text can be divided.
+    /// Returns both orders of the two sides, for each way to split the message.
     fn pairs(&self) -> impl Iterator<Item = (Side<'a>, Side<'a>)> {
         let Self { values, kinds } = *self;
         let divided = values.match_indices(" and ").map(move |(at, and)| {

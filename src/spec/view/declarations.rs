@@ -1,4 +1,4 @@
-//! What the declarations of a field say about it, beside its value.
+//! Inspects the declarations of a field: its attributes, markers and constraints.
 
 use super::{Shape, View};
 use pravo_cue::eval::kind::{ArcType, Kind};
@@ -30,7 +30,7 @@ impl View {
         })
     }
 
-    /// Returns true if every declaration of a field stands in a CUE file, so no call computed it.
+    /// Returns true if every declaration of a field is in a CUE file, so no call computed it.
     pub(super) fn is_only_written(&self, v: VId) -> bool {
         let conjuncts = self.ev.conjuncts(v);
         let is_written = |item: Item| {

@@ -1,4 +1,4 @@
-//! What the values of a package refer to, as the text says it.
+//! Finds the references of values from their source.
 
 use super::{Path, Shape, View};
 use crate::discover::KIND;
@@ -10,25 +10,25 @@ use pravo_cue::eval::vertex::VId;
 use pravo_cue::syntax::source::Pos;
 use std::collections::HashSet;
 
-/// How many steps the path of a value has at most that is looked for elsewhere: values that lead
-/// back to themselves make it ever longer.
+/// The maximum length of an inherited path. Values that refer back to themselves would make it grow
+/// forever.
 const MAX_INHERITED: usize = 24;
 
 /// The field of a node that names what it depends on without reading it.
 pub(super) const DEPENDS_ON: &str = "$depends_on";
 
-/// The field of a node that says how it is to be treated.
+/// The field with a node's lifecycle settings.
 pub(super) const LIFECYCLE: &str = "$lifecycle";
 
-/// What a struct or list is built from.
+/// The values that a struct or list is built from.
 pub(super) struct BuiltFrom {
     /// The values that it takes as a whole.
     sources: Vec<Reference<Label>>,
-    /// What chooses these values.
+    /// The references that choose among these values.
     choosing: Vec<Reference<Label>>,
 }
 
-/// What a node refers to.
+/// The references of a node.
 #[derive(Default)]
 pub(crate) struct NodeReferences {
     /// The references whose values it reads.
@@ -38,7 +38,7 @@ pub(crate) struct NodeReferences {
 }
 
 impl View {
-    /// Whether a value is built from a type that its provider does not have.
+    /// Returns true if a value is built from a type that its provider lacks.
     pub(crate) fn lacks_type(&mut self, path: &[Label]) -> bool {
         self.references(path).iter().any(|reference| {
             let at = reference
@@ -61,14 +61,15 @@ impl View {
         found.into_iter().map(converted).collect()
     }
 
-    /// What a value itself refers to, without its fields, and where.
+    /// Returns the references of a value itself, without those of its fields, and their positions.
     pub(crate) fn own_places(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
         let root = self.root();
         let found = self.ev.own_references(&self.guards, root, path);
         found.into_iter().map(|r| (r.path, r.pos)).collect()
     }
 
-    /// What a value is as a whole, or has as a part of it, and where that is written.
+    /// Returns the values that a value is or contains as a whole, and the positions of those
+    /// references.
     pub(crate) fn taken_from(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
         let root = self.root();
         let mut found = self.ev.own_references(&self.guards, root, path);
@@ -76,8 +77,8 @@ impl View {
         found.into_iter().map(|r| (r.path, r.pos)).collect()
     }
 
-    /// Returns what a node refers to. Of what `$depends_on` and `replace_triggered_by` list the
-    /// names alone count, not what the resources there refer to themselves.
+    /// Returns the references of a node. For `$depends_on` and `replace_triggered_by` only the
+    /// listed names count, not what those resources refer to.
     pub(crate) fn node_references(&mut self, path: &[Label]) -> NodeReferences {
         let mut found = NodeReferences::default();
         let fields = self.vertex(path).and_then(|v| self.composite(v));
@@ -109,7 +110,8 @@ impl View {
         found
     }
 
-    /// What the elements of a list at a path refer to: one that is a name, that name alone.
+    /// Returns the references of a list's elements. An element that is a plain reference gives only
+    /// that.
     fn listed(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
         let Some(list) = self.vertex(path) else {
             return Vec::new();
@@ -141,7 +143,8 @@ impl View {
         structs.into_iter().flatten().filter_map(instance).collect()
     }
 
-    /// The undecided clauses of a body that are written in it, and not in a definition it takes.
+    /// Returns the undecided clauses of a body that are written in it, and not in a definition it
+    /// takes.
     pub(crate) fn clauses_inside(&self, body: VId, part: &Undecided) -> Vec<Undecided> {
         let all = self.ev.undecided(body).iter().copied();
         let inside = |inner: &Undecided| {
@@ -150,7 +153,8 @@ impl View {
         all.filter(inside).collect()
     }
 
-    /// What the last step of a path is computed from, and the steps that are not decided there.
+    /// Returns the references that the last label of a path, and any undecided labels there, are
+    /// computed from.
     pub(crate) fn labels_from(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
         let Some(v) = self.evaluated(path) else {
             return Vec::new();
@@ -165,22 +169,23 @@ impl View {
         found.into_iter().map(converted).collect()
     }
 
-    /// What decides an undecided part of a value.
+    /// Returns the references that decide an undecided part.
     pub(crate) fn deciding(&mut self, part: &Undecided) -> Vec<Reference<Label>> {
         let root = self.root();
         let found = self.ev.deciding(&self.guards, root, part);
         found.into_iter().map(converted).collect()
     }
 
-    /// What an undecided part is made of once it is decided, and what of that has no path.
+    /// Returns the references in the body of an undecided part, and those of its inputs that have
+    /// no path.
     pub(crate) fn bringing(&mut self, part: &Undecided) -> (Vec<Reference<Label>>, Pathless) {
         let root = self.root();
         let (found, pathless) = self.ev.bringing(&self.guards, root, part);
         (found.into_iter().map(converted).collect(), pathless)
     }
 
-    /// What the value at a path and everything below it is built from, and what of that has no
-    /// path.
+    /// Returns the references that a value and everything below it are built from, and the inputs
+    /// that have no path.
     pub(crate) fn made_of(&mut self, path: &[Label]) -> (Vec<Reference<Label>>, Pathless) {
         let root = self.root();
         let (found, pathless) = self.ev.made_of(&self.guards, root, path);

@@ -1,4 +1,4 @@
-//! Addresses: their text form and back.
+//! Tests for printing and parsing addresses.
 
 use super::*;
 use proptest::prelude::*;

@@ -5,24 +5,24 @@ use crate::Name;
 use ecow::EcoVec;
 use std::{fmt, iter, slice};
 
-/// Values by name, in the order of the names. They lie in one allocation, which copies share until
-/// one is changed. Collect many entries: inserting one moves those behind it.
+/// A map that is sorted by name. Clones share one allocation until one of them is changed. Use
+/// `collect` to add many entries, because each insert moves the entries after it.
 #[derive(Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Entries(EcoVec<(Name, Data)>);
 
-/// The most entries that are searched one by one.
+/// The largest number of entries for which a linear search is used.
 const FEW: usize = 8;
 
-/// Goes through entries in the order of their names.
+/// An iterator over the entries, sorted by name.
 type Iter<'a> = iter::Map<slice::Iter<'a, (Name, Data)>, fn(&(Name, Data)) -> (&str, &Data)>;
 
 impl Entries {
-    /// No entries.
+    /// Creates an empty map.
     pub const fn new() -> Self {
         Self(EcoVec::new())
     }
 
-    /// No entries, and room for so many.
+    /// Creates an empty map with capacity for `count` entries.
     pub fn with_capacity(count: usize) -> Self {
         Self(EcoVec::with_capacity(count))
     }
@@ -31,7 +31,7 @@ impl Entries {
         self.0.binary_search_by(|(key, _)| key.as_str().cmp(name))
     }
 
-    /// The index of a name. Among few entries, testing each for equality beats comparing a few.
+    /// Returns the index of a name. For a small map a linear search is faster than a binary one.
     fn index_of(&self, name: &str) -> Option<usize> {
         match self.0.len() {
             ..=FEW => self.0.iter().position(|(key, _)| key == name),
@@ -39,23 +39,23 @@ impl Entries {
         }
     }
 
-    /// The value of a name.
+    /// Returns the value of a name.
     pub fn get(&self, name: &str) -> Option<&Data> {
         Some(&self.0[self.index_of(name)?].1)
     }
 
-    /// The value of a name, to be changed.
+    /// Returns a mutable reference to the value of a name.
     pub fn get_mut(&mut self, name: &str) -> Option<&mut Data> {
         let at = self.index_of(name)?;
         Some(&mut self.0.make_mut()[at].1)
     }
 
-    /// Whether a name has a value.
+    /// Returns true if a name has a value.
     pub fn contains_key(&self, name: &str) -> bool {
         self.index_of(name).is_some()
     }
 
-    /// Sets the value of a name. Answers the one it had.
+    /// Sets the value of a name, and returns the previous value.
     pub fn insert(&mut self, name: impl Into<Name>, value: Data) -> Option<Data> {
         let name = name.into();
         match self.find(&name) {
@@ -67,7 +67,7 @@ impl Entries {
         }
     }
 
-    /// The value of a name, to be changed. A name without one gets null.
+    /// Returns a mutable reference to the value of a name, inserting null if it is missing.
     pub fn entry(&mut self, name: &str) -> &mut Data {
         let at = self.find(name).unwrap_or_else(|at| {
             self.0.insert(at, (name.into(), Data::Null));
@@ -76,7 +76,7 @@ impl Entries {
         &mut self.0.make_mut()[at].1
     }
 
-    /// Takes a name out. Answers its value.
+    /// Removes a name, and returns its value.
     pub fn remove(&mut self, name: &str) -> Option<Data> {
         Some(self.0.remove(self.find(name).ok()?).1)
     }
@@ -91,17 +91,17 @@ impl Entries {
         self.0.len()
     }
 
-    /// Whether there are none.
+    /// Returns true if there are none.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The names with their values.
+    /// Iterates over the names and values.
     pub fn iter(&self) -> Iter<'_> {
         self.0.iter().map(|(name, value)| (name, value))
     }
 
-    /// The names with their values, to be changed.
+    /// Iterates over the names and mutable values.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = (&str, &mut Data)> {
         self.0
             .make_mut()
@@ -109,17 +109,17 @@ impl Entries {
             .map(|(name, value)| (name.as_str(), value))
     }
 
-    /// The names.
+    /// Returns the names.
     pub fn keys(&self) -> impl Iterator<Item = &str> + Clone {
         self.iter().map(|(name, _)| name)
     }
 
-    /// The values.
+    /// Returns the values.
     pub fn values(&self) -> impl Iterator<Item = &Data> + Clone {
         self.iter().map(|(_, value)| value)
     }
 
-    /// The values, to be changed.
+    /// Iterates over the mutable values.
     pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Data> {
         self.0.make_mut().iter_mut().map(|(_, value)| value)
     }

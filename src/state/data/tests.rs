@@ -1,4 +1,4 @@
-//! Values of any type mean the same whatever type their nulls have.
+//! Tests that the type of a null does not affect equivalence.
 
 use super::*;
 use crate::Type;

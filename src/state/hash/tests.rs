@@ -1,4 +1,4 @@
-//! Digests: what counts, and what does not.
+//! Tests for which differences change a digest.
 
 use super::*;
 use crate::{Number, Type};

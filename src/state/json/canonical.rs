@@ -4,8 +4,8 @@ use crate::Number;
 use serde::Serialize;
 use serde_json::Value;
 
-/// The value with the keys of all its objects sorted by bytes and all numbers in canonical digits
-/// (no exponent).
+/// Returns the value with all object keys sorted by bytes, and all numbers written without an
+/// exponent.
 pub fn canonical(value: Value) -> Value {
     match value {
         Value::Number(number) => Value::Number(canonical_number(number)),
@@ -21,7 +21,7 @@ pub fn canonical(value: Value) -> Value {
     }
 }
 
-/// A number whose exponent is too large to write out keeps its text.
+/// Normalises a number. One whose exponent is too large to write out is left unchanged.
 fn canonical_number(number: serde_json::Number) -> serde_json::Number {
     match Number::parse(number.as_str()) {
         Some(exact) => super::typed::json_number(&exact),
@@ -29,23 +29,22 @@ fn canonical_number(number: serde_json::Number) -> serde_json::Number {
     }
 }
 
-/// The text of an object that is kept or printed: keys as they stand, two spaces a level, a final
-/// line end, nothing escaped that need not be.
+/// Formats a value for storing or printing: keys in their given order, two spaces of indentation,
+/// minimal escapes and a final newline.
 pub fn pretty(value: &impl Serialize) -> String {
-    // Has room for most records.
+    // This is enough for most records.
     let mut text = Vec::with_capacity(1024);
     serde_json::to_writer_pretty(&mut text, value).expect("JSON values with text keys have a text");
     text.push(b'\n');
     String::from_utf8(text).expect("JSON is UTF-8")
 }
 
-/// The canonical text of a value, on one line.
+/// Returns the canonical text of a value, on one line.
 pub(crate) fn compact(value: Value) -> String {
     serde_json::to_string(&canonical(value)).expect("JSON values have a text")
 }
 
-/// How many objects and lists of a JSON text lie inside each other at most. The text must be
-/// well-formed.
+/// Returns the nesting depth of a JSON text, which must be well-formed.
 pub fn depth(text: &str) -> usize {
     let (mut now, mut most) = (0_usize, 0);
     let (mut quoted, mut escaped) = (false, false);

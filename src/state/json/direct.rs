@@ -1,4 +1,4 @@
-//! Reads a JSON text as a value of a type, without a tree of JSON values in between.
+//! Parses JSON directly into a typed value, without building a JSON tree first.
 
 use super::from_json;
 use crate::{Data, Entries, Name, Type};
@@ -6,15 +6,15 @@ use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, Se
 use serde_json::Value;
 use std::fmt;
 
-/// Gives what [`from_json`] gives for a text in which each part has the form of its type. Answers
-/// nothing for any other text: [`from_json`] is lenient with it, or says what is wrong.
+/// Returns the same as [`from_json`] if the text matches the type exactly. Otherwise returns
+/// `None`, and [`from_json`] has to convert the value or report the error.
 pub(crate) fn from_text(text: &str, kind: &Type) -> Option<Data> {
     let mut reader = serde_json::Deserializer::from_str(text);
     let data = Of(kind).deserialize(&mut reader).ok()?;
     reader.end().ok().map(|()| data)
 }
 
-/// Reads a value of this type.
+/// A serde visitor for a value of this type.
 #[derive(Clone, Copy)]
 struct Of<'a>(&'a Type);
 

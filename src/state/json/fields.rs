@@ -1,4 +1,4 @@
-//! Objects that are kept: known fields one by one, unknown ones held for the next write.
+//! Reads and writes stored objects field by field, preserving unknown fields.
 
 use super::{MAX_DEPTH, canonical, is_deeper, pretty};
 use crate::Name;
@@ -8,15 +8,15 @@ use serde_json::{Map, Value};
 use std::borrow::Cow;
 use std::fmt;
 
-/// The fields of a JSON object that is being read. Take the known ones, then keep the
-/// [`Fields::rest`]: what a newer pravo wrote there must survive a rewrite.
+/// The fields of a JSON object that is being read. Take the known ones, then keep [`Fields::rest`],
+/// because fields written by a newer pravo must survive a rewrite.
 pub struct Fields<'a>(Vec<(Cow<'a, str>, &'a RawValue)>);
 
 impl<'a> Fields<'a> {
-    /// Reads the text of one object. An editor may have put a byte order mark before it.
+    /// Parses one object, ignoring a byte order mark.
     ///
     /// # Errors
-    /// What is wrong with the text: no UTF-8, no JSON, no object, or nested too deep.
+    /// Fails if the bytes are not UTF-8, not JSON, not an object, or nested too deeply.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, String> {
         let text = std::str::from_utf8(bytes).map_err(|_| "is not UTF-8".to_owned())?;
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
@@ -31,10 +31,10 @@ impl<'a> Fields<'a> {
         Ok(fields)
     }
 
-    /// Takes a field that must be there.
+    /// Takes a required field.
     ///
     /// # Errors
-    /// That it is missing, or what is wrong with its value.
+    /// Fails if it is missing or invalid.
     pub fn take<T: Deserialize<'a>>(&mut self, name: &str) -> Result<T, String> {
         self.optional(name)?
             .ok_or_else(|| format!("has no field {name:?}"))
@@ -43,7 +43,7 @@ impl<'a> Fields<'a> {
     /// Takes a field that may be absent or null.
     ///
     /// # Errors
-    /// What is wrong with its value.
+    /// Fails if it is invalid.
     pub fn optional<T: Deserialize<'a>>(&mut self, name: &str) -> Result<Option<T>, String> {
         let Some(raw) = self.raw(name) else {
             return Ok(None);
@@ -57,7 +57,7 @@ impl<'a> Fields<'a> {
         Some(self.0.remove(at).1.get())
     }
 
-    /// The fields nobody took.
+    /// Returns the fields that were not taken.
     pub fn rest(self) -> Map<String, Value> {
         let fields = self.0.into_iter();
         fields
@@ -97,17 +97,17 @@ impl<'de: 'a, 'a> Deserialize<'de> for Fields<'a> {
 #[derive(serde::Deserialize)]
 struct Key<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// The fields of a JSON object that is being written, in the order in which they are put.
+/// Builds a JSON object. The fields keep the order in which they are added.
 #[derive(Default)]
 pub struct Writer(Vec<(Name, Value)>);
 
 impl Writer {
-    /// An object without fields.
+    /// Creates an empty object.
     pub fn new() -> Self {
         Self(Vec::with_capacity(24))
     }
 
-    /// Puts a field.
+    /// Adds a field.
     pub fn put(&mut self, name: &str, value: impl Into<Value>) -> &mut Self {
         match self.0.iter_mut().find(|(known, _)| known == name) {
             Some((_, old)) => *old = value.into(),
@@ -116,12 +116,12 @@ impl Writer {
         self
     }
 
-    /// Puts a field whose value has a text form.
+    /// Adds a field with the text form of a value.
     pub fn put_text(&mut self, name: &str, value: &impl fmt::Display) -> &mut Self {
         self.put(name, value.to_string())
     }
 
-    /// Puts a field by its text form, if there is a value.
+    /// Adds a field with the text form of a value, unless that is `None`.
     pub fn put_some(&mut self, name: &str, value: Option<&impl fmt::Display>) -> &mut Self {
         if let Some(value) = value {
             self.put_text(name, value);
@@ -129,7 +129,7 @@ impl Writer {
         self
     }
 
-    /// Puts the field as `true`, if it is.
+    /// Adds a field with the value `true`, unless `value` is false.
     pub fn put_if(&mut self, name: &str, value: bool) -> &mut Self {
         if value {
             self.put(name, true);
@@ -137,7 +137,8 @@ impl Writer {
         self
     }
 
-    /// Puts fields that were unknown when the object was read; none of them replaces a known one.
+    /// Adds the fields that were not recognised when the object was read. They never replace a
+    /// known field.
     pub fn put_rest(&mut self, rest: &Map<String, Value>) -> &mut Self {
         for (name, value) in rest {
             if self.0.iter().all(|(known, _)| known != name) {
@@ -147,18 +148,18 @@ impl Writer {
         self
     }
 
-    /// The object.
+    /// Returns the object.
     pub fn value(self) -> Value {
         self.0.into_iter().collect()
     }
 
-    /// The canonical text of the object.
+    /// Returns the canonical text of the object.
     pub fn text(self) -> String {
         pretty(&self)
     }
 
-    /// As [`Writer::text`], with another value for a field that was put. A long list takes ten
-    /// times the memory of its text as a [`Value`].
+    /// Like [`Writer::text`], but overrides the value of one field. This avoids a [`Value`] for a
+    /// long list, which takes ten times the memory of its text.
     pub fn text_with(self, name: &str, value: &impl serde::Serialize) -> String {
         #[derive(serde::Serialize)]
         #[serde(untagged)]

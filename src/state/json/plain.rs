@@ -1,22 +1,22 @@
-//! Values as JSON without a type: outputs, and the values a plan document shows.
+//! Converts values to and from JSON without a type, for outputs and plan documents.
 
 use super::typed::json_number;
 use super::{Error, MAX_DEPTH};
 use crate::{Data, Number, Type};
 use serde_json::{Value, json};
 
-/// The JSON form of a value as it stands, for outputs.
+/// Converts a value to JSON, for outputs.
 ///
 /// # Errors
-/// A part that is unknown, or lies more than 100 levels deep.
+/// Fails if it contains an unknown value or is nested more than 100 levels deep.
 pub fn to_plain(data: &Data) -> Result<Value, Error> {
     write(data, false, MAX_DEPTH)
 }
 
-/// The JSON form of a value in a plan document: an unknown part is `{"$unknown": true}`.
+/// Returns the JSON form of a value in a plan document: an unknown part is `{"$unknown": true}`.
 ///
 /// # Errors
-/// A part that lies more than 100 levels deep.
+/// Fails if it is nested more than 100 levels deep.
 pub fn to_document(data: &Data) -> Result<Value, Error> {
     write(data, true, MAX_DEPTH)
 }
@@ -46,10 +46,10 @@ fn write(data: &Data, unknowns: bool, levels: usize) -> Result<Value, Error> {
     }
 }
 
-/// The value of a JSON text as it stands: arrays are lists, objects are maps.
+/// Converts JSON to a value: arrays become lists, and objects become maps.
 ///
 /// # Errors
-/// A number whose exponent is beyond 5000 digits, or a part more than 100 levels deep.
+/// Fails if an exponent is above 5000, or the value is nested more than 100 levels deep.
 pub fn from_plain(value: &Value) -> Result<Data, Error> {
     read(value, MAX_DEPTH + 10)
 }
@@ -81,10 +81,10 @@ fn read(value: &Value, levels: usize) -> Result<Data, Error> {
     }
 }
 
-/// The type a value has by itself: a list is a tuple, a map is an object, null is dynamic.
+/// Infers the type of a value: a list is a tuple, a map is an object, and null is dynamic.
 ///
 /// # Errors
-/// A part that is unknown, or lies more than 100 levels deep.
+/// Fails if it contains an unknown value or is nested more than 100 levels deep.
 pub fn infer_type(data: &Data) -> Result<Type, Error> {
     infer(data, MAX_DEPTH)
 }

@@ -1,4 +1,4 @@
-//! Values as JSON: there, back, and what is refused.
+//! Tests for converting values to and from JSON.
 
 use super::*;
 use crate::{Data, Number, Type};
@@ -211,7 +211,7 @@ fn what_is_no_object_is_refused() {
     }
 }
 
-/// A type and a value of it.
+/// Returns a type and a value of it.
 fn typed() -> impl Strategy<Value = (Type, Data)> {
     let scalar = prop_oneof![
         any::<bool>().prop_map(|b| (Type::Bool, Data::Bool(b))),

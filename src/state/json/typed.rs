@@ -8,10 +8,11 @@ use super::{Error, MAX_DEPTH, canonical, infer_type, type_from_json, type_to_jso
 use crate::{Data, Entries, Number, Type};
 use serde_json::{Map, Value, json};
 
-/// The JSON form of a value of a type. Sets are sorted, so that equal sets have equal texts.
+/// Returns the JSON form of a value of a type. Sets are sorted, so that equal sets have equal
+/// texts.
 ///
 /// # Errors
-/// A part that is unknown, does not fit its type, or lies more than 100 levels deep.
+/// Fails if a value is unknown, does not fit its type, or is nested more than 100 levels deep.
 pub fn to_json(data: &Data, kind: &Type) -> Result<Value, Error> {
     encode(data, kind, MAX_DEPTH)
 }
@@ -98,11 +99,11 @@ fn encode_entries<'a>(
     Ok(Value::Object(entries?))
 }
 
-/// Reads the JSON form of a value of a type. As lenient as providers expect: a text for a number
-/// or bool, a number or bool for a text, and a missing attribute for null.
+/// Converts JSON to a value of a type. As providers expect, it converts between strings, numbers
+/// and bools, and treats a missing attribute as null.
 ///
 /// # Errors
-/// A part that does not fit its type, or an attribute the type does not have.
+/// Fails if a value does not fit its type, or the type lacks one of its attributes.
 pub fn from_json(value: &Value, kind: &Type) -> Result<Data, Error> {
     decode(value, kind, MAX_DEPTH + 10)
 }
@@ -219,7 +220,7 @@ fn unfit(kind: &Type) -> Error {
     Error::new(format!("is not {wanted}"))
 }
 
-/// A number with exactly its digits.
+/// Converts a number to JSON without losing digits.
 pub(crate) fn json_number(number: &Number) -> serde_json::Number {
     serde_json::Number::from_string_unchecked(number.as_str().to_owned())
 }

@@ -5,7 +5,7 @@ use crate::Type;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The JSON form of a type, as schemas and dynamic values hold it.
+/// Returns the JSON form of a type, as schemas and dynamic values hold it.
 pub fn type_to_json(kind: &Type) -> Value {
     match kind {
         Type::Bool => json!("bool"),
@@ -36,7 +36,7 @@ pub fn type_to_json(kind: &Type) -> Value {
 /// Reads the JSON form of a type.
 ///
 /// # Errors
-/// That it is no type.
+/// Fails if the value is not a valid type.
 pub fn type_from_json(value: &Value) -> Result<Type, Error> {
     from_json_within(value, super::MAX_DEPTH)
 }

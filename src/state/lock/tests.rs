@@ -1,4 +1,4 @@
-//! Locks: their text, who counts as holding, and how a refusal reads.
+//! Tests for the format, the status and the messages of locks.
 
 use super::*;
 use std::time::Duration;

@@ -1,10 +1,10 @@
-//! The place of a state: a directory or a bucket.
+//! The location of a state: a directory or a bucket.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::PathBuf;
 
-/// The place of a state.
+/// The location of a state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StateLocation {
     /// A directory, relative to the root unless it is absolute.
@@ -13,7 +13,8 @@ pub enum StateLocation {
     Bucket(Box<BucketLocation>),
 }
 
-/// A bucket, and how to reach it. The configuration of AWS gives whatever is not set.
+/// A bucket and its connection settings. Settings that are not given come from the AWS
+/// configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketLocation {
     /// The name of the bucket.
@@ -24,11 +25,11 @@ pub struct BucketLocation {
     pub region: Option<String>,
     /// The URL of a store other than AWS.
     pub endpoint: Option<String>,
-    /// Whether the name of the bucket goes into the path of a URL and not into its host.
+    /// True to put the bucket name into the path of a URL instead of its host.
     pub path_style: bool,
-    /// A profile of the configuration of AWS.
+    /// A profile in the AWS configuration.
     pub profile: Option<String>,
-    /// How the store is asked to encrypt what is written.
+    /// The server-side encryption to request.
     #[serde(default)]
     pub encryption: Option<Encryption>,
     /// A role to assume with the other credentials.
@@ -39,12 +40,12 @@ pub struct BucketLocation {
     pub keys: Option<StaticKeys>,
 }
 
-/// Encryption by the store.
+/// Server-side encryption.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Encryption {
-    /// With a key that the store manages.
+    /// Uses a key that the store manages.
     Managed,
-    /// With this key of AWS KMS.
+    /// Uses this AWS KMS key.
     Kms(String),
 }
 
@@ -57,7 +58,7 @@ pub struct AssumeRole {
     pub session_name: Option<String>,
     /// The external ID that the role asks for.
     pub external_id: Option<String>,
-    /// How long one session lasts, in seconds.
+    /// The duration of a session, in seconds.
     pub duration: Option<u64>,
     /// An IAM policy that restricts the session.
     pub policy: Option<String>,
@@ -73,12 +74,12 @@ pub struct StaticKeys {
 }
 
 impl StateLocation {
-    /// Whether the specification holds the keys to it.
+    /// Returns true if the specification contains the access keys.
     pub fn has_keys(&self) -> bool {
         matches!(self, Self::Bucket(bucket) if bucket.keys.is_some())
     }
 
-    /// A name that also tells apart buckets of one name at two endpoints.
+    /// Returns a name that includes the endpoint, so that buckets with the same name differ.
     pub fn full_name(&self) -> String {
         if let Self::Bucket(bucket) = self
             && let Some(endpoint) = &bucket.endpoint

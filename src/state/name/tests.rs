@@ -1,4 +1,4 @@
-//! Names of addresses: the documented ones, long ones, and back.
+//! Tests for encoding and decoding addresses.
 
 use super::*;
 use crate::Step;

@@ -1,4 +1,4 @@
-//! Numbers: one text for each value.
+//! Tests that each number has exactly one text form.
 
 use super::*;
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! Outputs: their text, and how runs merge theirs.
+//! Tests for storing and merging outputs.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Paths inside values, there and back.
+//! Tests for printing and parsing attribute paths.
 
 use super::*;
 

@@ -1,11 +1,11 @@
-//! The approvals that rules ask for, and those that an apply has.
+//! The approvals that policies require, and those that an apply has.
 
 use super::Policies;
 use crate::Time;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The rights of a key in a sealed state, from the weakest.
+/// The rights of a key in a sealed state, from the weakest to the strongest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
@@ -40,14 +40,14 @@ pub struct Demand {
     /// True if the authors of the plan count.
     #[serde(default, rename = "self")]
     pub own: bool,
-    /// The policies that ask.
+    /// The policies that require the approvals.
     #[serde(skip)]
     pub by: Vec<String>,
 }
 
 impl Demand {
-    /// What it takes to weaken or go around the policies: an admin, once any of them asks for
-    /// approvals. Otherwise one writer could undo what needs two.
+    /// Returns the approval that is needed to weaken or bypass the policies: that of an admin, if
+    /// any policy requires approvals. Otherwise one writer could undo a rule that needs two.
     pub fn of_admin(recorded: &Policies) -> Option<Self> {
         let asking = recorded
             .values()
@@ -61,7 +61,7 @@ impl Demand {
         })
     }
 
-    /// The demand that satisfies all of these.
+    /// Returns a demand that covers all of the given ones.
     pub fn strongest(all: impl IntoIterator<Item = Self>) -> Option<Self> {
         all.into_iter()
             .filter(|demand| demand.min > 0)
@@ -104,23 +104,23 @@ pub struct Approval {
     pub signature: String,
 }
 
-/// The approvals that an apply can show.
+/// The approvals that an apply has.
 #[derive(Clone, Debug, Default)]
 pub enum Approved {
-    /// None, as the state has no keys.
+    /// There are none, because the state has no keys.
     #[default]
     Unsealed,
-    /// An admin applies, who needs none.
+    /// An admin is applying, and needs none.
     Admin,
-    /// None, as only a stored plan can hold them.
+    /// There are none, because only a stored plan can have approvals.
     Unstored,
-    /// Those of a stored plan that were verified.
+    /// The verified approvals of a stored plan.
     Stored {
         /// The id of the plan.
         id: String,
         /// For each distinct key its role, and true if it is an author of the plan.
         keys: Vec<(Role, bool)>,
-        /// The name of the one among them that is an author because `--actor` names it.
+        /// The name of the approver who counts as an author because of `--actor`, if any.
         actor: Option<String>,
     },
 }
@@ -136,7 +136,7 @@ impl Approved {
             .count()
     }
 
-    /// Says what is missing for a demand.
+    /// Returns a message about the missing approvals, or `None` if the demand is met.
     pub fn lack(&self, demand: &Demand) -> Option<String> {
         let (min, by) = (demand.min, demand.by.join(", "));
         let needs = format!(

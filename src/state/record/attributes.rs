@@ -1,4 +1,4 @@
-//! The values of a record, as text until somebody asks for them.
+//! The attributes of a record, which are parsed only on demand.
 
 use crate::json::{self, MAX_DEPTH};
 use crate::{Data, Type};
@@ -10,18 +10,18 @@ use serde_json::value::RawValue;
 use std::fmt;
 use std::sync::Arc;
 
-/// The attributes of an object: a JSON object, held as text. A state of 100,000 records is opened
-/// without taking all their values apart.
+/// The attributes of an object, held as JSON text so that a state of 100,000 records opens without
+/// parsing them.
 ///
-/// Two are equal when their canonical forms are. What it holds is never shown in a debug text.
+/// Equality compares the canonical forms. `Debug` does not show the content.
 #[derive(Clone)]
 pub struct Attributes(Arc<str>);
 
 impl Attributes {
-    /// The attributes of a provider's answer, under the implied type of its schema.
+    /// Converts a provider's result, using the implied type of its schema.
     ///
     /// # Errors
-    /// A part that is unknown, does not fit the type, or lies more than 100 levels deep.
+    /// Fails if a value is unknown, does not fit the type, or is nested more than 100 levels deep.
     pub fn from_data(data: &Data, kind: &Type) -> Result<Self, json::Error> {
         match json::to_json(data, kind)? {
             value @ Value::Object(_) => Ok(Self(json::compact(value).into())),
@@ -29,16 +29,16 @@ impl Attributes {
         }
     }
 
-    /// The attributes of a JSON text, as another tool or an old record holds them.
+    /// Parses attributes from another tool or from an old record.
     ///
     /// # Errors
-    /// What is wrong with the text.
+    /// Fails if the text is invalid.
     pub fn parse(text: &str) -> Result<Self, String> {
         let raw: &RawValue = serde_json::from_str(text).map_err(|e| format!("is no JSON: {e}"))?;
         Self::check(raw.get())
     }
 
-    /// Takes back a text that [`Attributes::text`] gave.
+    /// Rebuilds attributes from the result of [`Attributes::text`], without checking it.
     pub(super) fn restored(text: &str) -> Self {
         Self(text.into())
     }
@@ -53,16 +53,18 @@ impl Attributes {
         Ok(Self(text.into()))
     }
 
-    /// The attributes as a JSON object in canonical form.
+    /// Returns the attributes as a JSON object in canonical form.
     pub fn value(&self) -> Value {
         let value = serde_json::from_str(&self.0).expect("the text was checked when it was taken");
         json::canonical(value)
     }
 
-    /// The attributes as plain data, under the implied type of the schema they were written with.
+    /// Converts the attributes to data, using the implied type of the schema that they were written
+    /// with.
     ///
     /// # Errors
-    /// A part that does not fit the type: another schema version has to be upgraded first.
+    /// Fails if a value does not fit the type. Attributes of another schema version have to be
+    /// upgraded first.
     pub fn data(&self, kind: &Type) -> Result<Data, json::Error> {
         if let Some(data) = json::from_text(&self.0, kind) {
             return Ok(data);
@@ -72,12 +74,12 @@ impl Attributes {
         json::from_json(&value, kind)
     }
 
-    /// The JSON text, as a provider's upgrade call takes it.
+    /// Returns the JSON text, in the form that a provider's upgrade call takes.
     pub fn text(&self) -> &str {
         &self.0
     }
 
-    /// The text of the attribute `id`, if there is one and it is a text.
+    /// Returns the attribute `id`, if it is a string.
     pub fn id(&self) -> Option<String> {
         Some(self.value().get("id")?.as_str()?.to_owned())
     }
@@ -108,17 +110,17 @@ impl<'de> Deserialize<'de> for Attributes {
     }
 }
 
-/// Bytes of a provider that mean nothing to others; base64 as text. Never shown in a debug text.
+/// A provider's private bytes, which are stored as base64. `Debug` does not show them.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Opaque(Vec<u8>);
 
 impl Opaque {
-    /// The bytes a provider gave; nothing when there are none.
+    /// Wraps the bytes. Returns `None` if they are empty.
     pub fn new(bytes: Vec<u8>) -> Option<Self> {
         (!bytes.is_empty()).then_some(Self(bytes))
     }
 
-    /// The bytes.
+    /// Returns the bytes.
     pub fn bytes(&self) -> &[u8] {
         &self.0
     }

@@ -1,4 +1,4 @@
-//! What a change of addresses does to the records that move, and to those that depend on them.
+//! Updates moved records, and the records that depend on them.
 
 use super::{Mode, Record};
 use crate::Address;
@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Moves {
     /// The new addresses, by the old ones.
     addresses: BTreeMap<Address, Address>,
-    /// The same as texts, and the structs around them that have a new name too.
+    /// The same mapping as strings, including the enclosing structs that were renamed too.
     paths: BTreeMap<String, String>,
     is_confirmed: bool,
 }
@@ -108,7 +108,7 @@ impl Moves {
 }
 
 impl Record {
-    /// Returns its address, then those that plans have moved it from since the last apply.
+    /// Returns its address, followed by those that plans have moved it from since the last apply.
     pub fn addresses(&self) -> impl Iterator<Item = &Address> {
         std::iter::once(&self.addr).chain(&self.extras.moved_from)
     }

@@ -17,7 +17,7 @@ pub struct Packed<'a> {
     entries: Vec<Entry<'a>>,
 }
 
-/// The fields that most records have. Numbers of the type `usize` are places in the tables.
+/// The fields that most records have. Fields of the type `usize` are indexes into the tables.
 #[derive(Serialize, Deserialize)]
 struct Entry<'a> {
     addr: &'a str,
@@ -57,7 +57,7 @@ impl<'a> Packed<'a> {
         }
     }
 
-    /// The records in their order; nothing for one that is damaged.
+    /// Returns the records in order, with `None` for a damaged one.
     pub fn records(&self) -> impl Iterator<Item = Option<Record>> {
         self.entries
             .iter()

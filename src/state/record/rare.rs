@@ -1,10 +1,10 @@
-//! Fields that most values leave empty, kept apart so that they take no room there.
+//! Stores rarely used fields in a separate allocation, so that they take little space.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
-/// A group of fields with a value that it has most of the time.
+/// A group of fields that nearly always has the same value.
 pub trait Usual: Clone + PartialEq + 'static {
     /// The value that [`Rare`] keeps without an allocation.
     const USUAL: &'static Self;

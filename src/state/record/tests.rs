@@ -1,4 +1,4 @@
-//! Records: their text, what survives a rewrite, and what is refused.
+//! Tests for the format of records.
 
 use super::*;
 use crate::{Data, Type};

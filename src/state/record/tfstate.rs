@@ -37,7 +37,7 @@ pub struct Instance {
     /// Its record. The address is made of module names, resource name and keys: `m.a.k`.
     pub record: Record,
     name: InstanceName,
-    /// How many steps of that address are modules and their keys.
+    /// The number of steps in that address that are modules and their keys.
     module_steps: usize,
     /// The reason why it can't be imported; its record has no attributes then.
     unfit: Option<LeftOut>,
@@ -287,7 +287,7 @@ fn check_format(text: &str) -> Result<(), String> {
     })
 }
 
-/// Leaves out the words of the JSON reader, which quote values.
+/// Describes a JSON error without the parser's own message, which may quote a secret.
 fn unreadable(error: serde_json::Error) -> String {
     let what = match error.classify() {
         Category::Eof => "is cut off",
@@ -331,7 +331,7 @@ fn module_calls(mut rest: &str) -> Option<Vec<(String, Option<Step>)>> {
     Some(calls)
 }
 
-/// The source in `module.m.provider["HOST/NAMESPACE/NAME"].alias`, or the name in the
+/// Returns the source in `module.m.provider["HOST/NAMESPACE/NAME"].alias`, or the name in the
 /// `provider.NAME.alias` of old files.
 fn source(provider: &str) -> &str {
     let between = |start, end| provider.split_once(start)?.1.split(end).next();
@@ -340,7 +340,8 @@ fn source(provider: &str) -> &str {
         .unwrap_or(provider)
 }
 
-/// A path of the file. It ends early at a step that pravo has no form for, and so hides more.
+/// Converts a path from the file. It stops at a step that pravo can't express, and so marks more as
+/// sensitive, never less.
 fn path(steps: &[Value]) -> AttributePath {
     let step = |step: &Value| match &step["value"] {
         Value::String(name) => Some(PathStep::Attribute(name.clone())),

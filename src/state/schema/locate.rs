@@ -1,17 +1,17 @@
-//! Finds what a path leads to that somebody wrote down, such as `tags.owner`.
+//! Resolves a path that a user wrote, such as `tags.owner`, against a schema.
 
 use super::{Attribute, AttributeKind, Block, Nesting, Type};
 use crate::{AttributePath, PathStep};
 use std::fmt;
 
-/// Why a path names nothing that a configuration sets.
+/// The reason why a path does not name a configurable attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Misplaced {
-    /// There is nothing of that name.
+    /// The schema has no such name.
     Missing,
     /// Only the provider sets it.
     Computed,
-    /// It leads into a set, whose elements have no place of their own.
+    /// The path leads into a set, whose elements can't be addressed.
     InSet,
 }
 
@@ -39,7 +39,7 @@ enum Part<'a> {
 }
 
 impl Block {
-    /// Every attribute and block that a configuration can set, at the top.
+    /// Returns every top-level attribute and block that a configuration can set.
     pub fn configurable(&self) -> Vec<AttributePath> {
         let attributes = self.attributes.iter().filter(|a| !a.is_only_computed());
         let names = attributes.map(|a| &a.name);
@@ -47,10 +47,10 @@ impl Block {
         names.map(AttributePath::attribute).collect()
     }
 
-    /// The same path with its steps as the schema has them: a name inside a map is a key.
+    /// Resolves a path against the schema, so that a name inside a map becomes a key.
     ///
     /// # Errors
-    /// Why it names nothing that a configuration sets.
+    /// Fails if the path does not name anything that a configuration can set.
     pub fn locate(&self, path: &AttributePath) -> Result<AttributePath, Misplaced> {
         let mut at = Part::One(Object::Block(self));
         let mut steps = Vec::with_capacity(path.0.len());

@@ -1,10 +1,10 @@
-//! The places in an object that its schema calls sensitive.
+//! Finds the values of an object that its schema marks as sensitive.
 
 use crate::schema::{Attribute, AttributeKind, Block, Nesting};
 use crate::{AttributePath, Data, PathStep};
 
-/// The paths of the sensitive values that an object holds. A path ends at a set, whose elements
-/// have no place.
+/// Returns the paths of an object's sensitive values. A path ends at a set, whose elements can't be
+/// addressed.
 pub fn sensitive(block: &Block, object: &Data) -> Vec<AttributePath> {
     let mut found = Vec::new();
     in_block(block, object, &AttributePath::default(), &mut found);
@@ -44,7 +44,7 @@ fn in_attributes(
     }
 }
 
-/// What is done at each object: where it is, and where paths are collected.
+/// A callback for each object. It gets the object, its path, and the list to add paths to.
 type Element<'a> = dyn Fn(&Data, &AttributePath, &mut Vec<AttributePath>) + 'a;
 
 fn in_elements(

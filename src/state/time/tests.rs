@@ -1,4 +1,4 @@
-//! Times and spans: their text forms and back.
+//! Tests for printing and parsing timestamps and durations.
 
 use super::*;
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! Who ran a transaction, when, and from which commit.
+//! The author, time and commit of a transaction.
 
 use super::{Transaction, TransactionKind};
 use crate::text::one_line;
@@ -6,7 +6,7 @@ use crate::{Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// How many digits of a commit are shown.
+/// The number of digits of a commit hash that are shown.
 const DIGITS: usize = 12;
 
 /// The git commit that a command ran from.
@@ -30,27 +30,28 @@ impl fmt::Display for Commit {
     }
 }
 
-/// What the log says of the transaction that wrote a record or a policy.
+/// The author of the transaction that wrote a record or a policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authorship {
     /// The transaction.
     pub txn: TransactionId,
-    /// Who ran it. This and the next two fields are `None` if the log no longer has it.
+    /// The author. This and the next two fields are `None` if the transaction is no longer in the
+    /// log.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
-    /// When it started.
+    /// The start time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Time>,
     /// The commit that it ran from.
     #[serde(flatten)]
     pub commit: Option<Commit>,
-    /// True if it was no apply, so it moved or imported an object that existed.
+    /// True if it was not an apply, which means that it moved or imported an existing object.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
 }
 
 impl Authorship {
-    /// That of a transaction in the log.
+    /// Returns the authorship of a transaction in the log.
     pub fn of(transaction: &Transaction) -> Self {
         let key_name = transaction.signer.as_ref().map(|signer| &*signer.name);
         Self {
@@ -62,7 +63,7 @@ impl Authorship {
         }
     }
 
-    /// That of a transaction which the log no longer has.
+    /// Returns the authorship of a transaction that is no longer in the log.
     pub fn unknown(txn: TransactionId) -> Self {
         Self {
             txn,
@@ -73,7 +74,7 @@ impl Authorship {
         }
     }
 
-    /// What the transaction did to the object of a record that it made.
+    /// Returns the verb for how the transaction produced the record, for messages.
     pub fn verb(&self) -> &'static str {
         if self.adopted {
             "moved or imported"
@@ -83,7 +84,7 @@ impl Authorship {
     }
 }
 
-/// `by ann at TIME from commit HASH`.
+/// Formats it as `by ann at TIME from commit HASH`.
 impl fmt::Display for Authorship {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Some(by), Some(at)) = (&self.by, self.at) else {

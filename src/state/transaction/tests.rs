@@ -1,4 +1,4 @@
-//! Transactions: their text while they run and when they have ended.
+//! Tests for the format of running and finished transactions.
 
 use super::*;
 use std::time::Duration;

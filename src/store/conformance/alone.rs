@@ -1,4 +1,4 @@
-//! Rules that hold without anybody else.
+//! Rules for a single writer.
 
 use super::{Failure, Place, holds};
 use crate::{Version, Written};

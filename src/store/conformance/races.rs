@@ -1,14 +1,14 @@
-//! Rules that hold while others write.
+//! Rules for concurrent writers.
 
 use super::{Failure, Place, holds, wrong};
 use crate::{Version, Written};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// No race is begun after this time. Some stores let each loser wait for seconds.
+/// No race starts after this time. Some stores make each loser wait for seconds.
 const TIME: Duration = Duration::from_secs(10);
 
-/// How often each racer adds one to a counter.
+/// The number of times that each racer increments a counter.
 const STEPS: usize = 12;
 
 pub(super) async fn check(place: &Place, rounds: usize) -> Result<(), Failure> {
@@ -66,7 +66,8 @@ async fn replace(place: &Place, name: &str) -> Result<(), Failure> {
     holds("of those who replace one version one does", won == 1, won)
 }
 
-/// Half delete what the others replace, as a holder and those who think it dead.
+/// Half of the racers delete an object that the others replace, like a lock's holder and those who
+/// reclaim it.
 async fn release_against_reclaim(place: &Place, name: &str) -> Result<(), Failure> {
     let version = place.made(name, b"old").await?;
     let won = winners(place, |racer| {
@@ -132,7 +133,8 @@ async fn read_count(place: &Place) -> Result<(usize, Version), Failure> {
     }
 }
 
-/// One writes texts of different lengths, each of one letter, while the others read.
+/// One racer writes strings of different lengths, each of one repeated letter, while the others
+/// read.
 async fn read_whole(place: &Place) -> Result<(), Failure> {
     let version = place.made("whole", b"a").await?;
     let won = winners(place, |racer| {

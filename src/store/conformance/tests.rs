@@ -1,4 +1,4 @@
-//! The suite itself: it passes good places, and a place that ignores conditions fails it.
+//! Tests that the suite accepts good backends, and rejects one that ignores conditions.
 
 use super::*;
 use crate::{Answer, DirObjects, Lasting, MemoryObjects};
@@ -25,7 +25,7 @@ async fn memory_passes() {
     suite(MemoryObjects::folding_case()).await.unwrap();
 }
 
-/// A place that answers as if there was no condition.
+/// A backend that ignores conditions.
 struct Careless {
     inner: MemoryObjects,
     ignores: &'static str,

@@ -1,11 +1,11 @@
-//! Tells whether a copy is newer than the state that is pulled onto it. A pull needs no key, so
-//! this uses only what a sealed state has in the clear.
+//! Checks if a copy is newer than the state that is pulled onto it. A pull needs no key, so this
+//! uses only what a sealed state stores unencrypted.
 
 use super::{Contents, LOG, holds};
 use crate::RECORDS;
 use pravo_state::{Revision, json};
 
-/// Returns what a copy has that a pull would take from it, if the source does not continue it.
+/// Describes what a pull would remove from the copy, if the copy has changes that the source lacks.
 pub(super) fn newer_part(source: &Contents, copy: &Contents) -> Option<String> {
     let mut overwritten = copy
         .iter()

@@ -1,4 +1,4 @@
-//! `state push` onto a state that exists: what differs, and whether it may be overwritten.
+//! Pushes a copy onto an existing state, after checking that it may be overwritten.
 
 use super::{Contents, Copied, LOG, Overwrite, contents, copy_head, mirror};
 use crate::state::{POLICIES, address_of, policy_key, record_key};
@@ -14,13 +14,13 @@ use pravo_state::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// How many addresses a refusal names.
+/// The maximum number of addresses in an error message.
 const MAX_NAMED: usize = 10;
 
 /// The changes that make a state equal to a copy.
 #[derive(Default)]
 struct Push<'a> {
-    /// The records of the copy, each with the record whose place it takes.
+    /// The records of the copy, each with the record that it replaces.
     written: Vec<(Record, Option<&'a Kept<Record>>)>,
     removed: Vec<Kept<Record>>,
     /// The records that both sides lack and the log still has, each with its last revision.
@@ -34,8 +34,8 @@ struct Side {
     records: Records,
     policies: Policies,
     outputs: Option<Outputs>,
-    /// The objects that have to be written anew, by key, with the last revision known of each.
-    /// Damaged records have a stand-in.
+    /// The objects that have to be rewritten, by key, each with its last known revision. Damaged
+    /// records have a placeholder.
     faulty: BTreeMap<String, u64>,
 }
 
@@ -98,12 +98,12 @@ impl Side {
 }
 
 impl Locker {
-    /// Makes the state hold what another one holds, under the locks of the nodes that differ. With
-    /// force it also replaces all that [`State::verify`] finds wrong.
+    /// Makes this state equal to another one, locking the nodes that differ. With force it also
+    /// replaces everything that [`State::verify`] reports.
     ///
     /// # Errors
-    /// Fails if the state has moved on from the source, is damaged or is in use, unless that is
-    /// forced. A lock on a node that has to be written is never forced.
+    /// Unless forced, fails if the state is newer than the source, is damaged or is in use. A lock
+    /// on a node that has to be written is never overridden.
     pub async fn push(&self, source: &State, overwrite: Overwrite) -> Result<Copied, Refusal> {
         let (state, from) = (self.state(), Side::read(source).await?);
         let to = match overwrite {
@@ -165,7 +165,7 @@ impl Locker {
     }
 
     /// Returns the policies to write, each with the version that it follows. Versions only rise and
-    /// a removed policy keeps its object, so that no older one can take its place.
+    /// a removed policy keeps its object, so that an older one can't be put back.
     fn differing_policies(&self, from: &Side, to: &Side) -> Vec<(Policy, u64)> {
         let faulty = BTreeMap::from_iter(to.faulty_in(POLICIES));
         let addrs = from.policies.keys().chain(to.policies.keys());
@@ -202,7 +202,7 @@ impl Locker {
             let problem = format!("{problem}; -force overwrites it");
             Err(state.unfit(problem).into())
         };
-        // A plan in an empty place makes a head, and nothing that could be lost.
+        // A plan on an empty backend creates only the metadata, so nothing could be lost.
         let is_used = to.outputs.is_some() || !to.records.is_empty() || !to.policies.is_empty();
         if is_used && source.lineage() != state.lineage() {
             return unfit(format!("has another lineage than {place}"));
@@ -235,7 +235,7 @@ impl Locker {
     }
 }
 
-/// Writes an object in place of whatever is stored, even if that can't be read.
+/// Overwrites an object, even if the stored one can't be read.
 async fn overwrite_object(state: &State, key: &str, text: String) -> Result<(), Error> {
     let over = state.stored_version(key).await?;
     match state.put(key, text, over.as_ref()).await? {
@@ -295,7 +295,7 @@ fn policies_ahead<'a>(from: &Side, to: &'a Side) -> Vec<&'a Address> {
     ahead.map(|kept| &kept.addr).collect()
 }
 
-/// Says why a state has to be taken for newer than a copy of it.
+/// Returns the reason why a state must be assumed to be newer than a copy of it, if there is one.
 async fn why_newer(state: &State, copy: &State) -> Result<Option<String>, Error> {
     let (log, place) = (state.salvage_log().await?, copy.place());
     if log.whole.is_empty() || !log.damaged.is_empty() {

@@ -1,4 +1,4 @@
-//! The file work of a directory, one step after another.
+//! The blocking file operations of the directory backend.
 
 use super::swap::{self, Swap, is_leftover};
 use super::sync::{self, Folders};
@@ -15,14 +15,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// How names of files begin that an earlier release leaves when it is killed.
+/// The prefix of the temporary files that an earlier release leaves when it is killed.
 const TEMPORARY: &str = ".tmp-";
 
-/// Called before each step with its name; a failure stands for the death of the process.
+/// A test hook that is called with the name of each step. An error simulates the death of the
+/// process.
 #[cfg(test)]
 pub(super) type Probe = std::sync::Arc<dyn Fn(&'static str) -> io::Result<()> + Send + Sync>;
 
-/// A write: of a new object, or in place of the one with a version.
+/// A write that creates an object, or replaces the one with a given version.
 pub(super) struct Put {
     pub(super) key: String,
     pub(super) bytes: Vec<u8>,
@@ -41,9 +42,9 @@ pub(super) struct Root {
     path: PathBuf,
     shown: String,
     prepared: AtomicBool,
-    /// What crashed writers left, seen before the directory was prepared for writing.
+    /// Files left by crashed writers that were seen before the directory was prepared for writing.
     leftovers: Mutex<Vec<PathBuf>>,
-    /// The file system does not sync folders, which was noted.
+    /// True once it has been logged that the file system can't sync directories.
     folders_unsynced: AtomicBool,
     folders: Folders,
     pub(super) index: Option<IndexOptions>,
@@ -70,7 +71,7 @@ impl Root {
         &self.shown
     }
 
-    /// A point at which a process may die, in tests.
+    /// Marks a point at which tests can kill the process.
     #[cfg(test)]
     pub(super) fn step(&self, name: &'static str) -> io::Result<()> {
         self.probe.as_ref().map_or(Ok(()), |probe| probe(name))
@@ -86,7 +87,7 @@ impl Root {
         Ok(())
     }
 
-    /// Makes the directory and removes what crashed writers left in it.
+    /// Creates the directory, and removes the files that crashed writers left in it.
     pub(super) fn prepare(&self) -> Result<(), Error> {
         let failed = |source| self.failed("make", "", source);
         if fs::metadata(&self.path).is_ok_and(|found| !found.is_dir()) {
@@ -130,7 +131,8 @@ impl Root {
         }
     }
 
-    /// As [`Root::get`] for each key. The way to a folder is looked at once for all that it lacks.
+    /// Like [`Root::get`] for each key, but checks a parent directory only once for all of its
+    /// missing objects.
     pub(super) fn get_many(&self, keys: &[String]) -> Result<Vec<Option<Object>>, Error> {
         let mut checked = None;
         let get = |key| {
@@ -149,8 +151,8 @@ impl Root {
         keys.iter().map(String::as_str).map(get).collect()
     }
 
-    /// A link whose target is missing, at the key or above it, is no absent object: the target may
-    /// be on a disk that is not mounted.
+    /// Fails if the key or one of its parents is a dangling link. That is not the same as a missing
+    /// object, because the target may be on a disk that is not mounted.
     fn refuse_dangling(&self, key: &str) -> Result<(), Error> {
         let links = key.match_indices('/').map(|(at, _)| &key[..at]);
         for name in std::iter::once("").chain(links).chain([key]) {
@@ -192,7 +194,7 @@ impl Root {
         Ok(Written::Done(version_of(&put.bytes)))
     }
 
-    /// Does the work if there is no such object.
+    /// Runs `work` if the object does not exist.
     fn if_absent(
         &self,
         key: &str,
@@ -207,7 +209,7 @@ impl Root {
         done.map_err(|error| self.unwritten(key, error))
     }
 
-    /// Deletes an object that must have that version; whether it did.
+    /// Deletes an object if it has this version. Returns true if it was deleted.
     pub(super) fn delete(&self, key: &str, version: &Version) -> Result<bool, Error> {
         let target = self.path_of(key);
         let done = self.if_match(key, version, |swap| swap.unlink().map(|()| true))?;
@@ -219,7 +221,7 @@ impl Root {
         Ok(done)
     }
 
-    /// Does the work if the object has that version, and no other swap comes between.
+    /// Runs `work` if the object has this version, while excluding other writers.
     fn if_match(
         &self,
         key: &str,
@@ -230,13 +232,13 @@ impl Root {
             Ok(swap.finds(version)? && work(swap)?)
         });
         match done {
-            // Without its folder there is no such object.
+            // The object can't exist without its directory.
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
             done => done.map_err(|error| self.unwritten(key, error)),
         }
     }
 
-    /// The keys that start with a text, sorted.
+    /// Returns the keys with a prefix, sorted.
     pub(super) fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
         let folder = prefix.rfind('/').map_or("", |at| &prefix[..=at]);
         let keys = self
@@ -248,8 +250,8 @@ impl Root {
         Ok(keys)
     }
 
-    /// The names of the objects in a folder. A root that was prepared for writing is cleaned as it
-    /// is read.
+    /// Returns the names of the objects in a directory. If the root is writable, leftover files are
+    /// removed too.
     pub(super) fn names(&self, folder: &str) -> Result<Vec<Name>, Error> {
         let failed = |source| self.failed("list", folder, source);
         let path = self.path.join(folder);
@@ -273,8 +275,8 @@ impl Root {
             if left {
                 self.clean(&entry.path());
             } else if folder.is_empty() && entry.file_type().map_err(failed)?.is_dir() {
-                // The folders of the root hold the objects. Elsewhere a folder stands where an
-                // object should be, and reading it says so.
+                // Only the root has subdirectories. Elsewhere a directory is in the way of an
+                // object, and reading it reports that.
                 continue;
             } else {
                 names.push(name.into());
@@ -283,8 +285,8 @@ impl Root {
         Ok(names)
     }
 
-    /// Removes what a crashed writer left, if this root may be written and nobody holds it. It
-    /// means nothing where it lies, so a failure does not matter.
+    /// Removes a file that a crashed writer left, if the root is writable and nobody holds it. The
+    /// file is harmless, so errors are ignored.
     fn clean(&self, path: &Path) {
         if !self.prepared.load(Ordering::Relaxed) {
             lock(&self.leftovers).push(path.to_owned());
@@ -307,8 +309,8 @@ impl Root {
         self.sync_folder(folder)
     }
 
-    /// Makes the name of a file outlive a power cut. Where the file system refuses to sync folders,
-    /// that is noted once: it keeps names in its own way.
+    /// Syncs a directory so that a file's name survives a power cut. If the file system can't sync
+    /// directories, that is logged once.
     fn sync_folder(&self, target: &Path) -> io::Result<()> {
         let folder = target.parent().unwrap_or(&self.path);
         let synced = self.folders.sync(folder, || {
@@ -327,7 +329,7 @@ impl Root {
     }
 
     pub(super) fn path_of(&self, key: &str) -> PathBuf {
-        // Joined with nothing the path would end in a slash, which follows a link.
+        // Joining an empty key would add a slash, which follows a link.
         match key {
             "" => self.path.clone(),
             key => self.path.join(key),
@@ -347,7 +349,7 @@ impl Root {
         }
     }
 
-    /// Why an object was neither made, nor replaced, nor deleted.
+    /// Builds the error for a failed write or delete.
     fn unwritten(&self, key: &str, error: io::Error) -> Error {
         match error.kind() {
             ErrorKind::TimedOut => Error::Busy {
@@ -375,7 +377,7 @@ pub(super) fn read(file: &File) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// A digest of 128 bits, which is short enough to need no allocation.
+/// Returns a 128-bit digest, which is short enough to need no allocation.
 pub(super) fn version_of(bytes: &[u8]) -> Version {
     Version::new(&STANDARD_NO_PAD.encode(&Sha256::digest(bytes)[..16]))
 }

@@ -1,8 +1,8 @@
-//! The index of a directory's records: a file in the cache folder that spares a command opening
-//! and parsing each of them. An entry is used only while its file is listed and has the same
-//! [`Stamp`].
+//! The record index: a cache file that saves a command from opening and parsing every record. An
+//! entry is used only if its file is still listed and has the same [`Stamp`].
 //!
-//! The file is a row of blocks, each encrypted by itself so that several threads can read them.
+//! The index is a sequence of blocks, each encrypted separately so that several threads can read
+//! them.
 
 mod stamp;
 #[cfg(test)]
@@ -26,19 +26,19 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
-/// The extended attribute of `meta.json` from which the key is made.
+/// The extended attribute of `meta.json` from which the key is derived.
 const SECRET: &str = "user.pravo.index";
 
-/// The number of records in a block. Fewer than that are not worth an index.
+/// The number of records in a block. A smaller state gets no index.
 const BLOCK: usize = 256;
 
-/// The index is written again once one in so many of its entries is outdated.
+/// The index is rewritten when more than one in this many entries is outdated.
 const OUTDATED: usize = 100;
 
-/// The number of indexes that a cache folder keeps.
+/// The maximum number of indexes in a cache directory.
 const MOST: usize = 32;
 
-/// The most threads that read.
+/// The maximum number of reading threads.
 const THREADS: usize = 8;
 
 /// The settings of an index.
@@ -71,7 +71,7 @@ struct Index<'a> {
     folder: PathBuf,
 }
 
-/// Gives the head of a state its secret, unless it has one.
+/// Adds the secret to the state's metadata file, unless it has one.
 pub(super) fn make_secret(root: &Root) {
     let head = root.path_of(META);
     if root.index.is_none() || !is_local(&head) || secret(&head).is_some() {
@@ -89,8 +89,8 @@ fn secret(head: &Path) -> Option<[u8; 32]> {
     (length == secret.len()).then_some(secret)
 }
 
-/// Reads all records: from the index where their files did not change. Answers nothing for a
-/// directory that can have no index.
+/// Reads all records, using the index for files that have not changed. Returns `None` if the
+/// directory can't have an index.
 pub(super) fn records(root: &Root) -> Result<Option<Indexed>, Error> {
     let Some(index) = Index::of(root) else {
         return Ok(None);
@@ -148,7 +148,7 @@ impl<'a> Index<'a> {
         })
     }
 
-    /// Reads the blocks, as far as the file has any. Each follows its length.
+    /// Reads the blocks of the file. Each is prefixed with its length.
     fn blocks(&self) -> impl Iterator<Item = Vec<u8>> {
         let mut file = File::open(&self.path).ok();
         std::iter::from_fn(move || {
@@ -162,7 +162,7 @@ impl<'a> Index<'a> {
         .fuse()
     }
 
-    /// Unpacks a block. Answers the number of its entries, and those whose files have not changed.
+    /// Unpacks a block. Returns the number of its entries, and those whose files have not changed.
     fn confirm(&self, mut bytes: Vec<u8>) -> Option<(usize, Vec<Entry>)> {
         let (files, packed): Block<'_> = self.key.decrypt(&mut bytes)?;
         let folder = File::open(&self.folder).ok()?;
@@ -182,7 +182,7 @@ impl<'a> Index<'a> {
         Some((files.len(), entries))
     }
 
-    /// Reads the records among these files. Answers the keys of those that it could not read too.
+    /// Reads the records in these files. Also returns the keys of those that could not be read.
     fn read_all(&self, files: FxHashSet<Name>) -> (Vec<Entry>, Vec<String>) {
         let keys = files.into_iter().map(|file| [RECORDS, &file].concat());
         let mut keys: Vec<String> = keys.filter(|key| is_own(key, RECORDS, ".json")).collect();
@@ -199,8 +199,8 @@ impl<'a> Index<'a> {
         (entries, others)
     }
 
-    /// Reads records from their files. A link, or a file with any problem, is nothing here: the
-    /// state reads it again and names the problem.
+    /// Reads records from their files. A link, or a file with any problem, gives `None`; the state
+    /// then reads it again and reports the problem.
     fn read_files(&self, keys: &[String]) -> Vec<Option<Entry>> {
         let folder = File::open(&self.folder).ok();
         let read_one = |key: &String| {
@@ -273,7 +273,7 @@ impl Entry {
     }
 }
 
-/// Works on items with several threads. Answers the results in the order of the items.
+/// Maps items on several threads, and returns the results in order.
 fn in_parallel<T: Send, R: Send>(
     threads: usize,
     items: impl Iterator<Item = T> + Send,

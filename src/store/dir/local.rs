@@ -1,9 +1,9 @@
-//! Tells the file systems whose metadata and syncs can be relied on.
+//! Detects file systems whose metadata and syncs are reliable.
 
 use std::path::Path;
 
-/// Whether a path lies on one of the usual file systems of Linux. A network mount answers from a
-/// cache, and would hide what another machine wrote.
+/// Returns true if a path is on a common local file system of Linux. A network mount caches
+/// metadata, which would hide writes from other machines.
 #[cfg(target_os = "linux")]
 pub(super) fn is_local(path: &Path) -> bool {
     const EXT4: u32 = 0xEF53;

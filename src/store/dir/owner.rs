@@ -1,4 +1,5 @@
-//! Whose a new file is: what the administrator writes into the state of a user stays that user's.
+//! Preserves ownership, so that files which root writes into a user's state still belong to that
+//! user.
 
 use rustix::fs::OFlags;
 use std::fs::{self, File, OpenOptions};
@@ -6,8 +7,8 @@ use std::io;
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
 use std::path::Path;
 
-/// Gives a file that this process has just made to the owner of a folder. Only root may do that,
-/// and only for root it is needed. Where it is refused, as in a container, the file stays root's.
+/// Gives a newly created file to the owner of a directory. This is only needed, and only possible,
+/// for root. If it is refused, as in a container, the file stays root's.
 pub(super) fn keep(made: &File, folder: &Path) -> io::Result<()> {
     if !rustix::process::geteuid().is_root() || !can_use_files_of_others() {
         return Ok(());
@@ -35,8 +36,7 @@ fn can_use_files_of_others() -> bool {
     true
 }
 
-/// As [`keep`], for a folder and the one it lies in. A link that somebody put there is not
-/// followed.
+/// Like [`keep`], for a new directory and its parent. It does not follow links.
 pub(super) fn keep_folder(made: &Path) -> io::Result<()> {
     let above = match made.parent() {
         Some(above) if above != Path::new("") => above,

@@ -1,5 +1,5 @@
-//! Changes of a file, by one process at a time: whoever holds `NAME.swap` writes into it, and gives
-//! it the name.
+//! Changes a file atomically. The process that holds `NAME.swap` writes into it, and then renames
+//! it.
 
 use super::blocking::{Root, read, version_of};
 use super::{owner, sync};
@@ -11,7 +11,7 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// How names of swap files end.
+/// The extension of swap files.
 pub(super) const ENDING: &str = ".swap";
 
 /// The longest wait for a swap file that another process holds.
@@ -23,16 +23,16 @@ pub(super) struct Swap<'a> {
     target: PathBuf,
     path: PathBuf,
     file: File,
-    /// The file has the name that it is for, and not its own any more.
+    /// True once the file has been renamed to its target.
     is_renamed: bool,
 }
 
-/// Does the work while holding `TARGET.swap`. The lock on that file ends with the process that
-/// holds it, so one that was killed stands in nobody's way, and one that was stopped in the middle
-/// can't wake up and write after another.
+/// Runs `work` while holding `TARGET.swap`. The file lock ends with its process, so a killed writer
+/// blocks nobody, and a suspended one can't wake up and write after another.
 ///
 /// # Errors
-/// What the work or the system answers; `TimedOut` when another process holds it for ten seconds.
+/// Returns the error of `work` or of the system, or `TimedOut` if another process holds the file
+/// for ten seconds.
 pub(super) fn under<T>(
     root: &Root,
     target: PathBuf,
@@ -51,7 +51,7 @@ pub(super) fn under<T>(
 }
 
 impl Swap<'_> {
-    /// Removes the file unless it got its name.
+    /// Removes the file unless it was renamed.
     fn end(self) -> io::Result<()> {
         if !self.is_renamed {
             self.root.step("end swap")?;
@@ -74,7 +74,7 @@ impl Swap<'_> {
         fs::remove_file(&self.target)
     }
 
-    /// Writes the bytes that are to get the name.
+    /// Writes the new content.
     pub(super) fn fill(&mut self, bytes: &[u8]) -> io::Result<()> {
         // Tests let the process die between two halves.
         let (first, second) = bytes.split_at(if cfg!(test) { bytes.len() / 2 } else { 0 });
@@ -89,7 +89,7 @@ impl Swap<'_> {
         sync::or_plain(synced, &self.file)
     }
 
-    /// Gives the file its name, in place of another file or where there is none; whether it did.
+    /// Renames the file to its target. Returns false if `replaces` is false and the target exists.
     pub(super) fn name(&mut self, replaces: bool) -> io::Result<bool> {
         match replaces {
             true => self.replace().map(|()| true),
@@ -97,7 +97,7 @@ impl Swap<'_> {
         }
     }
 
-    /// Puts the file in the place of the one that has the name.
+    /// Renames the file over the existing target.
     fn replace(&mut self) -> io::Result<()> {
         self.root.step("rename")?;
         fs::rename(&self.path, &self.target)?;
@@ -105,7 +105,7 @@ impl Swap<'_> {
         Ok(())
     }
 
-    /// Gives the file a name that must be free; whether it was.
+    /// Renames the file unless the target exists. Returns true if it was renamed.
     fn make(&mut self) -> io::Result<bool> {
         self.root.step("name")?;
         let renamed = renameat_with(CWD, &self.path, CWD, &self.target, RenameFlags::NOREPLACE);
@@ -118,11 +118,11 @@ impl Swap<'_> {
             Err(error) if is_unsupported(&error) => {}
             Err(error) => return Err(error),
         }
-        // Network mounts have no such rename, but links.
+        // Network mounts lack such a rename, but have hard links.
         match fs::hard_link(&self.path, &self.target) {
             Ok(()) => Ok(true),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
-            // Where there are no links either, nobody makes the file without holding this one.
+            // Without hard links a plain rename is safe, because every writer holds this swap file.
             Err(error) if is_unsupported(&error) => match self.target.symlink_metadata() {
                 Ok(_) => Ok(false),
                 Err(_) => self.replace().map(|()| true),
@@ -145,8 +145,8 @@ fn swap_path(target: &Path) -> PathBuf {
     name.into()
 }
 
-/// Makes the swap file and locks it. One that is there is waited for while a process holds it, and
-/// else removed: it may be another name of the very file that is to be changed.
+/// Creates the swap file and locks it. If it exists, this waits while a process holds it, and
+/// otherwise removes it, because it may be a hard link to the target.
 fn hold(path: &Path) -> io::Result<File> {
     let (deadline, mut pause) = (Instant::now() + TIMEOUT, Duration::from_millis(1));
     loop {
@@ -170,7 +170,7 @@ fn hold(path: &Path) -> io::Result<File> {
     }
 }
 
-/// Makes a file that must not exist, for the owner of the state alone.
+/// Creates a file that must not exist, readable only by the owner of the state.
 pub(super) fn make(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     let file = options
@@ -184,8 +184,8 @@ pub(super) fn make(path: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-/// Removes a file that a crashed writer left; whether it did. A file that a process holds is no
-/// leftover.
+/// Removes a file that a crashed writer left, unless a process holds it. Returns true if it was
+/// removed.
 pub(super) fn is_leftover(path: &Path) -> bool {
     let Ok(file) = OpenOptions::new().write(true).open(path) else {
         return false;
@@ -193,7 +193,7 @@ pub(super) fn is_leftover(path: &Path) -> bool {
     file.try_lock().is_ok() && is_at(&file, path) && fs::remove_file(path).is_ok()
 }
 
-/// Whether the name still means the file that was opened by it.
+/// Returns true if the path still refers to the open file.
 fn is_at(file: &File, path: &Path) -> bool {
     let (Ok(held), Ok(named)) = (file.metadata(), fs::symlink_metadata(path)) else {
         return false;

@@ -1,4 +1,4 @@
-//! Writing through to the disk: what file systems refuse, and folders that many write at once.
+//! Syncs files and directories to disk, sharing one directory sync among concurrent writers.
 
 use super::lock;
 use rustix::io::Errno;
@@ -38,7 +38,7 @@ pub(super) fn or_plain(full: io::Result<()>, file: &File) -> io::Result<()> {
     }
 }
 
-/// The folders of a state whose names have to outlive a power cut.
+/// The directories of a state that have to be synced.
 #[derive(Default)]
 pub(super) struct Folders(Mutex<HashMap<PathBuf, Arc<Folder>>>);
 
@@ -52,15 +52,15 @@ struct Folder {
 #[derive(Default)]
 struct Names {
     changed: u64,
-    /// How many of them are on the disk.
+    /// The number of changes that are synced.
     synced: u64,
-    /// Somebody waits for the disk.
+    /// True while a sync is running.
     is_syncing: bool,
 }
 
 impl Folders {
-    /// Returns once a change that was made in the folder is on the disk. One sync serves everybody
-    /// who made a change before it began; who comes later shares the next one.
+    /// Waits until a change to the directory is on disk. One sync covers all changes made before it
+    /// began. Later callers share the next one.
     pub(super) fn sync(&self, path: &Path, sync: impl Fn() -> io::Result<()>) -> io::Result<()> {
         let folder = Arc::clone(lock(&self.0).entry(path.to_owned()).or_default());
         let mut names = lock(&folder.names);

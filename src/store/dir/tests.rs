@@ -1,4 +1,4 @@
-//! Directories: modes, what a crash leaves, and what is no directory.
+//! Tests for permissions, crashes and invalid paths.
 
 use super::*;
 use proptest::prelude::*;
@@ -180,7 +180,7 @@ fn a_file_system_that_refuses_to_sync_is_lived_with_and_a_disk_that_fails_is_not
     }
 }
 
-/// Only the administrator can try this; elsewhere nothing is written for another user.
+/// Only root can run this test.
 #[test]
 fn what_the_administrator_writes_belongs_to_the_owner_of_the_folder() {
     use std::os::unix::fs::{MetadataExt as _, chown};
@@ -229,8 +229,7 @@ fn a_swap_that_somebody_holds_is_waited_for() {
     assert_eq!(names(&path), ["a".to_owned()].into());
 }
 
-/// A writer that was killed between giving the file its name and removing the other one leaves
-/// both.
+/// A writer that is killed between linking the target and removing the swap file leaves both names.
 #[test]
 fn a_swap_file_that_is_another_name_of_the_object_is_not_written_into() {
     let folder = tempfile::tempdir().unwrap();
@@ -263,7 +262,7 @@ fn dies_at(step: usize, seen: &Arc<Mutex<Vec<&'static str>>>) -> blocking::Probe
     })
 }
 
-/// What a writer does before it dies: each entry makes, replaces or deletes one of three keys.
+/// Performs the writes before a crash: each choice creates, replaces or deletes one of three keys.
 fn act(root: &Root, choice: u8) -> Result<(), Error> {
     let key = ["resources/a.json", "locks/a.lock", "outputs.json"][usize::from(choice % 3)];
     let bytes = vec![b'a' + choice % 20; 1 + usize::from(choice) * 40];
@@ -284,8 +283,8 @@ fn is_whole(bytes: &[u8]) -> bool {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..Default::default() })]
 
-    /// Wherever a writer dies, every object is as it was before or after the last thing it did;
-    /// the next writer finds nothing in its way, and leaves nothing else behind.
+    /// After a crash at any step, every object is as it was before or after the last write. The
+    /// next writer is not blocked, and cleans up.
     #[test]
     fn any_step_may_be_the_last(choices in prop::collection::vec(any::<u8>(), 1..8), step in 0_usize..60) {
         let folder = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Records that are removed, moved and put back by hand.
+//! Tests for removing, moving and recovering records.
 
 use super::*;
 use crate::recovery::Refused;

@@ -1,8 +1,8 @@
-//! A command that takes two locks again and again and counts under them, for tests with several
-//! real processes that are killed at any moment.
+//! A program that repeatedly takes two locks and increments a counter under them. Tests run several
+//! and kill them at random.
 //!
-//! `contender STATE SIDE ROUNDS`: for each counted write a byte is added to `SIDE/counted`; who
-//! meets another live process under the same locks makes `SIDE/violated`.
+//! `contender STATE SIDE ROUNDS` appends a byte to `SIDE/counted` for each write. It creates
+//! `SIDE/violated` if another live process holds the same locks.
 
 use pravo_state::{Address, Holder, Host, Outside, Time};
 use pravo_store::{

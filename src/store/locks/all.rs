@@ -1,4 +1,4 @@
-//! All locks of a run or none, and the reservations of a plan.
+//! Takes all locks of a run or none, and makes the reservations of a plan.
 
 use super::{Ending, HeldLock, Locker, Purpose, Refusal, lock_key};
 use crate::{Error, Lasting, Written};
@@ -8,29 +8,29 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// How long an apply looks at a lock whose command has not begun to apply, because that command
-/// may be taking locks of its own and give them up.
+/// The time that an apply waits for a lock whose holder has not begun to apply. That holder may
+/// still be taking its locks, and may give them up.
 const LOOK: Duration = Duration::from_secs(3);
 
-/// The first pause between two looks; each is twice the one before.
+/// The first pause between two attempts. Each later one is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
 
-/// The longest pause between two looks.
+/// The longest pause between two attempts.
 const LONGEST_PAUSE: Duration = Duration::from_millis(400);
 
 /// The number of locks that are taken or released at once.
 const LOCKS_AT_ONCE: usize = 32;
 
-/// The locks got so far, and why there are not more.
+/// The locks that were taken, and the error that stopped the attempt.
 type Attempt = (Vec<HeldLock>, Option<Refusal>);
 
 impl Locker {
-    /// Takes the locks of all nodes that a run writes, in the order of their addresses, or none.
-    /// One that is held: all are given back, and it is looked at again for at most three seconds
-    /// while its command has not begun to apply, or as long as the purpose has patience.
+    /// Takes the locks of all nodes that a run writes, in address order. If one is held, it
+    /// releases the others and retries: for up to three seconds while that holder has not begun to
+    /// apply, or until the timeout of `purpose`.
     ///
     /// # Errors
-    /// Who holds the smallest address that is held, or a state that can't be written.
+    /// Fails with the holder of the smallest locked address, or if the state can't be written.
     pub async fn acquire_all(
         &self,
         addrs: &BTreeSet<Address>,
@@ -61,7 +61,7 @@ impl Locker {
         }
     }
 
-    /// One try. The first lock is taken alone, since most who lose lose there.
+    /// Makes one attempt. The first lock is taken alone, because most races are decided there.
     async fn attempt(&self, addrs: &BTreeSet<Address>, purpose: &Purpose) -> Attempt {
         let mut held = Vec::with_capacity(addrs.len());
         let mut refusals = BTreeMap::new();
@@ -96,8 +96,8 @@ impl Locker {
         (held, None)
     }
 
-    /// Whether the command behind a lock changes things already, so that it will not give the lock
-    /// up soon. A reservation always does.
+    /// Returns true if the holder of a lock has begun to apply, so that it will not release the
+    /// lock soon. A reservation always counts as begun.
     async fn has_begun(&self, lock: &Lock) -> bool {
         let Some(txn) = &lock.txn else {
             return lock.kind == LockKind::Reservation;
@@ -109,8 +109,8 @@ impl Locker {
         }
     }
 
-    /// Names the smallest address that is held, and counts the others. Where the state does not
-    /// answer, the refusal stays as it is.
+    /// Completes an error with the smallest locked address and the number of others. If the state
+    /// does not respond, the error is unchanged.
     async fn count_others(&self, addrs: &BTreeSet<Address>, refusal: Refusal) -> Refusal {
         let Ok(locks) = self.state.locks().await else {
             return refusal;
@@ -133,10 +133,10 @@ impl Locker {
         pause.mul_f64(0.5 + f64::from(byte) / 255.0)
     }
 
-    /// Gives all locks back, as far as the state takes them.
+    /// Releases as many locks as possible.
     ///
     /// # Errors
-    /// The first that failed.
+    /// Returns the first failure.
     pub async fn release_all(&self, held: Vec<HeldLock>, ending: Ending) -> Result<(), Error> {
         let mut failed = None;
         let release = |lock| {
@@ -153,11 +153,11 @@ impl Locker {
         failed.map_or(Ok(()), Err)
     }
 
-    /// Reserves nodes for this actor, all or none; reservations of the same actor are extended.
-    /// The answer is when they end.
+    /// Reserves all nodes for this actor or none, extending its existing reservations. Returns the
+    /// expiry time.
     ///
     /// # Errors
-    /// Who holds the smallest address that is held, or a state that can't be written.
+    /// Fails with the holder of the smallest locked address, or if the state can't be written.
     pub async fn reserve_all(
         &self,
         addrs: &BTreeSet<Address>,
@@ -187,7 +187,7 @@ impl Locker {
         Ok(expires)
     }
 
-    /// A reservation needs no process, so it names none to compare, and it is never renewed.
+    /// Turns a lock into a reservation, which names no process and is never renewed.
     async fn turn_into_reservation(
         &self,
         held: &mut HeldLock,
@@ -212,8 +212,8 @@ impl Locker {
     }
 }
 
-/// Does the work for one thing after the other, some at once, and hands over each result. Nothing
-/// new is begun once `go_on` says no; what runs is waited for.
+/// Runs `work` for each item with limited concurrency, and passes each result to `go_on`. Once that
+/// returns false, nothing new starts, and the running work is awaited.
 async fn each<T, R: Send + 'static, Work: Future<Output = R> + Send + 'static>(
     things: Vec<T>,
     work: impl Fn(T) -> Work,

@@ -1,38 +1,38 @@
-//! Locks that a person releases.
+//! Releases locks for `state unlock`.
 
 use super::{Locker, lock_key, locked_by};
 use crate::{Error, Kept};
 use pravo_state::{Address, Lock, LockKind, Record, Standing};
 
-/// A node that nobody holds any more.
+/// A node whose lock was released.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Released {
     /// The node.
     pub addr: Address,
-    /// What held it; nothing when that could not be read.
+    /// The released lock, or `None` if it was unreadable.
     pub lock: Option<Box<Lock>>,
     /// If true, the lock was the only trace of a create that may have left an object.
     pub is_create_in_doubt: bool,
 }
 
-/// What became of a lock that a person wanted released.
+/// The result of trying to release a lock.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Unlocked {
     /// It is released.
     Released(Released),
     /// Nobody held the node.
     Free,
-    /// A command that runs holds it; only force releases it.
+    /// A running command holds it, so only force releases it.
     Live(Box<Lock>),
 }
 
 impl Locker {
-    /// Releases the lock or reservation on a node. A live lock of another process needs force; one
-    /// that can't be read needs none, since no command can renew it either. What an apply left
-    /// keeps its duty: the record is read at the next plan whatever its age.
+    /// Releases the lock or reservation on a node. A live lock of another process needs force. An
+    /// unreadable one does not, because no command can renew it either. If an apply left the lock,
+    /// the record is marked so that the next plan refreshes it.
     ///
     /// # Errors
-    /// A state that can't be written, or a lock that was taken by another command meanwhile.
+    /// Fails if the state can't be written, or another command took the lock in the meantime.
     pub async fn unlock(&self, addr: &Address, force: bool) -> Result<Unlocked, Error> {
         let found = match self.state.lock(addr).await {
             Err(Error::Broken { .. }) => return self.unlock_broken(addr).await,
@@ -117,7 +117,8 @@ impl Locker {
         Ok(())
     }
 
-    /// A lock nobody can read says nothing of its duty, so the record is read again in any case.
+    /// Removes an unreadable lock. An apply may have left it, so the record is always marked for a
+    /// refresh.
     async fn unlock_broken(&self, addr: &Address) -> Result<Unlocked, Error> {
         self.forget_refresh(self.readable_record(addr).await?)
             .await?;

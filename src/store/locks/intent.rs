@@ -12,10 +12,10 @@ use std::sync::Arc;
 const USES: &str = "uses";
 const DESTROYS: &str = "destroys";
 
-/// The most addresses that a lock lists. Beyond that it says `true`, which stands for any.
+/// The maximum number of addresses in a lock. With more, it stores `true`, which means any address.
 const MOST_LISTED: usize = 50;
 
-/// What an apply is going to do that concerns other applies.
+/// The part of an apply's plan that concerns other applies.
 #[derive(Clone, Debug, Default)]
 pub struct Intent {
     /// The records that it does not lock, and that its objects come to depend on.

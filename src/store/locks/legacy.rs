@@ -1,4 +1,5 @@
-//! Reads what a large apply of an earlier release leaves when it is killed. Nothing writes it.
+//! Reads the locks and journals that a large apply of an earlier release leaves when it is killed.
+//! This release never writes them.
 //!
 //! Such an apply made its locks as hard links to one file, which names no address. It marked the
 //! locks of all its creates at once, and listed those that it really began in a journal.

@@ -6,8 +6,8 @@ use pravo_state::{Holder, LockKind};
 use std::sync::Arc;
 
 impl Locker {
-    /// The same locker for work on a stored plan: the reservations that it makes belong to the
-    /// plan, and it may take those that do.
+    /// Returns a locker for a stored plan. Its reservations belong to the plan, and it may take
+    /// over those that do.
     pub fn for_plan(&self, id: &str) -> Self {
         let holder = Holder {
             plan: Some(id.to_owned()),

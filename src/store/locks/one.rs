@@ -1,17 +1,17 @@
-//! One lock: taken, renewed, released.
+//! Takes, renews and releases a single lock.
 
 use super::{Ending, HeldLock, Inherit, LockLost, Locker, Purpose, Refusal, lock_key};
 use crate::{Error, Kept, Lasting, Version, Written, mutex};
 use pravo_state::{Address, Lock, LockKind, Standing};
 
-/// How often a lock is looked at again when it changes under one's hands.
+/// The number of retries when a lock changes between a read and a write.
 const ROUNDS: usize = 16;
 
 impl Locker {
-    /// Takes the lock of one node, for the instant of a write.
+    /// Takes the lock of one node for a single write.
     ///
     /// # Errors
-    /// Who holds it, or a state that can't be written.
+    /// Fails if the node is locked, or the state can't be written.
     pub async fn acquire(&self, addr: &Address, purpose: &Purpose) -> Result<HeldLock, Refusal> {
         let nonce = self.nonce();
         let taken = self.take(addr, &nonce, purpose).await;
@@ -44,7 +44,7 @@ impl Locker {
                 continue;
             };
             let may_take = self.may_take(&found, purpose);
-            // Its holder may have given it back and ended since it was read.
+            // Its holder may have released it and exited since it was read.
             if may_take.is_err()
                 && self
                     .state
@@ -70,7 +70,8 @@ impl Locker {
         }
     }
 
-    /// Whether a lock that is there may be replaced: it is stale, or an own reservation.
+    /// Returns true if an existing lock may be replaced, because it is stale or is this actor's
+    /// reservation.
     fn may_take(&self, found: &Lock, purpose: &Purpose) -> Result<bool, Refusal> {
         let own = found.is_reserved_for(&self.holder);
         if !own && self.standing(found) != Standing::Stale {
@@ -84,8 +85,8 @@ impl Locker {
         }
     }
 
-    /// Replaces a lock that may be taken; nothing when somebody else was first. Where a stopped
-    /// apply left it, its transaction stays named until the node is done with.
+    /// Replaces such a lock. Returns `None` if another command was faster. If a stopped apply left
+    /// it, the new lock keeps that transaction until the node is finished.
     async fn take_over(
         &self,
         found: &Kept<Lock>,
@@ -133,8 +134,8 @@ impl Locker {
         lock
     }
 
-    /// Writes a lock of this command over its last one. What the lock alone knows, its marks, has
-    /// to outlive a power cut; the rest of it means nothing then, since its process is gone.
+    /// Overwrites a lock of this command. Only a lock with create marks is synced to disk; any
+    /// other is stale after a power cut anyway.
     async fn rewrite(&self, lock: &Lock, version: &Version) -> Result<Written, Error> {
         let (key, text) = (lock_key(&lock.addr), lock.to_text());
         let lasting = match lock.rest.keys().all(|name| super::Intent::is_field(name)) {
@@ -144,11 +145,10 @@ impl Locker {
         self.state.replace(&key, text, version, lasting).await
     }
 
-    /// Shows that the holder of a lock lives. After an answer that was lost the lock is read back:
-    /// with one's own nonce it is one's own.
+    /// Renews a lock. If the response is lost, it reads the lock back and compares the nonce.
     ///
     /// # Errors
-    /// That the lock is lost, or that nobody knows.
+    /// Fails if the lock is lost, or if that can't be determined.
     pub async fn renew(&self, held: &mut HeldLock) -> Result<(), LockLost> {
         let addr = held.lock.addr.clone();
         let mut lock = held.lock.clone();
@@ -182,11 +182,11 @@ impl Locker {
         Err(LockLost::Lost { addr, by: None })
     }
 
-    /// Gives a lock back. One that another command took over is left alone.
+    /// Releases a lock, unless another command has taken it over.
     ///
     /// # Errors
-    /// A state that can't be written. The lock is then stale for this command, and for others
-    /// when this process has ended.
+    /// Fails if the state can't be written. The lock is then stale for this command, and for others
+    /// once this process has exited.
     pub async fn release(&self, held: HeldLock, ending: Ending) -> Result<(), Error> {
         let released = self.give_back(&held, ending).await;
         if released.is_err() {
@@ -211,7 +211,7 @@ impl Locker {
             if done {
                 return Ok(());
             }
-            // Own bytes of a renewal whose answer was lost, or no longer one's own.
+            // Either a renewal succeeded without a response, or another command has the lock.
             match self.state.lock(&held.lock.addr).await? {
                 Some(found) if found.nonce == held.lock.nonce => version = found.version,
                 _ => return Ok(()),
@@ -220,7 +220,7 @@ impl Locker {
         Ok(())
     }
 
-    /// What the lock was taken over from, if that has to stand there again.
+    /// Returns the earlier lock that has to be restored, if any.
     fn restored(&self, held: &HeldLock, ending: Ending) -> Option<Lock> {
         let previous = held.previous.as_deref()?;
         let keep = match (ending, previous.kind) {

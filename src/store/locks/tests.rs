@@ -1,4 +1,4 @@
-//! Locks: who gets one, who waits, who loses one, and what stays behind.
+//! Tests for taking, waiting for and losing locks.
 
 mod holding;
 mod races;

@@ -1,4 +1,4 @@
-//! The faults of the place in memory.
+//! Tests for fault injection.
 
 use super::*;
 use crate::Lasting::Always;

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a change starts over when other commands come between.
+/// The maximum number of retries after losing a race.
 const ROUNDS: u32 = 100;
 
 /// The longest pause after the first lost race, as a multiple of the time of one attempt.
@@ -65,10 +65,10 @@ impl Locker {
         Ok((claim, stored.progress))
     }
 
-    /// Shows that the command of a claim lives.
+    /// Renews a claim.
     ///
     /// # Errors
-    /// A state that can't be written.
+    /// Fails if the state can't be written.
     pub async fn renew_claim(&self, id: &str, claim: &Claim) -> Result<Progress, Error> {
         self.change_progress(id, |progress| {
             progress.claims.retain(|other| other.nonce != claim.nonce);
@@ -83,7 +83,7 @@ impl Locker {
     /// Ends a claim and marks the changes that its apply made, each with the record that it left.
     ///
     /// # Errors
-    /// A state that can't be written. The claim then goes stale with its process.
+    /// Fails if the state can't be written. The claim then becomes stale when its process exits.
     pub async fn end_claim(
         &self,
         id: &str,
@@ -178,7 +178,8 @@ impl Locker {
         }
     }
 
-    /// Changes the progress by the status of the plan, which is judged anew in each round.
+    /// Updates the progress depending on the plan's status, which is computed again for each
+    /// attempt.
     pub(super) async fn change_judged(
         &self,
         summary: &Summary,

@@ -1,4 +1,4 @@
-//! Removes stored plans that nobody needs.
+//! Garbage collection of stored plans.
 
 use super::{
     ClaimKind, PLAN, PROGRESS, PlanStatus, Progress, SUMMARY, Stored, Summary, Unclaimed, key,
@@ -6,28 +6,28 @@ use super::{
 use crate::{Error, Locker};
 use std::time::Duration;
 
-/// How long an applied plan is kept.
+/// The time for which an applied plan is kept.
 const KEEP_APPLIED: Duration = Duration::from_secs(24 * 3600);
 
-/// How long a stale or damaged plan is kept.
+/// The time for which a stale or damaged plan is kept.
 const GRACE: Duration = Duration::from_secs(3600);
 
-/// One run of the collection.
+/// One run of the garbage collection.
 #[derive(Debug, Default)]
 pub struct Collection<'a> {
-    /// Finds the plans to remove and changes nothing.
+    /// If true, finds the plans to remove but changes nothing.
     pub dry_run: bool,
-    /// The most plans to remove.
+    /// The maximum number of plans to remove.
     pub limit: Option<usize>,
-    /// The id of a plan that stays in any case.
+    /// The id of a plan that is never removed.
     pub spare: Option<&'a str>,
 }
 
 impl Collection<'_> {
-    /// Returns the ids of the removed plans, and why others had to be left alone.
+    /// Returns the ids of the removed plans, and the errors for those that had to be skipped.
     ///
     /// # Errors
-    /// A place that can't be listed.
+    /// Fails if the plans can't be listed.
     pub async fn run(&self, locker: &Locker) -> Result<(Vec<String>, Vec<Error>), Error> {
         let (mut removed, mut troubles) = (Vec::new(), Vec::new());
         let whole = locker.state().plan_ids().await?;
@@ -87,7 +87,7 @@ impl Collection<'_> {
         Ok(false)
     }
 
-    /// Removes what a killed command left of a plan that it was storing or removing.
+    /// Removes the remains of a plan that a killed command was storing or removing.
     async fn clear_rest(&self, locker: &Locker, id: &str) -> Result<(), Error> {
         let (state, name) = (locker.state(), key(id, SUMMARY));
         let summary = state.objects().get(&name).await?;
@@ -145,8 +145,8 @@ async fn delete_rest(locker: &Locker, id: &str) -> Result<(), Error> {
     Ok(())
 }
 
-/// Empties a progress that is missing or can't be parsed. Revisions keep a change from being
-/// applied twice all the same.
+/// Resets a progress object that is missing or damaged. Revisions still prevent a change from being
+/// applied twice.
 async fn mend_progress(locker: &Locker, id: &str) -> Result<(), Error> {
     let (state, key) = (locker.state(), key(id, PROGRESS));
     let found = state.objects().get(&key).await?;

@@ -21,7 +21,7 @@ pub struct Progress {
     pub stale_since: Option<Time>,
     /// The time when all of it was applied, outputs and policies too.
     pub finished: Option<Time>,
-    /// Fields of a newer pravo.
+    /// Fields written by a newer pravo.
     rest: Map<String, Value>,
 }
 
@@ -32,7 +32,7 @@ pub struct Done {
     pub txn: TransactionId,
     /// The time.
     pub at: Time,
-    /// The record that it left, which later parts read.
+    /// The revision that it wrote, which later parts read.
     pub left: Revision,
 }
 
@@ -40,16 +40,16 @@ pub struct Done {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ClaimKind {
-    /// Keeps collections away, but not other applies.
+    /// Excludes garbage collection, but not other applies.
     Apply,
-    /// Keeps everybody away.
+    /// Excludes all other commands.
     Remove,
 }
 
 /// A command at work on a plan. It is renewed and goes stale as a lock does.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Claim {
-    /// Tells it from all others.
+    /// A random string that identifies this claim.
     pub nonce: String,
     /// Its purpose.
     pub kind: ClaimKind,
@@ -79,7 +79,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Names the command for people.
+    /// Describes the command for messages.
     pub fn holder(&self) -> String {
         let Self {
             command,

@@ -1,4 +1,4 @@
-//! Judges a stored plan by the state, change by change.
+//! Computes the status of a stored plan by comparing each change with the state.
 
 use super::{Claim, Done, Entry, Progress, Summary};
 use crate::{Error, Kept, Locker, Records, Version};
@@ -20,12 +20,12 @@ pub enum PlanStatus {
     Stale(&'static str),
     /// All of it was applied at this time.
     Applied(Time),
-    /// Its time to live ended first.
+    /// Its time to live ended before it was applied.
     Expired,
 }
 
 impl PlanStatus {
-    /// Whether something of the plan can still be applied.
+    /// Returns true if any part of the plan can still be applied.
     pub fn is_open(self) -> bool {
         matches!(self, Self::Pending | Self::Partial | Self::PartlyStale)
     }
@@ -44,7 +44,7 @@ impl fmt::Display for PlanStatus {
     }
 }
 
-/// A stored plan as it stands now.
+/// A stored plan with its current status.
 #[derive(Clone, Debug)]
 pub struct Stored {
     /// Its status.
@@ -256,7 +256,7 @@ fn has_moved(records: &Records, addr: &Address, expected: &Revision) -> bool {
         != Fit::Same
 }
 
-/// Whether the record shows that a transaction brought the change to a good end.
+/// Returns true if the record shows that the transaction completed the change.
 fn is_made_by(entry: &Entry, record: Option<&Record>, txn: &TransactionId) -> bool {
     if matches!(entry.action.as_str(), "delete" | "forget") {
         return record.is_none();

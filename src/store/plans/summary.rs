@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// The summary of a stored plan.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Summary {
-    /// The form of this object.
+    /// The format version.
     pub format: u64,
     /// `plan-` and the first eight digits of the digest.
     pub id: String,
@@ -74,7 +74,7 @@ pub struct Tags {
     /// Each `-t`.
     #[serde(rename = "t")]
     pub values: Vec<String>,
-    /// Whether `-T` was given.
+    /// True if `-T` was given.
     #[serde(rename = "T")]
     pub system: bool,
 }
@@ -104,7 +104,7 @@ pub struct Entry {
 }
 
 impl Summary {
-    /// The form that this release writes.
+    /// The format version that this release writes.
     pub const FORMAT: u64 = 1;
 
     pub(super) fn parse(bytes: &[u8]) -> Result<Self, String> {
@@ -114,7 +114,7 @@ impl Summary {
         }
     }
 
-    /// Whether the plan holds nothing but the changes that are marked as applied.
+    /// Returns true if everything in the plan is marked as applied.
     pub fn ends_with(&self, progress: &super::Progress) -> bool {
         let mut changes = self.changes.iter();
         self.outputs.is_empty()
@@ -142,7 +142,7 @@ impl Summary {
             || other.policies.iter().any(|it| self.policies.contains(it))
     }
 
-    /// What verified approvals, each with the role of its key, are worth for this plan.
+    /// Summarises verified approvals, each with the role of its key, for this plan.
     pub fn approved(&self, approvals: &[(Approval, Role)]) -> Approved {
         let keys = approvals
             .iter()
@@ -157,7 +157,7 @@ impl Summary {
         }
     }
 
-    /// The entries that people count as changes. The others only write a record.
+    /// Returns the entries that people count as changes. The others only write a record.
     pub fn counted(&self) -> impl Iterator<Item = &Address> {
         self.changes
             .iter()

@@ -1,24 +1,23 @@
-//! macOS: what `ps` and `sysctl` say.
+//! Process information on macOS, from `ps` and `sysctl`.
 
 use std::process::Command;
 
-/// Which start of the system this is; empty when it is not known.
+/// Returns the boot id, or an empty string if it is unknown.
 pub(super) fn boot() -> String {
     say("sysctl", &["-n", "kern.bootsessionuuid"]).unwrap_or_default()
 }
 
-/// There is one numbering of processes.
+/// Returns an empty string, because macOS has no process namespaces.
 pub(super) fn namespace() -> String {
     String::new()
 }
 
-/// Not used: macOS corrects it too often.
+/// Returns an empty string, because macOS adjusts its boot time too often for it to be useful.
 pub(super) fn boot_time() -> String {
     String::new()
 }
 
-/// The moment the process started, as `ps` prints it. Empty if it prints none. `None` for a process
-/// that has ended but was not waited for.
+/// Returns the start time as `ps` prints it, which may be empty. Returns `None` for a zombie.
 pub(super) fn start_of(pid: u32) -> Option<String> {
     let pid = pid.to_string();
     let field = |name| say("ps", &["-o", name, "-p", &pid]).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! What a failing place did not take, and how it comes back.
+//! Tests for recovery files.
 
 use super::*;
 use crate::testing::{World, address, record};

@@ -14,7 +14,7 @@ pub(crate) struct Salvaged<T> {
 }
 
 impl State {
-    /// Reads all records. It fails only if the place itself can't be read.
+    /// Reads all records. It fails only if the backend itself can't be read.
     pub(crate) async fn salvage_records(&self) -> Result<Salvaged<Records>, Error> {
         match self.records().await {
             Err(error) if error.is_damage() => {}
@@ -30,7 +30,7 @@ impl State {
         salvaged(self.listing(&keys, read).await)
     }
 
-    /// Reads all policies. It fails only if the place itself can't be read.
+    /// Reads all policies. It fails only if the backend itself can't be read.
     pub(crate) async fn salvage_policies(&self) -> Result<Salvaged<Policies>, Error> {
         let (keys, unlisted) = match self.keys(POLICIES, ".json").await {
             Err(error) if error.is_damage() => {
@@ -48,11 +48,11 @@ impl State {
         Ok(policies)
     }
 
-    /// Returns a stand-in for a record that can't be used, by which it can be replaced or removed.
-    /// Returns `None` if there is no such object.
+    /// Returns a placeholder for an unusable record, so that it can be replaced or removed. Returns
+    /// `None` if there is no such object.
     ///
     /// # Errors
-    /// Fails if the place can't be read.
+    /// Fails if the backend can't be read.
     pub async fn damaged_record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
         let key = record_key(addr);
         let value = Record {
@@ -63,7 +63,7 @@ impl State {
         Ok(version.map(|version| Kept { value, version }))
     }
 
-    /// The version of an object, whether or not its seal opens.
+    /// Returns the version of an object, even if its seal can't be opened.
     pub(crate) async fn stored_version(&self, key: &str) -> Result<Option<Version>, Error> {
         Ok(self.stored().get(key).await?.map(|object| object.version))
     }
@@ -80,13 +80,13 @@ impl State {
     }
 }
 
-/// The address of the record or policy with this key.
+/// Returns the address of the record or policy with this key.
 pub fn address_of(key: &str) -> Option<Address> {
     let addr = name::decode(key.split_once('/')?.1.strip_suffix(".json")?)?;
     (key == record_key(&addr) || key == policy_key(&addr)).then_some(addr)
 }
 
-/// Separates damage, which is returned, from a failure of the place.
+/// Returns damaged objects as data, and a failure of the backend as an error.
 pub(super) fn salvaged<T, All: FromIterator<T>>(
     listing: Listing<T>,
 ) -> Result<Salvaged<All>, Error> {

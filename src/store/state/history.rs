@@ -1,4 +1,4 @@
-//! What the log says about each record and policy of a state.
+//! Replays the log to find the expected version of each record and policy.
 
 use pravo_state::{
     Action, Address, Record, Status, Time, Touched, Transaction, TransactionId, TransactionKind,
@@ -15,13 +15,14 @@ pub(crate) struct Last<'a> {
     created_by: Option<&'a Transaction>,
 }
 
-/// The result of a log. The log may be pruned, and a killed run has not logged all that it did.
+/// The result of replaying a log. The log may be pruned, and a killed run has not logged all that
+/// it did.
 pub struct History<'a> {
     pub(crate) records: BTreeMap<&'a Address, Last<'a>>,
     pub(crate) policies: BTreeMap<&'a Address, Last<'a>>,
     log: &'a [Transaction],
     ids: HashSet<&'a TransactionId>,
-    /// When the oldest transaction started.
+    /// The start time of the oldest transaction.
     start: Option<Time>,
 }
 
@@ -95,7 +96,7 @@ impl<'a> History<'a> {
         self.records.insert(&change.addr, last);
     }
 
-    /// Says how a record is older than the log. Returns `None` if it is current.
+    /// Describes how a record is older than the log says. Returns `None` if it is current.
     pub fn objection(&self, record: &Record) -> Option<String> {
         let last = self.records.get(&record.addr)?;
         let written = record.updated_at.unwrap_or(Time::EPOCH);
@@ -135,7 +136,7 @@ impl<'a> History<'a> {
     }
 }
 
-/// When a transaction was last written.
+/// Returns the time at which a transaction was last written.
 pub(crate) fn end(txn: &Transaction) -> Time {
     txn.finished.or(txn.renewed_at).unwrap_or(txn.started)
 }

@@ -4,14 +4,14 @@ use super::{OUTPUTS, State};
 use crate::{Error, Written};
 use pravo_state::{OutputChanges, Outputs};
 
-/// How often a merge starts over when other commands come between.
+/// The maximum number of retries after losing a race.
 const ROUNDS: usize = 100;
 
 impl State {
-    /// The recorded outputs; nothing where no apply has written any.
+    /// Returns the recorded outputs; `None` if no apply has written any.
     ///
     /// # Errors
-    /// An object that can't be read or is broken.
+    /// Fails if the object is unreadable or damaged.
     pub async fn outputs(&self) -> Result<Option<Outputs>, Error> {
         let Some(object) = self.objects.get(OUTPUTS).await? else {
             return Ok(None);
@@ -22,12 +22,11 @@ impl State {
             .map_err(|problem| self.broken(OUTPUTS, problem))
     }
 
-    /// Merges what a run changed into the outputs as they are at that moment, and makes the object,
-    /// also empty, where there is none. The answer is what is recorded now; nothing is written when
-    /// nothing changes.
+    /// Merges a run's changes into the current outputs, creating the object if needed. Returns the
+    /// merged outputs. Nothing is written if nothing changes.
     ///
     /// # Errors
-    /// An object that can't be read or written, or is broken.
+    /// Fails if the object is damaged, or can't be read or written.
     pub async fn merge_outputs(&self, changes: &OutputChanges) -> Result<Outputs, Error> {
         for _ in 0..ROUNDS {
             let kept = self.objects.get(OUTPUTS).await?;

@@ -9,10 +9,10 @@ use pravo_state::{Address, Time, TransactionId, json, name};
 pub const POLICIES: &str = "policies/";
 
 impl State {
-    /// All policies, with the removed ones.
+    /// Returns all policies, with the removed ones.
     ///
     /// # Errors
-    /// One that can't be read: it never counts as absent.
+    /// Fails if one can't be read. It is never treated as missing.
     pub async fn policies(&self) -> Result<Policies, Error> {
         let keys = self.keys(POLICIES, ".json").await?;
         let mut listing = self

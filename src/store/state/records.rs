@@ -10,20 +10,21 @@ use tokio::task::JoinSet;
 /// All records of a state, by address. A record is large, so it is shared and not moved around.
 pub type Records = BTreeMap<Address, Arc<Kept<Record>>>;
 
-/// Records that were read together.
+/// A batch of records that were read together.
 type Piece = Vec<(Address, Arc<Kept<Record>>)>;
 
-/// How many records one piece of reading takes.
+/// The number of records in one batch.
 const PIECE: usize = 512;
 
-/// How many pieces are read at once.
+/// The number of batches that are read concurrently.
 const PIECES: usize = 4;
 
 impl State {
-    /// The record of a node; nothing when there is none.
+    /// Returns the record of a node; `None` if there is none.
     ///
     /// # Errors
-    /// A record that can't be read, that is broken or of another address: never "no record".
+    /// Fails if the record is unreadable, damaged or has another address. It is never treated as
+    /// missing.
     pub async fn record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
         let key = record_key(addr);
         let Some(object) = self.objects.get(&key).await? else {
@@ -36,10 +37,10 @@ impl State {
         Ok(Some(kept))
     }
 
-    /// All records, read in parallel.
+    /// Returns all records, read in parallel.
     ///
     /// # Errors
-    /// As [`State::record`], for the first broken one in the order of file names.
+    /// Fails like [`State::record`], for the first damaged record in the order of file names.
     pub async fn records(&self) -> Result<Records, Error> {
         if self.meta().is_some_and(|meta| !meta.sealed)
             && let Some(Indexed {
@@ -78,20 +79,20 @@ impl State {
         Ok((listing.found.into_iter().collect(), errors.collect()))
     }
 
-    /// The records of some nodes, read in parallel. A node without one is not in the answer.
+    /// Reads the records of some nodes in parallel. Nodes without a record are left out.
     ///
     /// # Errors
-    /// As [`State::record`], for the first broken one.
+    /// Fails like [`State::record`], for the first damaged record.
     pub async fn some_records(&self, addrs: &[Address]) -> Result<Records, Error> {
         let keys: Vec<String> = addrs.iter().map(record_key).collect();
         self.records_of(&keys).await
     }
 
-    /// Like [`State::some_records`], with fewer requests where the place keeps a local copy. The
+    /// Like [`State::some_records`], with fewer requests where the backend keeps a local copy. The
     /// result may lag behind as a listing does.
     ///
     /// # Errors
-    /// As [`State::record`], for the first broken one.
+    /// Fails like [`State::record`], for the first broken one.
     pub(crate) async fn listed_records(&self, addrs: &[Address]) -> Result<Records, Error> {
         let keys: Vec<String> = addrs.iter().map(record_key).collect();
         let objects = self.objects.get_listed(&keys).await?;
@@ -128,7 +129,7 @@ impl State {
         let state = self.clone();
         let parsed = tokio::task::spawn_blocking(move || {
             let found = keys.iter().zip(objects);
-            // What was removed since it was listed is gone.
+            // Records that were removed since the listing are skipped.
             let found = found.filter_map(|(key, object)| Some((key, object?)));
             found
                 .map(|(key, object)| state.parse_listed(key, &object))
@@ -163,13 +164,13 @@ impl State {
         })
     }
 
-    /// Writes the record of a node: a new one where `expected` is nothing, else in place of the
-    /// record that was read with that version. The answer is the new version.
+    /// Writes the record of a node, and returns its new version. It is created if `expected` is
+    /// `None`, and otherwise replaces the record with that version.
     ///
     /// # Errors
-    /// [`Error::Conflict`] when another command wrote, made or removed it, [`Error::Collision`]
-    /// when the place joins two addresses, or a place that can't be written. After any other
-    /// error nobody knows what is kept.
+    /// Returns [`Error::Conflict`] if another command wrote or removed it, and [`Error::Collision`]
+    /// if the backend confuses two addresses. After any other error it is unknown if the record was
+    /// written.
     pub async fn put_record(
         &self,
         record: &Record,
@@ -179,7 +180,7 @@ impl State {
         match self.put(&key, record.to_text(), expected).await? {
             Written::Done(version) => Ok(version),
             Written::Refused => {
-                // Of another address, it names the collision.
+                // If the existing record has another address, this reports the collision.
                 self.record(&record.addr).await?;
                 Err(self.conflict(&key))
             }
@@ -189,8 +190,8 @@ impl State {
     /// Removes the record of a node, which must have the version it was read with.
     ///
     /// # Errors
-    /// [`Error::Conflict`] when another command wrote or removed it, or a place that can't be
-    /// written.
+    /// Returns [`Error::Conflict`] if another command wrote or removed it. Also fails if the
+    /// backend can't be written.
     pub async fn delete_record(&self, addr: &Address, expected: &Version) -> Result<(), Error> {
         let key = record_key(addr);
         if self.delete(&key, expected).await? {
@@ -199,14 +200,14 @@ impl State {
         Err(self.conflict(&key))
     }
 
-    /// The error about an object that another command wrote in the meantime.
+    /// Builds the error for an object that another command wrote in the meantime.
     pub fn conflict(&self, key: &str) -> Error {
         Error::Conflict {
             file: self.shown(key),
         }
     }
 
-    /// An object that says it is of another address than its name.
+    /// Builds the error for an object whose address does not match its name.
     pub(crate) fn misplaced(&self, key: &str, found: &Address, wanted: &Address) -> Error {
         let (a, b) = (name::encode(found), name::encode(wanted));
         if a.eq_ignore_ascii_case(&b) {
@@ -225,8 +226,7 @@ impl State {
         }
     }
 
-    /// Whether two addresses would have one name in a place that does not tell upper from lower
-    /// case: the pairs among these, for a place that is about to take them all.
+    /// Returns the pairs of addresses that would collide in a case-insensitive backend.
     pub fn case_pairs<'a>(addrs: impl IntoIterator<Item = &'a Address>) -> Vec<(Address, Address)> {
         let mut seen: BTreeMap<Arc<str>, &Address> = BTreeMap::new();
         let mut pairs = Vec::new();

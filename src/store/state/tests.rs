@@ -1,4 +1,4 @@
-//! The state on a place that fails, folds cases, or holds what it should not.
+//! Tests on backends that fail, ignore case or contain damaged objects.
 
 use super::*;
 use crate::testing::{World, address, record};
@@ -164,7 +164,7 @@ async fn broken_records_fail_by_the_name_of_their_file() {
     }
 }
 
-/// What may stand where an object should be.
+/// The kinds of damage that can replace an object.
 const DAMAGES: [&str; 5] = ["link", "folder", "empty", "text", "secret"];
 
 fn damage(path: &Path, how: &str) {
@@ -464,7 +464,7 @@ async fn the_log_is_newest_first_and_may_be_pruned_at_any_time() {
     );
 }
 
-/// One run over a state: what it was told is kept, by address.
+/// Runs a script on a state, and returns the writes that were confirmed, by address.
 async fn scripted(
     state: &State,
     steps: &[u8],
@@ -499,8 +499,8 @@ async fn scripted(
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..Default::default() })]
 
-    /// Wherever a run dies, the next one opens the state, finds every record that the dead run was
-    /// told is kept, at most one write more, and goes on.
+    /// After a crash at any step, the next run finds every confirmed write and at most one more,
+    /// and can continue.
     #[test]
     fn a_run_that_dies_loses_nothing_that_was_kept(
         steps in prop::collection::vec(any::<u8>(), 1..12), at in 0_u64..40, lost in any::<bool>(),

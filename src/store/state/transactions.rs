@@ -7,10 +7,10 @@ use pravo_state::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl State {
-    /// The transaction of that name; nothing when it is not, or no longer, recorded.
+    /// Returns the transaction with this id, or `None` if it is not in the log.
     ///
     /// # Errors
-    /// An object that can't be read or is broken.
+    /// Fails if the object is unreadable or damaged.
     pub async fn transaction(&self, id: &TransactionId) -> Result<Option<Transaction>, Error> {
         let key = transaction_key(id);
         let Some(object) = self.objects.get(&key).await? else {
@@ -22,11 +22,11 @@ impl State {
             .map_err(|problem| self.broken(&key, problem))
     }
 
-    /// The transactions, newest first, at most `limit` of them. One that can't be read is named,
-    /// since nothing depends on it.
+    /// Returns at most `limit` transactions, newest first. An unreadable one is only reported,
+    /// because nothing depends on it.
     ///
     /// # Errors
-    /// A place that can't be read.
+    /// Fails if the backend can't be read.
     pub async fn transactions(&self, limit: usize) -> Result<Listing<Transaction>, Error> {
         let mut ids = self.transaction_ids().await?;
         ids.truncate(limit);
@@ -69,10 +69,10 @@ impl State {
         all.map(|author| (author.txn.clone(), author)).collect()
     }
 
-    /// Records a run that starts to change things, as running. Its locks must all be held.
+    /// Logs a run as running. It must hold all its locks.
     ///
     /// # Errors
-    /// A place that can't be written, or a transaction of that name.
+    /// Fails if the backend can't be written, or the id exists.
     pub async fn begin(&self, mut transaction: Transaction) -> Result<OpenTransaction, Error> {
         transaction.signer = self.objects.seal().and_then(Seal::signer);
         self.refuse_if_sealed_since().await?;
@@ -93,7 +93,7 @@ impl State {
     /// Records a run that has ended already: a plan, an edit, or an apply that was rejected.
     ///
     /// # Errors
-    /// As [`State::begin`].
+    /// See [`State::begin`].
     pub async fn log(&self, transaction: &Transaction) -> Result<(), Error> {
         self.begin(transaction.clone()).await.map(drop)
     }
@@ -106,13 +106,13 @@ pub struct OpenTransaction {
 }
 
 impl OpenTransaction {
-    /// What is known of the run so far.
+    /// Returns the transaction so far.
     pub fn transaction(&self) -> &Transaction {
         &self.kept.value
     }
 
-    /// Notes what was done to a node. It is written at the next renewal or at the end, so that the
-    /// bytes a run writes grow with its changes and not with their square.
+    /// Adds a change. It is written at the next renewal or at the end, so that the bytes written
+    /// grow linearly with the changes.
     pub fn append(&mut self, touched: Touched) {
         self.kept.value.changes.push(touched);
     }
@@ -128,7 +128,7 @@ impl OpenTransaction {
         self.kept.value.plan = Some(plan.into());
     }
 
-    /// Notes what went wrong, masked.
+    /// Adds an error message, which must already be masked.
     pub fn add_error(&mut self, text: &str) {
         let error = self.kept.value.error.get_or_insert_default();
         if !error.is_empty() {
@@ -137,11 +137,11 @@ impl OpenTransaction {
         error.push_str(text);
     }
 
-    /// Shows that the run lives, and writes what it did so far.
+    /// Writes a heartbeat and the changes so far.
     ///
     /// # Errors
-    /// A place that can't be written. A log that somebody pruned is no error: nothing depends on
-    /// it.
+    /// Fails if the backend can't be written. A pruned log is not an error, because nothing depends
+    /// on it.
     pub async fn renew(&mut self, now: Time) -> Result<(), Error> {
         self.kept.value.renewed_at = Some(now);
         self.write().await
@@ -150,7 +150,7 @@ impl OpenTransaction {
     /// Ends the run.
     ///
     /// # Errors
-    /// As [`OpenTransaction::renew`]; it may be called again.
+    /// See [`OpenTransaction::renew`]. It may be called again.
     pub async fn finish(&mut self, status: Status, summary: &str, now: Time) -> Result<(), Error> {
         self.kept.value.finish(status, summary, now);
         self.write().await
@@ -163,7 +163,8 @@ impl OpenTransaction {
         let (state, lasting) = (&self.state, Lasting::Always);
         let mut written = state.replace(&key, text.clone(), &version, lasting).await?;
         if written == Written::Refused {
-            // Pruned, or an earlier answer was lost: nobody else writes it.
+            // The log was pruned, or an earlier response was lost. No other command writes this
+            // object.
             written = match state.objects.get(&key).await? {
                 None => state.create(&key, text, lasting).await?,
                 Some(object) => state.replace(&key, text, &object.version, lasting).await?,

@@ -10,22 +10,22 @@ use pravo_state::policy::Policies;
 use pravo_state::{Address, Time, Transaction};
 use std::collections::BTreeSet;
 
-/// How often the state is read if other commands keep changing it.
+/// The maximum number of reads if other commands keep changing the state.
 const ROUNDS: usize = 3;
 
-/// What is wrong with an object.
+/// The kind of problem with an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Problem {
     /// It can't be read, or its signature does not hold.
     Damaged,
-    /// An older form has taken its place.
+    /// It was replaced by an older version.
     RolledBack,
     /// It is gone, and no transaction removed it.
     Removed,
 }
 
 impl Problem {
-    /// The word for it.
+    /// Returns its name in the output.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Damaged => "damaged",
@@ -35,14 +35,14 @@ impl Problem {
     }
 }
 
-/// An object that is not as it should be.
+/// An object that has a problem.
 #[derive(Debug)]
 pub struct Finding {
     /// Its key.
     pub key: String,
     /// Its address, if it is a record or a policy.
     pub addr: Option<Address>,
-    /// What is wrong.
+    /// The kind of problem.
     pub problem: Problem,
     /// A sentence that names the object and the problem.
     pub message: String,
@@ -59,9 +59,9 @@ pub struct Verified {
     pub policies: usize,
     /// The number of transactions that could be read.
     pub transactions: usize,
-    /// What is wrong, sorted by key.
+    /// The problems, sorted by key.
     pub findings: Vec<Finding>,
-    /// What the log can neither confirm nor refute.
+    /// Doubts that the log can neither confirm nor refute.
     pub warnings: Vec<String>,
 }
 
@@ -157,7 +157,7 @@ impl State {
     /// contradict the log. It takes no lock.
     ///
     /// # Errors
-    /// Fails if the place can't be read.
+    /// Fails if the backend can't be read.
     pub async fn verify(&self) -> Result<Verified, Error> {
         let (mut log, mut round) = (self.salvage_log().await?, 1);
         loop {

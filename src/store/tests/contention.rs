@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
-/// A clock that stands: only the head of the state is made with it.
+/// A clock that never moves. It is only used to create the metadata.
 struct Standing(AtomicU8);
 
 impl Outside for Standing {
@@ -115,7 +115,7 @@ async fn processes_that_are_killed_leave_whole_files_and_stand_in_nobodys_way() 
     let mut children: Vec<Child> = (0..3).map(|_| field.start(usize::MAX)).collect();
     let (started, mut kills) = (Instant::now(), 0_u64);
     while started.elapsed() < Duration::from_secs(5) {
-        // Odd pauses, so that the kills fall on all parts of a turn.
+        // The pauses are irregular, so that the kills hit every part of a round.
         let pause = 7 + (kills * 37) % 61;
         std::thread::sleep(Duration::from_millis(pause));
         let victim = (kills % 3) as usize;
@@ -130,7 +130,7 @@ async fn processes_that_are_killed_leave_whole_files_and_stand_in_nobodys_way() 
     }
     assert!(!field.path("side/violated").exists());
     let (counted, revision) = (field.counted(), field.revision().await);
-    // Who is killed between its write and its note has written without a note.
+    // A process that is killed between its write and its note has written without a note.
     assert!(
         (1 + counted..=1 + counted + kills + 3).contains(&revision),
         "{revision} {counted}"

@@ -5,7 +5,7 @@ use crate::node::ask::{Asked, Object};
 use pravo_plan::written::{Draft, configurations, distance};
 use pravo_state::{Data, Severity};
 
-/// What the provider makes of a configuration. Smaller is better.
+/// The provider's reaction to a configuration. Smaller is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Outcome {
     /// It plans to change this much of the object.

@@ -1,5 +1,5 @@
-//! Objects that are one thing under two addresses although their configurations differ: a file of
-//! the same path, a table of the same name.
+//! Finds objects that are the same under two addresses although their configurations differ, such
+//! as files with the same path.
 
 use super::makes;
 use pravo_plan::Change;
@@ -7,8 +7,8 @@ use pravo_plan::decide::same::object_name;
 use pravo_plan::order::{Heir, Making, Turn, heirs};
 use std::collections::BTreeSet;
 
-/// Finds an heir for each object that is destroyed while another of the same name is made. `known`
-/// are the heirs that have the same configuration.
+/// Finds a successor for each object that is destroyed while another of the same name is created.
+/// `known` are the successors that have the same configuration.
 pub(super) fn find(changes: &[Change], known: &[Heir]) -> Vec<Heir> {
     let old: BTreeSet<usize> = known.iter().map(|heir| heir.old).collect();
     let new: BTreeSet<usize> = known.iter().map(|heir| heir.new).collect();

@@ -1,4 +1,4 @@
-//! What a plugin answers to calls that make no sense.
+//! Tests for invalid calls.
 
 use super::*;
 use crate::kit::{Field, Presence};

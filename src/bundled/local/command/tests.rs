@@ -1,4 +1,4 @@
-//! Where programs are looked for, what they read, and the action.
+//! Tests for finding and running programs.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! How many words, from which lists, in which case.
+//! Tests for the number, source and case of words.
 
 use super::*;
 

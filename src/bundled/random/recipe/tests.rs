@@ -1,4 +1,4 @@
-//! Which characters a random text is made of.
+//! Tests for the characters of random strings.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! How many texts there are, with and without a seed.
+//! Tests for the number of results, with and without a seed.
 
 use super::*;
 

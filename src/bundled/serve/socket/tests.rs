@@ -1,4 +1,4 @@
-//! Where sockets are, and that nothing is left of them.
+//! Tests for the location and removal of sockets.
 
 use super::*;
 use std::os::unix::fs::PermissionsExt;

@@ -90,7 +90,7 @@ struct Run<'a> {
     steps: usize,
 }
 
-/// What is known of the resource of a scenario.
+/// The state of a scenario's resource.
 struct Resource<'a> {
     name: &'a str,
     block: Block,

@@ -4,7 +4,7 @@
 use pravo_state::{Data, Number, Type};
 use serde_json::Value;
 
-/// Whether a value is the one that is written down.
+/// Returns true if a value is the one that is written down.
 pub(crate) fn matches(expected: &Value, actual: &Data) -> bool {
     match (expected, actual) {
         (Value::Object(entries), Data::Unknown) => entries.contains_key("$unknown"),

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use tonic::Code;
 use tonic::transport::Channel;
 
-/// How long a host waits for a plugin to end.
+/// The time that a host waits for a plugin to end.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 async fn answers(channel: Channel) -> bool {

@@ -21,7 +21,7 @@ const COOKIE: &str = "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca
 /// The largest answer that is taken.
 const MAX_MESSAGE: usize = 256 << 20;
 
-/// The program, which `cargo test` builds beside the tests.
+/// Returns the program, which `cargo test` builds beside the tests.
 pub(crate) fn program() -> PathBuf {
     let tests = std::env::current_exe().expect("a test knows its program");
     let built = tests
@@ -103,7 +103,7 @@ impl Running {
         Self { child, line }
     }
 
-    /// The place of its socket.
+    /// Returns the place of its socket.
     pub(crate) fn socket(&self) -> &Path {
         Path::new(&self.line[3])
     }

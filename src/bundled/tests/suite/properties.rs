@@ -1,4 +1,4 @@
-//! What holds for every configuration: what was made stays as it is.
+//! Tests that a created object stays unchanged under any configuration.
 
 use pravo_bundled::kit::plugin::validate_config;
 use pravo_bundled::kit::{Object, Plugin};
@@ -58,7 +58,8 @@ fn stays(plugin: &Plugin, name: &str, config: &Object, other: &Object) {
     }
 }
 
-/// What a host proposes: the configuration with the prior values of computed attributes.
+/// Returns the state that a host proposes: the configuration with the prior values of computed
+/// attributes.
 fn proposed(plugin: &Plugin, name: &str, prior: &Data, config: &Data) -> Data {
     let shape = plugin.resource_shape(name).unwrap();
     let mut proposed = Object::of(config).unwrap();

@@ -1,10 +1,10 @@
-//! Whatever command a message, a help text or a page names is one that this version carries out.
+//! Tests that every command named in a message, help text or page exists.
 
 use super::take_words;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What stands before the name of the program where it begins a command, in text and in source.
+/// The prefixes before `pravo` that mark the start of a command, in text and in source.
 const BEFORE: [&str; 9] = [
     "\\\"", "`", "$ ", "\\n  ", "    ", "run ", "run: ", "with ", "use ",
 ];

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 /// Lines around a change.
 const CONTEXT: usize = 3;
 
-/// The changes from one text to another; nothing if they are equal.
+/// Returns the changes from one text to another; `None` if they are equal.
 pub(super) fn unified(old_name: &str, old: &[u8], new_name: &str, new: &[u8]) -> Vec<u8> {
     if old == new {
         return Vec::new();
@@ -17,7 +17,7 @@ pub(super) fn unified(old_name: &str, old: &[u8], new_name: &str, new: &[u8]) ->
     let (mut done_x, mut done_y) = (0, 0);
     for (at_x, at_y) in anchors(&x, &y) {
         if at_x < done_x {
-            // reached already from the anchor before
+            // Reached already from the anchor before.
             continue;
         }
         let (mut start_x, mut start_y) = (at_x, at_y);
@@ -59,7 +59,7 @@ pub(super) fn unified(old_name: &str, old: &[u8], new_name: &str, new: &[u8]) ->
 /// Changes that are close to each other.
 #[derive(Default)]
 struct Hunk {
-    /// Where it begins in both texts.
+    /// Its first line in both texts.
     x: usize,
     y: usize,
     count_x: usize,
@@ -83,7 +83,7 @@ impl Hunk {
     }
 
     fn write(&self, out: &mut Vec<u8>) {
-        // lines count from one, but an empty side begins at its line zero
+        // Lines count from one, but an empty side begins at its line zero.
         let x = self.x + usize::from(self.count_x > 0);
         let y = self.y + usize::from(self.count_y > 0);
         let head = format!("@@ -{x},{} +{y},{} @@\n", self.count_x, self.count_y);
@@ -117,7 +117,7 @@ fn anchors(x: &[&[u8]], y: &[&[u8]]) -> Vec<(usize, usize)> {
         .enumerate()
         .filter_map(|(i, line)| Some((i, *place.get(line)?)))
         .collect();
-    // the length of the longest run that ends in each pair
+    // The length of the longest run that ends in each pair.
     let mut ends: Vec<usize> = Vec::new();
     let mut lengths = Vec::with_capacity(pairs.len());
     for (_, at) in &pairs {

@@ -1,4 +1,4 @@
-//! Values to the encodings that commands print.
+//! Encodes values in the output formats of `cue`.
 
 use super::flags::{Flags, Word};
 use super::plan::{Item, Plan};
@@ -11,7 +11,7 @@ use pravo_cue::print::{
 use pravo_cue::syntax::format::Style;
 use pravo_load::Encoding;
 
-/// Where output goes and how it is written.
+/// The destination and format of the output.
 #[derive(Clone, Debug)]
 pub(super) struct Output {
     pub(super) encoding: Encoding,
@@ -20,7 +20,7 @@ pub(super) struct Output {
 }
 
 impl Output {
-    /// The output that flags ask for.
+    /// Builds the output settings from the flags.
     pub(super) fn of(flags: &Flags, default: Encoding) -> Result<Output, String> {
         let mut encoding = None;
         let mut file = None;
@@ -72,7 +72,7 @@ fn scope(text: &str) -> Result<Encoding, String> {
     found.ok_or_else(|| format!("unknown filetype {text}"))
 }
 
-/// The text of a value. The reports are why it has none.
+/// Encodes a value, or returns the errors that prevent that.
 pub(super) fn encode(
     plan: &mut Plan,
     word: Word,
@@ -142,7 +142,7 @@ fn cue(
             )
         }
         _ => {
-            // an expression belongs to no package
+            // An expression belongs to no package.
             let package = match item.expression {
                 Some(_) => "_".to_owned(),
                 None => package,
@@ -181,7 +181,7 @@ fn data(plan: &Plan, item: &Item, value: Val, style: DataStyle) -> Result<Data, 
     }
 }
 
-/// What the reader of JSON says of numbers that are not finite.
+/// Returns the JSON error for a number that is not finite, if there is one.
 fn no_json(data: &Data) -> Option<&'static str> {
     match data {
         Data::Number(n) | Data::Literal(n, _) if !n.value.is_finite() => {
@@ -200,7 +200,7 @@ fn no_json(data: &Data) -> Option<&'static str> {
     }
 }
 
-/// An error that names no place.
+/// Builds an error without a position.
 fn unplaced(message: String) -> Report {
     Report {
         code: pravo_cue::eval::kind::Code::Eval,
@@ -216,7 +216,7 @@ fn labels(plan: &Plan, v: pravo_cue::eval::vertex::VId) -> Vec<String> {
     path.iter().map(|l| plan.ev.label_text(*l)).collect()
 }
 
-/// An error of a value as a whole, at its path.
+/// Builds an error at the path of a value.
 fn report(plan: &Plan, item: &Item, message: String) -> Report {
     let mut positions = plan.ev.positions(item.value);
     let primary = if positions.is_empty() {

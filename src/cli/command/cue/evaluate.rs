@@ -29,7 +29,7 @@ pub(super) fn run(word: Word, flags: &Flags, world: &mut World<'_>) -> Result<()
         world.tell(&format!("error writing \"{file}\": file already exists\n"));
         return Err(Failed);
     }
-    // The process ends with the command: giving back every piece would only take time.
+    // The process is about to exit, so freeing the memory would only take time.
     let mut plan = ManuallyDrop::new(Plan::load(word, flags, world, Encoding::Cue)?);
     if flags.schema.is_some() || (!flags.merge && !plan.set.data.is_empty()) {
         if plan.set.data.is_empty() {
@@ -66,11 +66,11 @@ struct Printer<'a> {
     word: Word,
     flags: &'a Flags,
     output: Output,
-    /// There are several packages, so errors say which.
+    /// True if there are several packages, so that errors name the package.
     several: bool,
     first: bool,
     failed: bool,
-    /// What goes to a file at the end.
+    /// The output that is written to a file at the end.
     kept: Vec<u8>,
 }
 

@@ -1,4 +1,4 @@
-//! The flags of the `cue` commands, with the texts of the library that parses them there.
+//! Parses the flags of the `cue` commands, with the same error messages as `cue`.
 
 /// A command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -47,13 +47,13 @@ pub(super) struct Flags {
 }
 
 impl Flags {
-    /// Whether optional fields are asked for and are not left out with all that is not concrete.
+    /// Returns true if optional fields are requested and are not dropped as non-concrete.
     pub(super) fn shows_optional(&self) -> bool {
         self.concrete != Some(true) && (self.all || self.optional)
     }
 }
 
-/// What a flag takes.
+/// The kind of value that a flag takes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Takes {
     Nothing,

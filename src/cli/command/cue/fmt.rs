@@ -29,11 +29,11 @@ struct Formatter<'a, 'w> {
     ev: Evaluator,
     flags: &'a Flags,
     world: &'a mut World<'w>,
-    /// Whether some file was not as it should be.
+    /// True if any file was not formatted.
     found: bool,
 }
 
-/// Rewrites sources, or tells which would be.
+/// Formats the files, or lists those that would change.
 pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
     let mut f = Formatter {
         ev: Evaluator::new(Arc::new(StandardLibrary)),
@@ -231,7 +231,7 @@ impl Formatter<'_, '_> {
         Ok(())
     }
 
-    /// A name relative to the working directory.
+    /// Returns a name relative to the working directory.
     fn relative(&self, name: &str) -> String {
         if !name.starts_with('/') {
             return name.to_owned();
@@ -242,7 +242,7 @@ impl Formatter<'_, '_> {
 
 /// Replaces the content of a file in one step: a reader sees the old or the new text.
 fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
-    // a link stays a link
+    // A link stays a link.
     let path: PathBuf = path.canonicalize()?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));

@@ -1,4 +1,4 @@
-//! Where the documents of data files are put: `-l`, `--list` and `--with-context`.
+//! Implements `-l`, `--list` and `--with-context`, which place the documents of data files.
 
 use super::flags::Flags;
 use super::plan::{Item, Plan, expression, told};
@@ -115,14 +115,14 @@ pub(super) fn wrap(plan: &mut Plan, item: &mut Item, world: &mut World<'_>) -> R
     Ok(())
 }
 
-/// Whether a value is written as a literal: what more it was made of could be no label.
+/// Returns true if a value is written as a literal.
 fn is_literal(plan: &mut Plan, v: VId) -> bool {
     let value = Val::bare(Data::Vertex(v));
     let text = print_value(&mut plan.ev, value, &Profile::def("_"), Style::default());
     text.is_ok_and(|text| text.trim_start().starts_with(['"', '#', '\'']))
 }
 
-/// The text that the expression of a label comes to, or why it is none.
+/// Returns the string that a label expression evaluates to, or the reason why it is not one.
 fn named(plan: &mut Plan, found: Result<VId, Vec<MsgId>>) -> Result<String, String> {
     let first = |reports: Vec<Report>| reports.first().map(told).unwrap_or_default();
     let v = match found {
@@ -209,7 +209,7 @@ fn label(plan: &mut Plan, world: &mut World<'_>, tree: &Tree, x: ExprId) -> Resu
     }
 }
 
-/// The path of a document; nothing for an empty one that no label fits.
+/// Returns the path of a document; `None` for an empty one that no label fits.
 fn resolve(
     plan: &mut Plan,
     world: &mut World<'_>,
@@ -250,7 +250,7 @@ fn is_null(tree: &Tree) -> bool {
     }
 }
 
-/// What labels see with `--with-context`.
+/// Builds the context that labels see with `--with-context`.
 fn context(
     plan: &mut Plan,
     world: &mut World<'_>,
@@ -267,7 +267,7 @@ fn context(
     reparsed(plan, world, text)
 }
 
-/// The value of a document as an expression.
+/// Returns the value of a document as an expression.
 fn value_text(plan: &Plan, document: &Tree) -> String {
     let text = format(document, &plan.ev.names, Node::File, Style::default());
     match *document.decl_list(document.decls) {
@@ -321,7 +321,7 @@ fn lists(
     Ok(out)
 }
 
-/// A file name relative to the working directory.
+/// Returns a file name relative to the working directory.
 fn shown(name: &str, dir: &str) -> String {
     let below = name.strip_prefix(dir).and_then(|n| n.strip_prefix('/'));
     below.unwrap_or(name).to_owned()

@@ -1,4 +1,4 @@
-//! What the arguments load, evaluated: instances, expressions of them, and errors of both.
+//! Loads and evaluates the instances and expressions that the arguments name.
 
 use super::flags::{Flags, Word};
 use super::place::{Label, place};
@@ -49,7 +49,7 @@ pub(super) struct Item {
 }
 
 impl Plan {
-    /// Loads what the arguments name; errors are told.
+    /// Loads what the arguments name, and prints any errors.
     pub(super) fn load(
         word: Word,
         flags: &Flags,
@@ -176,7 +176,7 @@ impl Plan {
         Ok(out)
     }
 
-    /// All data together, valid by itself, and then as the instance wants it.
+    /// Unifies all data, validates it, and then checks it against the instance.
     fn checked(
         &mut self,
         flags: &Flags,
@@ -198,7 +198,7 @@ impl Plan {
         Ok(self.both(data, root))
     }
 
-    /// A value that is both of two.
+    /// Unifies two values.
     fn both(&mut self, data: VId, schema: VId) -> VId {
         let (a, b) = (
             Val::bare(Data::Vertex(data)),
@@ -275,7 +275,7 @@ impl Plan {
         }
     }
 
-    /// The documents of all data files.
+    /// Returns the documents of all data files.
     pub(super) fn documents(&self) -> Vec<Arc<Tree>> {
         self.set
             .data
@@ -284,8 +284,8 @@ impl Plan {
             .collect()
     }
 
-    /// The values of a package: its root, or the expressions that were asked for. An expression
-    /// that cannot be read ends them and is told, with the package if there are several.
+    /// Returns the values to print for a package: its root, or the requested expressions. An
+    /// invalid expression is reported and ends the list.
     pub(super) fn items(
         &mut self,
         built: &Built,
@@ -323,7 +323,7 @@ impl Plan {
         (out, Ok(()))
     }
 
-    /// A fatal error of a value.
+    /// Returns the fatal error of a value, if it has one.
     pub(super) fn fatal(&mut self, v: VId) -> Option<ErrId> {
         self.validate(
             v,
@@ -334,8 +334,8 @@ impl Plan {
         )
     }
 
-    /// An error of a value that is one itself, and does not share that of another one. What is
-    /// wrong in a required field counts as missing.
+    /// Returns a value's own error, but not one that it only shares with another value. An error in
+    /// a required field counts as a missing field.
     pub(super) fn broken(&mut self, v: VId) -> Option<ErrId> {
         if self.ev.is_shared(v) {
             return None;
@@ -350,7 +350,7 @@ impl Plan {
         (e != ErrId::default()).then_some(e)
     }
 
-    /// An error of a value, or that it is not concrete.
+    /// Returns the error of a value, including that it is not concrete.
     pub(super) fn not_concrete(&mut self, v: VId) -> Option<ErrId> {
         let config = Config {
             all: true,
@@ -366,7 +366,7 @@ impl Plan {
         if e != ErrId::default() {
             return Some(e);
         }
-        // a value on its own stands for what is wrong beneath the error of a struct
+        // A value on its own stands for what is wrong beneath the error of a struct.
         self.ev
             .arcs(v)
             .is_empty()
@@ -375,8 +375,8 @@ impl Plan {
             .filter(|e| !matches!(self.ev.error_code(*e), Code::Incomplete | Code::Cycle))
     }
 
-    /// Tells an error; `own` if the numbers in it are written as people write them.
-    /// What has no path of its own gets that of the value.
+    /// Prints an error, with the value's path if it has none. If `own` is true, numbers are
+    /// formatted for the locale.
     pub(super) fn tell_error(&self, world: &mut World<'_>, v: VId, e: ErrId, own: bool) {
         let reports = self.ev.reports_of(v, e);
         self.tell(world, &reports, own);
@@ -388,7 +388,7 @@ impl Plan {
     }
 }
 
-/// Parses an expression given as a flag; errors are told.
+/// Parses the expression of a flag, and prints any errors.
 pub(super) fn expression(
     ev: &mut Evaluator,
     world: &mut World<'_>,
@@ -409,7 +409,7 @@ pub(super) fn expression(
     Err(Failed)
 }
 
-/// An error on one line, with its path.
+/// Formats an error on one line, with its path.
 pub(super) fn told(report: &Report) -> String {
     if report.path.is_empty() {
         return report.message.clone();
@@ -432,7 +432,7 @@ fn tell(ev: &Evaluator, world: &mut World<'_>, reports: &[Report], own: bool) {
     world.tell(&text);
 }
 
-/// What stands between groups of three digits in a language.
+/// Returns the thousands separator of a language.
 fn group_mark(language: &str) -> Option<char> {
     let language = language.split(['_', '.', '@']).next().unwrap_or("");
     Some(match language {

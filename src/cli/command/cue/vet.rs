@@ -11,7 +11,7 @@ const INCOMPLETE: &str = "some instances are incomplete; use the -c flag to show
 
 /// Checks all instances, and goes on after one that fails.
 pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
-    // The process ends with the command: giving back every piece would only take time.
+    // The process is about to exit, so freeing the memory would only take time.
     let mut plan = ManuallyDrop::new(Plan::load(Word::Vet, flags, world, Encoding::Cue)?);
     if !plan.set.data.is_empty() {
         return documents(&mut plan, flags, world);
@@ -41,8 +41,8 @@ pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
     if failed { Err(Failed) } else { Ok(()) }
 }
 
-/// Data is always checked for being concrete. Each document that lacks something is told; one that
-/// is wrong ends the run.
+/// Checks that each document is concrete. Every incomplete document is reported, and an invalid one
+/// ends the run.
 fn documents(plan: &mut Plan, flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
     let mut failed = false;
     for item in plan.checked_documents(flags, world)? {

@@ -1,4 +1,4 @@
-//! `pravo state check-store`: tests the place of the state, alone and with racing writers.
+//! `pravo state check-store`: tests the backend of the state, alone and with racing writers.
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};

@@ -73,7 +73,7 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
     Ok(Code::Done)
 }
 
-/// Puts back what a failing state did not take.
+/// Retries the writes in a recovery file.
 pub(super) fn recover(context: &Context, file: &Path) -> Result<Code, Failure> {
     let (shown, results) = (file.display(), edit::recover(&context.project, file)?);
     let mut left = 0;

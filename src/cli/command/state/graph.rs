@@ -91,7 +91,7 @@ fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, 
     }
 }
 
-/// Everything that reads a node, directly or through others.
+/// Prints the transitive dependents of a node.
 pub(super) fn dependents(context: &Context, text: &str) -> Result<Code, Failure> {
     let start = address(text)?;
     let found = Reader::open(&context.project)?.dependents(&start)?;

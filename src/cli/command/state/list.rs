@@ -5,7 +5,7 @@ use crate::exit::{Code, Failure};
 use pravo_engine::state::Reader;
 use pravo_state::{Record, json};
 
-/// Which records are listed.
+/// Selects the records to list.
 pub(super) struct Filter {
     /// Only addresses that start with this.
     pub(super) prefix: Option<String>,
@@ -32,7 +32,7 @@ impl Filter {
 }
 
 impl Filter {
-    /// What to say when it takes no record.
+    /// Returns the message for a filter that matches no record.
     fn nothing(&self, count: usize) -> String {
         let mut wanted = Vec::new();
         if let Some(prefix) = &self.prefix {

@@ -58,11 +58,11 @@ pub(super) fn run(
     Ok(Code::Done)
 }
 
-/// What of the log is shown.
+/// Selects the entries of the log to show.
 struct Wanted {
     /// Only changes at this address and below it.
     below: Option<Vec<Step>>,
-    /// Also reads that found everything as it was recorded.
+    /// True to include refreshes that found no drift.
     all: bool,
 }
 
@@ -76,7 +76,7 @@ impl Wanted {
         self.is_named(touched) && (self.all || !is_silent(touched))
     }
 
-    /// Whether a transaction has to do with the address that was asked for.
+    /// Returns true if a transaction touched the requested address.
     fn touched(&self, transaction: &Transaction) -> bool {
         self.below.is_none()
             || transaction
@@ -85,8 +85,8 @@ impl Wanted {
                 .any(|touched| self.is_named(touched))
     }
 
-    /// Whether there is something to say of such a transaction: that it failed or runs, what it
-    /// changed, or that it did nothing at all.
+    /// Returns true if a transaction is worth showing: it failed, is running, changed something, or
+    /// did nothing at all.
     fn takes(&self, transaction: &Transaction) -> bool {
         let done = matches!(transaction.status, Status::Applied | Status::Planned);
         let changes = &transaction.changes;
@@ -94,7 +94,7 @@ impl Wanted {
     }
 }
 
-/// Whether nothing came of it but that somebody looked.
+/// Returns true for a refresh that found no change.
 fn is_silent(touched: &Touched) -> bool {
     matches!(touched.action, Action::Refresh | Action::Read)
         && touched.before_revision == touched.after_revision

@@ -82,7 +82,7 @@ fn comments(record: &Record, now: Time) -> String {
     out
 }
 
-/// The attributes as a CUE struct; what is sensitive, or may be, is `_` with a comment.
+/// Writes the attributes as a CUE struct. Values that may be sensitive become `_` with a comment.
 fn push(out: &mut String, attributes: &Data, hidden: &BTreeSet<String>) {
     let Data::Map(entries) = attributes else {
         return;

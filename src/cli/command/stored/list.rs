@@ -103,7 +103,7 @@ fn lines(now: Time, summary: &Summary, stored: &Stored, author: &str) -> String 
     format!("{id}  {status}  {author}  {age}  +{add} ~{change} -{destroy}  {remark}\n")
 }
 
-/// `just now`, `5 minutes ago`.
+/// Formats an age, such as `just now` or `5 minutes ago`.
 pub(super) fn ago(now: Time, then: Time) -> String {
     match now.since(then) {
         age if age.as_secs() < 60 => "just now".to_owned(),
@@ -111,7 +111,7 @@ pub(super) fn ago(now: Time, then: Time) -> String {
     }
 }
 
-/// A span in its largest unit, rounded by a division.
+/// Formats a duration in its largest unit. `divide` decides the rounding.
 pub(crate) fn in_words(span: Duration, divide: fn(u64, u64) -> u64) -> String {
     let mut units = [(86_400, "day"), (3600, "hour"), (60, "minute")].into_iter();
     let (size, unit) = units

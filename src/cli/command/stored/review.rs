@@ -4,7 +4,7 @@ use pravo_engine::stored::Review;
 use pravo_state::text::one_line;
 use serde_json::{Value, json};
 
-/// The indented lines below the heading of a plan, without those on the checkout.
+/// Returns the indented lines below the heading of a plan, without those on the checkout.
 pub(super) fn lines(review: &Review) -> String {
     let summary = &review.summary;
     let mut lines = Vec::new();
@@ -23,7 +23,7 @@ pub(super) fn lines(review: &Review) -> String {
     lines.collect()
 }
 
-/// The same as fields of a document.
+/// Returns the same as JSON fields.
 pub(super) fn fields(review: &Review) -> Value {
     let summary = &review.summary;
     let names = review.approvals.iter().map(|(approval, _)| &approval.name);

@@ -1,4 +1,4 @@
-//! Which files are read, for texts that refer to members in many ways.
+//! Tests for which files are read for each way of referring to a member.
 
 use super::{Definition, Member};
 use crate::{Disk, Generated, Request, load_with};

@@ -1,4 +1,4 @@
-//! What is inherited, what is replaced and what is added.
+//! Tests for which variables are inherited, replaced and added.
 
 use super::*;
 

@@ -4,7 +4,7 @@ use super::*;
 use crate::{Settings, StateLocation};
 use std::fs;
 
-/// What stands in a root beside `$settings`: declarations of the same file, and other files.
+/// Errors beside `$settings`, in the same file and in other files.
 const FAULTS: [(&str, &[(&str, &str)]); 9] = [
     ("net: {\n\tname: \"a\"\n", &[]),
     ("net: name: \"a\n", &[]),
@@ -132,7 +132,7 @@ fn a_fault_in_what_settings_need_is_an_error_and_never_another_place() {
     }
 }
 
-/// What `$settings` does not take, and what the error says. The mistake is always in line 4.
+/// Invalid settings, with their expected errors. The mistake is always in line 4.
 const MISTAKES: [(&str, &[&str]); 10] = [
     (
         "{state: pth: \"kept\"}",

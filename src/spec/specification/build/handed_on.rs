@@ -1,6 +1,6 @@
 //! Finds the providers that are only another name for an instance, as in `#Site & {$cloud: $aws}`.
 //!
-//! What is built from such a field belongs to the instance that was handed on, so it can still be
+//! What is built from such a field belongs to the instance that was passed on, so it can still be
 //! destroyed after the field is gone. A field that adds anything is an instance of its own.
 
 use crate::ProviderDecl;

@@ -12,13 +12,13 @@ use pravo_state::{Published, StateLocation, hash, json};
 use std::collections::BTreeSet;
 
 impl Environment {
-    /// The digest of what a state publishes now.
+    /// Returns the digest of what a state publishes now.
     pub(super) fn remote_digest(&self, place: &StateLocation) -> Option<String> {
         let published = self.outputs(place).ok()?;
         Some(hash::sha256_hex(json::pretty(&published).as_bytes()))
     }
 
-    /// Fills in the outputs of each root whose place is known. Returns whether one is new.
+    /// Fills in the outputs of each root whose location is known. Returns true if any are new.
     pub(crate) fn fill_remote(
         &self,
         view: &mut View,
@@ -30,7 +30,8 @@ impl Environment {
             .iter()
             .filter(|thing| thing.kind == Kind::RemoteOutputs)
         {
-            // The place of one may be an output of another; `check_remote` reports what stays open.
+            // One location may come from another root's output. `check_remote` reports those that
+            // stay open.
             let (false, Ok(place)) = (view.is_answered(&thing.path), place_of(view, thing)) else {
                 continue;
             };

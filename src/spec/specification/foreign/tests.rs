@@ -1,4 +1,4 @@
-//! Which texts are taken for references.
+//! Tests for which strings count as references.
 
 use super::*;
 

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 
 pub(super) const DEMAND: &str = r#"want {min: N, role?: "writer" | "admin", self?: bool}"#;
 
-/// What is wrong with a rule, a line each.
+/// The problems of a rule, one line each.
 #[derive(Default)]
 pub(super) struct Findings {
     /// Parts that can't do what they say.
@@ -69,7 +69,7 @@ pub(super) fn findings(source: &str) -> Findings {
 
 struct Checker<'a> {
     scopes: Scopes<'a>,
-    /// The expressions that are left to check, each with the place that it is unified with.
+    /// The expressions that are left to check, each with the document path that it is unified with.
     open: Vec<(Term, Option<Place>)>,
     seen: FxHashSet<(Term, Option<Place>)>,
     mistakes: BTreeSet<String>,
@@ -79,9 +79,9 @@ struct Checker<'a> {
     /// The paths of the fields that are compared with a word that they can have.
     with_known_word: BTreeSet<String>,
     source: &'a str,
-    /// The rule has a field `approvals`.
+    /// True if the rule has a field `approvals`.
     asks: bool,
-    /// It gives `approvals.min` a value.
+    /// True if the rule gives `approvals.min` a value.
     has_minimum: bool,
 }
 
@@ -123,7 +123,7 @@ impl Checker<'_> {
         self.mistakes.insert(format!("{path}: {problem}"));
     }
 
-    /// Checks an expression itself against the place that it is unified with.
+    /// Checks an expression against the document path that it is unified with.
     fn unify(&mut self, term: Term, place: &Place) {
         let is_minimum = place.path == "approvals.min";
         let found = match self.scopes.tree.expr(term.expr) {
@@ -214,7 +214,7 @@ impl Checker<'_> {
         }
     }
 
-    /// Goes on with the parts of an expression.
+    /// Checks the parts of an expression.
     fn descend(&mut self, term: Term, place: Option<Place>) {
         let tree = self.scopes.tree;
         match tree.expr(term.expr) {
@@ -294,7 +294,7 @@ impl Checker<'_> {
         }
     }
 
-    /// Returns the field of a place, and reports it if no plan has it.
+    /// Returns a field of a document path, and reports it if no plan has it.
     fn field(&mut self, place: &Place, name: &str) -> Option<Place> {
         if let Some(problem) = unknown_field(place, name) {
             self.mistakes.insert(problem);
@@ -457,7 +457,7 @@ impl Checker<'_> {
     }
 }
 
-/// Returns the problem with a field that no plan has at a place.
+/// Returns the problem with a field that no plan has at this path.
 fn unknown_field(place: &Place, name: &str) -> Option<String> {
     if place.field(name).is_some() || name == "$unknown" {
         return None;

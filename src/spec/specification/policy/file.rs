@@ -60,7 +60,7 @@ fn load(disk: &Disk, root: &Path, options: LoadOptions) -> Result<Rules, SpecErr
     Ok(rules)
 }
 
-/// Rewrites the positions in errors, which are relative to the loaded folder.
+/// Rewrites the positions in errors, which are relative to the loaded directory.
 fn placed(mut errors: SpecErrors, place: impl Fn(&str) -> String) -> SpecErrors {
     for error in &mut errors.0 {
         let lines = error.detail.split('\n').map(|line| {
@@ -68,7 +68,7 @@ fn placed(mut errors: SpecErrors, place: impl Fn(&str) -> String) -> SpecErrors 
             position.map_or(line.to_owned(), |inside| format!("    {}", place(inside)))
         });
         error.detail = Vec::from_iter(lines).join("\n");
-        // It names the file as it was loaded, which is no file of the root.
+        // The position names the file as it was loaded, which is not a file of the root.
         error.position = None;
     }
     errors

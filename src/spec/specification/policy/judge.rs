@@ -26,7 +26,7 @@ const CLOSED_UNKNOWN: &str = r#"__close({"$unknown":true})"#;
 /// The memory that a rule may take for the smallest plan.
 const BASE_BYTES: u64 = 256 << 20;
 
-/// What it may take besides for each byte of the plan's document.
+/// The additional memory that it may take for each byte of the plan document.
 const BYTES_PER_BYTE: u64 = 1 << 10;
 
 /// The findings of a rule that lets a plan pass.
@@ -36,14 +36,14 @@ pub struct Judgement {
     pub demand: Option<Demand>,
     /// A field that it sets and the plan lacks. That is no conflict, and often a typing error.
     pub unmatched: Option<String>,
-    /// What looks wrong in its text.
+    /// The suspected mistakes in its source.
     pub mistakes: Vec<String>,
 }
 
-/// Judges the document of a plan by the source of a rule.
+/// Checks a plan document against the source of a rule.
 ///
 /// # Errors
-/// A line for each conflict. A rule that can't be decided refuses the plan too.
+/// Returns a line for each conflict. A rule that can't be decided also refuses the plan.
 pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
     let explain =
         |errors| Vec::from_iter(lines(errors).iter().map(|line| explained(line, document)));
@@ -66,7 +66,7 @@ pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
     })
 }
 
-/// Refuses a rule that no plan can satisfy, as it is no struct or does not stand alone.
+/// Rejects a rule that no plan can satisfy, because it is not a struct or is not self-contained.
 pub(super) fn check(source: &str) -> Result<(), String> {
     let checked = evaluate(source, "{format: 1}").and_then(|(mut view, _)| view.evaluate());
     checked.map_err(|errors| format!("no plan can satisfy it: {}", lines(errors).join("; ")))
@@ -86,7 +86,7 @@ pub(super) fn as_file(rule: &str) -> String {
 fn evaluate(rule: &str, plan: &str) -> Result<(View, VId), SpecErrors> {
     let (rule, plan) = (as_file(rule), format!("\"plan\": {plan}"));
     let (mut ev, mut files) = (Evaluator::new(Arc::new(StandardLibrary)), Vec::new());
-    // A recorded rule runs on everybody's machine, so it has to fail before the memory ends.
+    // A recorded rule runs on everybody's machine, so it has to fail before memory runs out.
     let limits = Limits::default();
     let bytes = (BASE_BYTES + BYTES_PER_BYTE * plan.len() as u64).min(limits.bytes);
     ev.set_limits(Limits { bytes, ..limits });
@@ -195,7 +195,7 @@ fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
         .or_else(|| value.get(name.parse::<usize>().ok()?))
 }
 
-/// The messages without their positions, which are in texts that nobody has written.
+/// Returns the messages without their positions, which refer to generated text.
 fn lines(errors: SpecErrors) -> Vec<String> {
     let lines = errors
         .0

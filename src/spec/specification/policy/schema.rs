@@ -154,7 +154,7 @@ impl Type {
     }
 }
 
-/// A place in the document, such as `changes[].action`.
+/// A path in the document, such as `changes[].action`.
 #[derive(Clone, Debug)]
 pub(super) struct Place {
     pub(super) path: String,
@@ -184,7 +184,7 @@ impl Place {
         }
     }
 
-    /// The names of its fields, if it is a closed struct.
+    /// Returns the names of its fields, if it is a closed struct.
     pub(super) fn names(&self) -> Option<Vec<&'static str>> {
         match self.kind {
             Type::Struct(fields) => Some(fields.iter().map(|(name, _)| *name).collect()),
@@ -192,13 +192,13 @@ impl Place {
         }
     }
 
-    /// The path that a field of it has or would have.
+    /// Returns the path that a field of it has or would have.
     pub(super) fn path_of(&self, name: &str) -> String {
         let path = format!("{}.{name}", self.path);
         path.trim_start_matches('.').to_owned()
     }
 
-    /// The field of that name, if the schema describes it.
+    /// Returns the field of that name, if the schema describes it.
     pub(super) fn field(&self, name: &str) -> Option<Self> {
         match self.kind {
             Type::Map(_) => self.element(),

@@ -1,4 +1,4 @@
-//! Finds out from the text of a rule what its expressions refer to.
+//! Resolves the references of a rule from its source alone.
 
 use super::schema::Place;
 use pravo_cue::syntax::literal::unquote_string;
@@ -8,10 +8,10 @@ use pravo_cue::syntax::tree::{
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// How many selectors and loops are followed from one expression.
+/// The maximum number of selectors and loops that are followed from one expression.
 const MAX_DEPTH: usize = 16;
 
-/// How many expressions are looked at for one rule.
+/// The maximum number of expressions that are visited for one rule.
 const MAX_STEPS: usize = 5_000_000;
 
 /// An expression in its scope.
@@ -28,7 +28,7 @@ impl Term {
     }
 }
 
-/// What an expression can stand for.
+/// A possible meaning of an expression.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum Meaning {
     /// A value of the plan.
@@ -37,7 +37,7 @@ pub(super) enum Meaning {
     Term(Term),
 }
 
-/// The place that an expression stands for, if it can be nothing else.
+/// Returns the document path that an expression stands for, if that is its only meaning.
 pub(super) fn sole_place(meanings: &[Meaning]) -> Option<&Place> {
     match meanings {
         [Meaning::Place(place)] => Some(place),
@@ -45,10 +45,10 @@ pub(super) fn sole_place(meanings: &[Meaning]) -> Option<&Place> {
     }
 }
 
-/// What declares names.
+/// A construct that declares names.
 #[derive(Clone)]
 enum Binder {
-    /// A struct, with the place that it is unified with.
+    /// A struct, with the document path that it is unified with.
     Struct(Decls, Option<Place>),
     Clause(Clause),
 }
@@ -63,7 +63,7 @@ pub(super) struct Scopes<'a> {
     pub(super) tree: &'a Tree,
     pub(super) names: &'a Names,
     all: Vec<Scope>,
-    /// The scopes by their parent, the struct or clause, and its place.
+    /// The scopes by their parent, their struct or clause, and their document path.
     known: FxHashMap<(Term, usize, Option<Place>), usize>,
     steps: usize,
 }
@@ -107,7 +107,7 @@ impl<'a> Scopes<'a> {
         Term { scope, ..outer }
     }
 
-    /// The scope of the members of a struct that is unified with a place.
+    /// Returns the scope inside a struct that is unified with a document path.
     pub(super) fn inside(&mut self, outer: Term, decls: Decls, place: Option<&Place>) -> Term {
         self.enter(outer, 0, Binder::Struct(decls, place.cloned()))
     }
@@ -128,7 +128,7 @@ impl<'a> Scopes<'a> {
         (operands, inner)
     }
 
-    /// The label of a field without its alias.
+    /// Returns the label of a field without its alias.
     pub(super) fn label(&self, field: &Field) -> ExprId {
         match self.tree.expr(field.label) {
             Expr::Alias(alias) => alias.expr,
@@ -136,7 +136,7 @@ impl<'a> Scopes<'a> {
         }
     }
 
-    /// The text of a label or selector that is an identifier or a string.
+    /// Returns the text of a label or selector that is an identifier or a string.
     pub(super) fn name(&self, label: ExprId) -> Option<String> {
         match self.tree.expr(label) {
             Expr::Ident(name) => Some(self.names.get(name).to_owned()),
@@ -150,7 +150,7 @@ impl<'a> Scopes<'a> {
             if self.names.get(name).starts_with(['_', '#']))
     }
 
-    /// The text of a string literal.
+    /// Returns the text of a string literal.
     pub(super) fn string(&self, expr: ExprId) -> Option<String> {
         match self.tree.expr(expr) {
             Expr::Literal(LitKind::String, text) => unquote_string(self.tree.text(text)).ok(),
@@ -158,7 +158,7 @@ impl<'a> Scopes<'a> {
         }
     }
 
-    /// The string literals among meanings.
+    /// Returns the string literals among meanings.
     pub(super) fn strings(&self, meanings: &[Meaning]) -> Vec<String> {
         let string = |meaning: &Meaning| match meaning {
             Meaning::Term(term) => self.string(term.expr),
@@ -167,12 +167,12 @@ impl<'a> Scopes<'a> {
         meanings.iter().filter_map(string).collect()
     }
 
-    /// Everything that an expression can stand for, as far as the text tells.
+    /// Returns every possible meaning of an expression.
     pub(super) fn meanings(&mut self, term: Term) -> Vec<Meaning> {
         self.follow(vec![Meaning::Term(term)], 0)
     }
 
-    /// The same for the elements of a list.
+    /// Returns every possible meaning of a list's elements.
     pub(super) fn elements(&mut self, list: Term) -> Vec<Meaning> {
         let elements = self.elements_of(list, 0);
         self.follow(elements, 0)
@@ -196,7 +196,7 @@ impl<'a> Scopes<'a> {
         found
     }
 
-    /// What an expression passes on, or `None` if it is a value of its own.
+    /// Returns the meanings that an expression forwards, or `None` if it is a value of its own.
     fn referred(&mut self, term: Term, depth: usize) -> Option<Vec<Meaning>> {
         let own = |expr| Meaning::Term(term.with(expr));
         Some(match self.tree.expr(term.expr) {
@@ -210,7 +210,7 @@ impl<'a> Scopes<'a> {
             Expr::Selector(base, label) => self.select(term.with(base), &self.name(label)?, depth),
             Expr::Index(base, index, _) => match self.string(index) {
                 Some(name) => self.select(term.with(base), &name, depth),
-                // Which element of a written list is taken only an evaluation can tell.
+                // Only evaluation can tell which element of a list literal is selected.
                 None => {
                     let list = self.follow(vec![own(base)], depth);
                     let element = sole_place(&list).and_then(Place::element);
@@ -265,7 +265,7 @@ impl<'a> Scopes<'a> {
         None
     }
 
-    /// What a struct declares under a name.
+    /// Returns the meanings of a name that a struct declares.
     fn declared(
         &self,
         inside: Term,

@@ -25,7 +25,7 @@ pub(super) fn load(root: &Root, files: &[String]) -> Result<Specification, SpecE
     load_at(root, &files)
 }
 
-/// Where nodes stand or may stand.
+/// Returns the addresses of the nodes and the paths of the open containers.
 fn places(spec: &Specification) -> (BTreeSet<Address>, Vec<Option<Address>>) {
     let nodes = spec.nodes().iter().map(|n| n.address.clone()).collect();
     let open = spec.open_containers().iter().map(|o| o.path.clone());
@@ -39,7 +39,7 @@ pub(super) fn covers(open: &[Option<Address>], address: &Address) -> bool {
     })
 }
 
-/// What is known of a value is the same in a later one.
+/// Returns true if the known parts of a value are the same in a later one.
 fn agrees(before: &Data, after: &Data) -> bool {
     match (before, after) {
         (Data::Unknown, _) => true,

@@ -214,7 +214,7 @@ fn answers_one_by_one_give_what_plain_cue_gives() {
     check_random_specifications("whole", true);
 }
 
-/// It has the same seed and compares with the same plain evaluation as the test above.
+/// This uses the same seed and the same plain evaluation as the test above.
 #[test]
 fn the_same_objects_exist_when_the_guess_is_switched_off() {
     check_random_specifications("unguessed", false);

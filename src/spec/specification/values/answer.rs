@@ -26,7 +26,7 @@ impl Specification {
         self.view.keeps_states = true;
     }
 
-    /// Returns the values that stand at the address of a node for an answer.
+    /// Returns the values to fill in for a node, given its answer.
     pub(super) fn filling(
         &mut self,
         number: usize,

@@ -17,7 +17,7 @@ pub struct Declared<'a> {
     pub source: &'a str,
 }
 
-/// Why an instance is not imported.
+/// The reason why an instance is not imported.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LeftOut {
     /// The specification has no resource of that type and name.
@@ -32,7 +32,7 @@ pub enum LeftOut {
     RecordedElsewhere(Address),
     /// Only replaced objects are left of it.
     OnlyDeposed,
-    /// Its attributes are in the form of Terraform 0.11.
+    /// Its attributes are in the flat format of Terraform 0.11.
     Flat,
 }
 
@@ -61,14 +61,15 @@ impl fmt::Display for LeftOut {
     }
 }
 
-/// By the address in the file: the address in the specification, or why there is none.
+/// Maps each address in the file to its address in the specification, or to the reason why it has
+/// none.
 type Places<'a> = BTreeMap<&'a str, Result<Address, LeftOut>>;
 
 /// Gives each instance an address: the one in the map; else that of the resource with its type and
 /// path; else that of the only resource with its type, name and key.
 ///
 /// # Errors
-/// An entry of the map that does not fit the file or the specification.
+/// Fails if an entry of the map does not match the file or the specification.
 pub fn places<'a>(
     file: &'a Tfstate,
     mut free: HashMap<&Address, Declared<'_>>,
@@ -105,7 +106,8 @@ pub fn places<'a>(
         open.into_iter()
             .map(|(name, _)| (name, Err(LeftOut::Undeclared))),
     );
-    // Leaves out unfit instances only now, so that no namesake is paired with their resources.
+    // Instances that can't be imported are removed only now, so that no instance with the same name
+    // is paired with their resources.
     let unfit = file
         .instances
         .iter()
@@ -121,7 +123,7 @@ enum By {
     Name,
 }
 
-/// Pairs instances and resources that fit each other and nothing else.
+/// Pairs each instance and resource that match only each other.
 fn pair<'a>(
     by: By,
     open: &[(&'a str, &Instance)],

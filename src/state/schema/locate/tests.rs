@@ -1,4 +1,4 @@
-//! Paths that lead somewhere, and those that do not.
+//! Tests for resolving paths.
 
 use super::*;
 use crate::NestedBlock;

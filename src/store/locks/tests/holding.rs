@@ -1,4 +1,4 @@
-//! Holding: taking, waiting, renewing, losing, reclaiming, giving back, and by hand.
+//! Tests for the life cycle of a lock.
 
 use super::*;
 use crate::Fault;

@@ -1,4 +1,4 @@
-//! Races: of those who start together one gets through, and nobody's death leaves two holders.
+//! Tests that exactly one racer wins, and that a crash never leaves two holders.
 
 use super::*;
 use crate::testing::record;
@@ -113,8 +113,8 @@ async fn a_held_node_has_one_writer_in_a_directory() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..Default::default() })]
 
-    /// Wherever a run dies among its locks, or its place loses answers, whoever comes next gets
-    /// all of them once the process is gone, and none before as far as they were taken.
+    /// After a crash or a lost response at any step, the next run gets all locks once the process
+    /// is gone, but none that was taken before that.
     #[test]
     fn a_run_that_dies_among_its_locks_stands_in_nobodys_way(
         at in 0_u64..30, second in 0_u64..30, lost in any::<bool>(), reserved in any::<bool>(),

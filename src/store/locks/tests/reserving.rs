@@ -1,4 +1,4 @@
-//! Reservations: for one actor, all or none, until they expire.
+//! Tests for reservations.
 
 use super::*;
 

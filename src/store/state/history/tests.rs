@@ -1,4 +1,4 @@
-//! Which records a log objects to.
+//! Tests for detecting records that are older than the log.
 
 use super::History;
 use pravo_state::{
