@@ -1,7 +1,7 @@
 //! Attributes the diagnostics of a provider to a node or to a provider instance.
 
 use crate::plugin::Problem;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use pravo_state::{Address, Diagnostic, Severity};
 
 /// Adds the node's address to a diagnostic, and the attribute if there is one.
@@ -43,7 +43,7 @@ pub(crate) fn not_ready(key: &str, problem: Problem) -> RunError {
         diagnostic.summary = format!("provider {key}{path}: {}", diagnostic.summary);
     }
     RunError {
-        class: Class::Failed,
+        error_kind: ErrorKind::Failed,
         diagnostics,
     }
 }

@@ -3,21 +3,21 @@
 
 use crate::cancellation::Cancellation;
 use crate::diagnostics::{about, not_ready};
-use crate::estate::Estate;
-use crate::estate::current::CurrentEstate;
-use crate::estate::transients::{Passing, Reader, What};
 use crate::evaluator::client::EvaluatorClient;
 use crate::evaluator::ephemeral::{Forget, Give, PrepareCall};
 use crate::evaluator::state::{EphemeralCall, Next};
+use crate::graph::ResourceGraph;
+use crate::graph::current::CurrentGraph;
+use crate::graph::ephemerals::{Passing, Reader, What};
 use crate::plugin::Problem;
 use crate::progress::Progress;
 use crate::provider::calls::{CallFunction, CloseEphemeral, OpenEphemeral, RenewEphemeral};
 use crate::provider::{ProviderHandle, Providers};
-use crate::run::{Class, RunError};
-use pravo_plan::UsedTransient;
+use crate::run::{ErrorKind, RunError};
+use pravo_plan::UsedEphemeral;
 use pravo_provider::{CallError, Opened};
 use pravo_spec::arguments;
-use pravo_state::{Address, Data, Diagnostic, Entries, Event, Function, Operation, Outside};
+use pravo_state::{Address, ClockAndRng, Data, Diagnostic, Entries, Event, Function, Operation};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -31,12 +31,12 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Provides the values of ephemeral resources and function calls.
 pub(crate) struct Ephemerals {
-    estate: CurrentEstate,
+    graph: CurrentGraph,
     evaluator: EvaluatorClient,
     providers: Rc<Providers>,
     progress: Rc<Progress>,
     cancellation: Rc<Cancellation>,
-    outside: Arc<dyn Outside>,
+    clock: Arc<dyn ClockAndRng>,
     calls: Calls,
 }
 
@@ -69,20 +69,20 @@ struct Lease {
 
 impl Ephemerals {
     pub(crate) fn new(
-        estate: CurrentEstate,
+        graph: CurrentGraph,
         evaluator: EvaluatorClient,
         providers: Rc<Providers>,
         progress: Rc<Progress>,
         cancellation: Rc<Cancellation>,
-        outside: Arc<dyn Outside>,
+        clock: Arc<dyn ClockAndRng>,
     ) -> Self {
         Self {
-            estate,
+            graph,
             evaluator,
             providers,
             progress,
             cancellation,
-            outside,
+            clock,
             calls: Calls::default(),
         }
     }
@@ -98,8 +98,8 @@ impl Ephemerals {
     /// # Errors
     /// Fails if one can't be opened or called.
     pub(crate) async fn provide(&self, reader: Reader<'_>) -> Result<(), RunError> {
-        for place in self.estate.transients.of(reader) {
-            self.provide_one(*place, false).await?;
+        for index in self.graph.ephemerals.of(reader) {
+            self.provide_one(*index, false).await?;
         }
         Ok(())
     }
@@ -107,10 +107,10 @@ impl Ephemerals {
     /// Does the same for a provider instance that has to destroy a recorded object.
     ///
     /// # Errors
-    /// As for [`Self::provide`].
+    /// See [`Self::provide`].
     pub(crate) async fn provide_for_delete(&self, key: &str) -> Result<(), RunError> {
-        for place in self.estate.transients.of(Reader::Instance(key)) {
-            self.provide_one(*place, true).await?;
+        for index in self.graph.ephemerals.of(Reader::Instance(key)) {
+            self.provide_one(*index, true).await?;
         }
         Ok(())
     }
@@ -118,28 +118,29 @@ impl Ephemerals {
     /// Does the same for all outputs.
     ///
     /// # Errors
-    /// As for [`Self::provide`].
+    /// See [`Self::provide`].
     pub(crate) async fn provide_for_outputs(&self) -> Result<(), RunError> {
-        for place in 0..self.estate.outputs.len() {
-            self.provide(Reader::Output(place)).await?;
+        for index in 0..self.graph.outputs.len() {
+            self.provide(Reader::Output(index)).await?;
         }
         Ok(())
     }
 
     /// Lists the ephemeral resources that were opened or deferred, and the functions that were
     /// called.
-    pub(crate) fn used(&self) -> Vec<UsedTransient> {
-        let describe = |(place, deferred): (&usize, &bool)| {
-            let passing = &self.estate.transients.list[*place];
-            let (What::Ephemeral(offered, _) | What::Call(offered, ..)) = &passing.what else {
+    pub(crate) fn used(&self) -> Vec<UsedEphemeral> {
+        let describe = |(index, deferred): (&usize, &bool)| {
+            let passing = &self.graph.ephemerals.list[*index];
+            let (What::Ephemeral(resource_type, _) | What::Call(resource_type, ..)) = &passing.what
+            else {
                 return None;
             };
-            Some(UsedTransient {
+            Some(UsedEphemeral {
                 address: passing.address().clone(),
                 is_call: passing.is_call(),
                 deferred: *deferred,
-                type_name: offered.kind.to_string(),
-                provider: offered.provider_key.to_string(),
+                type_name: resource_type.type_name.to_string(),
+                provider: resource_type.provider_key.to_string(),
                 dependencies: passing.decl.dependencies.clone(),
             })
         };
@@ -152,26 +153,26 @@ impl Ephemerals {
     }
 
     /// Carries the calls over to the graph of the next round, before that replaces the current one.
-    pub(crate) fn renumber(&self, estate: &Estate) {
-        let addresses = estate.transients.list.iter().map(Passing::address);
-        let places: BTreeMap<&Address, usize> = addresses.zip(0..).collect();
-        let before = self.estate.transients.list.iter();
+    pub(crate) fn renumber(&self, graph: &ResourceGraph) {
+        let addresses = graph.ephemerals.list.iter().map(Passing::address);
+        let indexes: BTreeMap<&Address, usize> = addresses.zip(0..).collect();
+        let before = self.graph.ephemerals.list.iter();
         let moved: Vec<_> = before
-            .map(|old| places.get(old.address()).copied())
+            .map(|old| indexes.get(old.address()).copied())
             .collect();
         renumber(&self.calls.done, &moved);
         renumber(&self.calls.used, &moved);
     }
 
-    async fn provide_one(&self, place: usize, for_delete: bool) -> Result<(), RunError> {
-        let cell = Rc::clone(self.calls.done.borrow_mut().entry(place).or_default());
+    async fn provide_one(&self, index: usize, for_delete: bool) -> Result<(), RunError> {
+        let cell = Rc::clone(self.calls.done.borrow_mut().entry(index).or_default());
         let mut done = cell.lock().await;
-        let request = self.evaluator.ask(PrepareCall { place, for_delete }).await;
-        let passing = &self.estate.transients.list[place];
+        let request = self.evaluator.ask(PrepareCall { index, for_delete }).await;
+        let passing = &self.graph.ephemerals.list[index];
         let request = match request?? {
             Next::Run(request) => request,
             Next::Defer if !passing.is_call() => {
-                self.calls.used.borrow_mut().insert(place, true);
+                self.calls.used.borrow_mut().insert(index, true);
                 return Ok(());
             }
             Next::Defer | Next::Nothing => return Ok(()),
@@ -188,8 +189,8 @@ impl Ephemerals {
             value: value.clone(),
         });
         let value = value?;
-        self.calls.used.borrow_mut().insert(place, false);
-        let given = self.evaluator.ask(Give { place, value }).await;
+        self.calls.used.borrow_mut().insert(index, false);
+        let given = self.evaluator.ask(Give { index, value }).await;
         Ok(given??)
     }
 
@@ -197,45 +198,52 @@ impl Ephemerals {
         if self.cancellation.is_set() {
             let address = passing.address();
             return Err(RunError::failed(format!(
-                "{address}: not looked at; the run was stopped"
+                "{address}: not checked, because the run was stopped"
             )));
         }
         let result = match &passing.what {
             What::Variable => Ok(Data::Unknown),
-            What::Ephemeral(offered, _) => {
-                self.open(passing.address(), &offered.kind, request).await
-            }
-            What::Call(offered, _, function) => {
-                self.call(&offered.source, &offered.kind, function, &request.config)
+            What::Ephemeral(resource_type, _) => {
+                self.open(passing.address(), &resource_type.type_name, request)
                     .await
+            }
+            What::Call(resource_type, _, function) => {
+                self.call(
+                    &resource_type.source,
+                    &resource_type.type_name,
+                    function,
+                    &request.config,
+                )
+                .await
             }
         };
         match result {
             Ok(value) => Ok(value),
-            Err(problem) => Err(self.told(passing, problem).await),
+            Err(problem) => Err(self.annotate(passing, problem).await),
         }
     }
 
     /// Adds the address and the source position of an ephemeral value to a provider's errors.
-    async fn told(&self, passing: &Passing, problem: Problem) -> RunError {
+    async fn annotate(&self, passing: &Passing, problem: Problem) -> RunError {
         let address = passing.address();
         let named = problem.diagnostics().into_iter();
         let diagnostics = named.map(|mut diagnostic| {
             // An error about an attribute gets the position of that attribute.
-            let place = passing.decl.position.as_ref();
-            let place = place.filter(|_| diagnostic.attribute.is_none());
+            let index = passing.decl.position.as_ref();
+            let index = index.filter(|_| diagnostic.attribute.is_none());
             diagnostic = about(address, diagnostic);
-            if let Some(place) = place {
-                let line = match diagnostic.detail.is_empty() {
-                    true => "",
-                    false => "\n",
+            if let Some(index) = index {
+                let line = if diagnostic.detail.is_empty() {
+                    ""
+                } else {
+                    "\n"
                 };
-                diagnostic.detail.push_str(&format!("{line}    {place}"));
+                diagnostic.detail.push_str(&format!("{line}    {index}"));
             }
             diagnostic
         });
         let mut error = RunError {
-            class: Class::Failed,
+            error_kind: ErrorKind::Failed,
             diagnostics: diagnostics.collect(),
         };
         self.evaluator.add_positions(address, &mut error).await;
@@ -245,18 +253,18 @@ impl Ephemerals {
     async fn open(
         &self,
         address: &Address,
-        kind: &str,
+        type_name: &str,
         request: &EphemeralCall,
     ) -> Result<Data, Problem> {
         let Some(now) = &request.provider else {
             return Err(Problem::refused("it has no provider"));
         };
-        let source = &self.estate.instances[&now.key].decl.source;
+        let source = &self.graph.instances[&now.key].decl.source;
         let plugin = self.providers.of_instance(now, source).acquire().await;
         let plugin =
             plugin.map_err(|problem| Problem::Refused(not_ready(&now.key, problem).diagnostics))?;
         let call = plugin.call(OpenEphemeral {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             config: request.config.clone(),
         });
         let opened = self
@@ -273,11 +281,11 @@ impl Ephemerals {
         let (end, ended) = oneshot::channel();
         let keeper = Keeper {
             address: address.clone(),
-            kind: kind.to_owned(),
+            type_name: type_name.to_owned(),
             plugin,
             private,
             progress: Rc::clone(&self.progress),
-            outside: Arc::clone(&self.outside),
+            clock: Arc::clone(&self.clock),
         };
         let task = tokio::task::spawn_local(keeper.keep(renew_at, ended));
         self.calls.open.borrow_mut().push(Lease { end, task });
@@ -328,8 +336,8 @@ impl Ephemerals {
         self.calls.used.borrow_mut().clear();
         self.calls.opened.set(0);
         self.calls.called.set(0);
-        if !self.estate.transients.list.is_empty() && self.evaluator.ask(Forget).await.is_err() {
-            tracing::debug!("the evaluator ended before ephemeral values were taken away");
+        if !self.graph.ephemerals.list.is_empty() && self.evaluator.ask(Forget).await.is_err() {
+            tracing::debug!("the evaluator stopped before the ephemeral values were dropped");
         }
     }
 }
@@ -346,12 +354,12 @@ fn renumber<T>(entries: &RefCell<BTreeMap<usize, T>>, moved: &[Option<usize>]) {
 /// Keeps one ephemeral resource open.
 struct Keeper {
     address: Address,
-    kind: String,
+    type_name: String,
     plugin: ProviderHandle,
     /// The plugin's private data.
     private: Option<Vec<u8>>,
     progress: Rc<Progress>,
-    outside: Arc<dyn Outside>,
+    clock: Arc<dyn ClockAndRng>,
 }
 
 impl Keeper {
@@ -373,19 +381,19 @@ impl Keeper {
         let at = at
             .duration_since(SystemTime::UNIX_EPOCH)
             .unwrap_or_default();
-        let now = u64::try_from(self.outside.now().unix_ms()).unwrap_or_default();
+        let now = u64::try_from(self.clock.now().unix_ms()).unwrap_or_default();
         at.saturating_sub(Duration::from_millis(now))
     }
 
     async fn renew(&mut self) -> Option<SystemTime> {
         let renew = RenewEphemeral {
-            type_name: self.kind.clone(),
+            type_name: self.type_name.clone(),
             private: self.private.clone(),
         };
         match self.plugin.call(renew).await {
             Ok(renewed) => {
                 self.private = renewed.private;
-                self.tell(renewed.warnings);
+                self.emit_warnings(renewed.warnings);
                 renewed.renew_at
             }
             Err(error) => {
@@ -397,11 +405,11 @@ impl Keeper {
 
     async fn close(self) {
         let call = self.plugin.call(CloseEphemeral {
-            type_name: self.kind.clone(),
+            type_name: self.type_name.clone(),
             private: self.private.clone(),
         });
         match tokio::time::timeout(CLOSE_TIMEOUT, call).await {
-            Ok(Ok(warnings)) => self.tell(warnings),
+            Ok(Ok(warnings)) => self.emit_warnings(warnings),
             Ok(Err(error)) => self.warn("could not be closed", error),
             Err(_) => {
                 let text = format!("{}: its provider did not close it in time", self.address);
@@ -420,7 +428,7 @@ impl Keeper {
         }
     }
 
-    fn tell(&self, warnings: Vec<Diagnostic>) {
+    fn emit_warnings(&self, warnings: Vec<Diagnostic>) {
         for warning in warnings {
             self.send(about(&self.address, warning));
         }

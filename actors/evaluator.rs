@@ -23,7 +23,7 @@ use pravo_plan::propagation::{DirtyReason, Outcome};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::{Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Name};
-use state::{EvalState, NodeDecision, PlanInput, Settled};
+use state::{EvalState, NodeDecision, PlanInput, PublishedValue};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -54,8 +54,8 @@ pub(crate) struct DiffNode(pub(crate) usize);
 #[derive(Message)]
 #[rtype(result = "Outcome")]
 pub(crate) struct PublishPlanned {
-    pub(crate) place: usize,
-    pub(crate) settled: Settled,
+    pub(crate) index: usize,
+    pub(crate) published: PublishedValue,
     /// True if something that it reads has changed.
     pub(crate) reached: bool,
 }
@@ -63,7 +63,7 @@ pub(crate) struct PublishPlanned {
 /// Restores the node values of a saved plan.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct Restore(pub(crate) Vec<(usize, Settled)>);
+pub(crate) struct Restore(pub(crate) Vec<(usize, PublishedValue)>);
 
 /// Publishes the values of an applied node.
 #[derive(Message)]
@@ -171,32 +171,32 @@ impl Handler<FindChanged> for Evaluator {
 
     fn handle(
         &mut self,
-        FindChanged(input, places): FindChanged,
+        FindChanged(input, indexes): FindChanged,
         _: &mut Self::Context,
     ) -> Self::Result {
-        self.lend(move |state| state.find_changed(input, &places))
+        self.lend(move |state| state.find_changed(input, &indexes))
     }
 }
 
 impl Handler<Check> for Evaluator {
     type Result = MessageResult<Check>;
 
-    fn handle(&mut self, Check(places): Check, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, Check(indexes): Check, _: &mut Self::Context) -> Self::Result {
         let state = self.state();
-        let check = |(place, reached)| {
+        let check = |(index, reached)| {
             state
-                .is_skipped(place)
-                .then(|| state.settle(place, Settled::Same, reached))
+                .is_skipped(index)
+                .then(|| state.publish(index, PublishedValue::Same, reached))
         };
-        MessageResult(places.into_iter().map(check).collect())
+        MessageResult(indexes.into_iter().map(check).collect())
     }
 }
 
 impl Handler<DiffNode> for Evaluator {
     type Result = MessageResult<DiffNode>;
 
-    fn handle(&mut self, DiffNode(place): DiffNode, _: &mut Self::Context) -> Self::Result {
-        MessageResult(self.state().diff(place))
+    fn handle(&mut self, DiffNode(index): DiffNode, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.state().diff(index))
     }
 }
 
@@ -219,10 +219,10 @@ impl Handler<Load> for Evaluator {
 impl Handler<PublishPlanned> for Evaluator {
     type Result = MessageResult<PublishPlanned>;
 
-    fn handle(&mut self, settle: PublishPlanned, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, publish: PublishPlanned, _: &mut Self::Context) -> Self::Result {
         MessageResult(
             self.state()
-                .settle(settle.place, settle.settled, settle.reached),
+                .publish(publish.index, publish.published, publish.reached),
         )
     }
 }
@@ -316,6 +316,6 @@ impl Handler<PositionOf> for Evaluator {
         PositionOf(address, path): PositionOf,
         _: &mut Self::Context,
     ) -> Self::Result {
-        MessageResult(self.state().place_of(&address, &path))
+        MessageResult(self.state().position_of(&address, &path))
     }
 }

@@ -2,12 +2,12 @@
 
 mod validate;
 
-use crate::estate::Installed;
+use crate::graph::Installed;
 use crate::plugin::{Processes, schema_of};
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use pravo_provider::{LaunchOptions, Located, Options, find};
 use pravo_spec::generate::{read_schema, read_schema_of, schema_path};
-use pravo_spec::module_folder;
+use pravo_spec::module_directory;
 use pravo_state::Diagnostic;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -43,7 +43,7 @@ impl Installer {
             let (summary, detail) = text.split_once('\n').unwrap_or((&text, ""));
             let mut diagnostic = Diagnostic::error(summary);
             diagnostic.detail = detail.to_owned();
-            RunError::of(Class::Failed, diagnostic)
+            RunError::of(ErrorKind::Failed, diagnostic)
         })
     }
 
@@ -73,25 +73,25 @@ impl Installer {
         sources: impl IntoIterator<Item = (String, bool)>,
     ) -> Result<(BTreeMap<String, Installed>, Processes), RunError> {
         let mut all = BTreeMap::new();
-        let mut places = BTreeMap::new();
+        let mut indexes = BTreeMap::new();
         for (source, needed) in sources {
             match self.one(root, &source) {
                 Ok(Found { located, installed }) => {
-                    places.insert(source.clone(), located);
+                    indexes.insert(source.clone(), located);
                     all.insert(source, installed);
                 }
                 Err(error) if needed => return Err(error),
                 Err(_) => {}
             }
         }
-        Ok((all, Processes::new(places, self.launch.clone())))
+        Ok((all, Processes::new(indexes, self.launch.clone())))
     }
 
     fn one(&self, root: &Path, source: &str) -> Result<Found, RunError> {
         let mut located = self.locate(source)?;
         let kept = schema_path(source)
             .ok()
-            .and_then(|path| std::fs::read(module_folder(root).join(path)).ok());
+            .and_then(|path| std::fs::read(module_directory(root).join(path)).ok());
         let read = |bytes: Vec<u8>| match &self.types {
             Some(types) => read_schema_of(&bytes, types).ok(),
             None => read_schema(&bytes).ok(),

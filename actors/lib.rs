@@ -17,8 +17,8 @@
 mod cancellation;
 mod diagnostics;
 mod ephemeral;
-mod estate;
 mod evaluator;
+mod graph;
 mod install;
 mod known;
 mod loaded;
@@ -37,13 +37,13 @@ mod supervision;
 mod transaction;
 mod writes;
 
-pub use estate::Installed;
-pub use estate::judge::{Judge, Verdict};
+pub use graph::Installed;
+pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use install::{Found, Installer};
 pub use loaded::{Loaded, LocksAndOutputs};
-pub use options::{Adopted, ApplyOptions, Options};
+pub use options::{ApplyOptions, Imported, Options};
 pub use plugin::{Processes, schema_of};
-pub use run::{Applied, Class, Drift, RunError};
+pub use run::{Applied, Drift, ErrorKind, RunError};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};
@@ -53,7 +53,7 @@ pub use writes::Writes;
 /// Re-exports the options for finding and starting plugins.
 pub mod plugins {
     pub use pravo_provider::{
-        Bundled, ConfigPlaces, LaunchOptions, Located, Options, Origin, Source,
+        Bundled, ConfigLocations, LaunchOptions, Located, Options, Origin, Source,
     };
 }
 

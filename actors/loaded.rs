@@ -1,7 +1,7 @@
 //! The contents of a state that a run starts from.
 
 use pravo_state::{Lock, Outputs};
-use pravo_store::{Error, Kept, Records, State};
+use pravo_store::{Error, Records, State, Versioned};
 use std::time::{Duration, Instant};
 
 /// The contents of a state, read just now.
@@ -18,7 +18,7 @@ pub struct Loaded {
 /// The parts of a state that a plan needs beside the records.
 #[derive(Debug)]
 pub struct LocksAndOutputs {
-    pub(crate) locks: Vec<Kept<Lock>>,
+    pub(crate) locks: Vec<Versioned<Lock>>,
     pub(crate) outputs: Option<Outputs>,
 }
 

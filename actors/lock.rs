@@ -4,12 +4,12 @@
 //! changes something. If a renewal fails it sends [`LockLost`]. After that, or if the actor ends,
 //! the apply makes no further change.
 
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use actix::{
     Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, AtomicResponse, Context, Handler,
     Message, MessageResult, Recipient, ResponseActFuture, WrapFuture, fut,
 };
-use pravo_state::{Address, Diagnostic, Outside};
+use pravo_state::{Address, ClockAndRng, Diagnostic};
 use pravo_store::{CONFIRM_WITHIN, HeldLock, Locker, RENEW_EVERY};
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -60,7 +60,7 @@ pub(crate) struct Lock {
 /// The state that the locks of one apply share.
 struct Shared {
     locker: Locker,
-    outside: Arc<dyn Outside>,
+    clock: Arc<dyn ClockAndRng>,
     planner: Recipient<LockLost>,
     renewals: Arc<Semaphore>,
 }
@@ -71,13 +71,13 @@ impl Lock {
     pub(crate) fn start_all(
         held: Vec<HeldLock>,
         locker: Locker,
-        outside: Arc<dyn Outside>,
+        clock: Arc<dyn ClockAndRng>,
         planner: Recipient<LockLost>,
     ) -> HashMap<Address, Addr<Self>> {
         let renewals = Arc::new(Semaphore::new(AT_ONCE));
         let shared = Rc::new(Shared {
             locker,
-            outside,
+            clock,
             planner,
             renewals,
         });
@@ -154,17 +154,17 @@ impl Lock {
         let written = self.held.lock.renewed_at.unwrap_or(self.held.lock.since);
         self.renewed
             .elapsed()
-            .max(self.shared.outside.now().since(written))
+            .max(self.shared.clock.now().since(written))
             > CONFIRM_WITHIN
     }
 }
 
 fn lock_lost(lost: &pravo_store::LockLost) -> RunError {
-    let class = match lost {
-        pravo_store::LockLost::Lost { .. } => Class::Locked,
-        pravo_store::LockLost::Unconfirmed(_) => Class::Failed,
+    let error_kind = match lost {
+        pravo_store::LockLost::Lost { .. } => ErrorKind::Locked,
+        pravo_store::LockLost::Unconfirmed(_) => ErrorKind::Failed,
     };
-    RunError::of(class, Diagnostic::error(lost.to_string()))
+    RunError::of(error_kind, Diagnostic::error(lost.to_string()))
 }
 
 impl Actor for Lock {
@@ -175,9 +175,10 @@ impl Handler<Confirm> for Lock {
     type Result = AtomicResponse<Self, Result<(), RunError>>;
 
     fn handle(&mut self, _: Confirm, _: &mut Self::Context) -> Self::Result {
-        AtomicResponse::new(match self.is_doubtful() {
-            true => self.renew(),
-            false => Box::pin(fut::ok(())),
+        AtomicResponse::new(if self.is_doubtful() {
+            self.renew()
+        } else {
+            Box::pin(fut::ok(()))
         })
     }
 }

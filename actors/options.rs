@@ -1,6 +1,6 @@
 //! The options of a session and of an apply, and the result of an import.
 
-use crate::estate::judge::Judge;
+use crate::graph::policy::PolicyChecker;
 use crate::run::RunError;
 use crate::secrets::log::LogMask;
 use crate::writes::Writes;
@@ -64,12 +64,12 @@ pub struct ApplyOptions {
     /// The approvals, for the log.
     pub approvals: Vec<Approval>,
     /// The policies, for checking values that only the apply makes known.
-    pub judge: Option<Arc<Judge>>,
+    pub checker: Option<Arc<PolicyChecker>>,
 }
 
 /// An object that was imported.
 #[derive(Debug)]
-pub struct Adopted {
+pub struct Imported {
     /// The change that the next plan will make, if any, or the error that prevented planning it.
     pub next: Result<Option<Box<Change>>, RunError>,
     /// The generated configuration, if requested, with its schema. It contains secrets.

@@ -16,7 +16,7 @@ mod removed;
 
 use crate::lock::LockLost;
 use crate::node::messages::{ActorId, NodeReport};
-use crate::options::{Adopted, ApplyOptions, Options};
+use crate::options::{ApplyOptions, Imported, Options};
 use crate::run::{Applied as Outcome, Drift, RunError};
 use crate::supervision::{Ended, Who};
 use actix::{
@@ -45,8 +45,8 @@ pub(crate) struct FindDrift {
 
 /// Imports the object of one declared resource.
 #[derive(Message)]
-#[rtype(result = "Result<Adopted, RunError>")]
-pub(crate) struct AdoptObject {
+#[rtype(result = "Result<Imported, RunError>")]
+pub(crate) struct ImportObject {
     pub(crate) address: Address,
     pub(crate) id: String,
     /// True to generate a configuration from the object.
@@ -153,12 +153,12 @@ impl Handler<FindDrift> for Planner {
     }
 }
 
-impl Handler<AdoptObject> for Planner {
-    type Result = ResponseActFuture<Self, Result<Adopted, RunError>>;
+impl Handler<ImportObject> for Planner {
+    type Result = ResponseActFuture<Self, Result<Imported, RunError>>;
 
-    fn handle(&mut self, asked: AdoptObject, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, asked: ImportObject, _: &mut Self::Context) -> Self::Result {
         self.run_phase(async move |context, inbox, first_actor| {
-            plan_run::adopt(context, inbox, first_actor, &asked).await
+            plan_run::import(context, inbox, first_actor, &asked).await
         })
     }
 }

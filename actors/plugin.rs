@@ -84,24 +84,24 @@ pub trait Plugin: Send + Sync + 'static {
     fn validate<'a>(
         &'a self,
         mode: Mode,
-        kind: &'a str,
+        type_name: &'a str,
         config: &'a Data,
     ) -> Answer<'a, Vec<Diagnostic>>;
 
     /// Upgrades a recorded object to the current schema.
     fn upgrade<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         version: i64,
         recorded: &'a Attributes,
     ) -> Answer<'a, Upgraded>;
 
     /// Imports an existing object by its id.
-    fn import<'a>(&'a self, kind: &'a str, key: &'a ImportKey) -> Answer<'a, Imported>;
+    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> Answer<'a, Imported>;
 
     /// Converts a recorded object of another type or provider.
     fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
-        not_offered("conversion to", &request.kind)
+        unsupported_type("conversion to", &request.type_name)
     }
 
     /// Reads an object.
@@ -114,30 +114,30 @@ pub trait Plugin: Send + Sync + 'static {
     fn apply<'a>(&'a self, request: &'a ApplyRequest) -> Answer<'a, Applied>;
 
     /// Reads a data source.
-    fn read_data<'a>(&'a self, kind: &'a str, config: &'a Data) -> Answer<'a, ReadData>;
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData>;
 
     /// Checks the configuration of an ephemeral resource and opens it.
-    fn open<'a>(&'a self, kind: &'a str, _config: &'a Data) -> Answer<'a, Opened> {
-        not_offered("ephemeral resource", kind)
+    fn open<'a>(&'a self, type_name: &'a str, _config: &'a Data) -> Answer<'a, Opened> {
+        unsupported_type("ephemeral resource", type_name)
     }
 
     /// Renews an ephemeral resource, given the plugin's private data.
-    fn renew<'a>(&'a self, kind: &'a str, _private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
-        not_offered("ephemeral resource", kind)
+    fn renew<'a>(&'a self, type_name: &'a str, _private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
+        unsupported_type("ephemeral resource", type_name)
     }
 
     /// Closes an ephemeral resource, and returns the warnings.
     fn close_open<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         _private: Option<Vec<u8>>,
     ) -> Answer<'a, Vec<Diagnostic>> {
-        not_offered("ephemeral resource", kind)
+        unsupported_type("ephemeral resource", type_name)
     }
 
     /// Calls a function. That needs no configured instance.
     fn call<'a>(&'a self, name: &'a str, _arguments: &'a [Data]) -> Answer<'a, Data> {
-        not_offered("function", name)
+        unsupported_type("function", name)
     }
 
     /// Asks the plugin to cancel its running calls.
@@ -148,7 +148,7 @@ pub trait Plugin: Send + Sync + 'static {
 }
 
 /// Returns the error for a feature that a plugin does not have.
-fn not_offered<'a, T: Send + 'a>(word: &'static str, name: &'a str) -> Answer<'a, T> {
+fn unsupported_type<'a, T: Send + 'a>(word: &'static str, name: &'a str) -> Answer<'a, T> {
     let error = CallError::NoType {
         plugin: "the provider".to_owned(),
         word,
@@ -257,28 +257,28 @@ impl Plugin for Process {
     fn validate<'a>(
         &'a self,
         mode: Mode,
-        kind: &'a str,
+        type_name: &'a str,
         config: &'a Data,
     ) -> Answer<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             match mode {
-                Mode::Managed => self.client.validate_resource(kind, config).await,
-                Mode::Data => self.client.validate_data(kind, config).await,
+                Mode::Managed => self.client.validate_resource(type_name, config).await,
+                Mode::Data => self.client.validate_data(type_name, config).await,
             }
         })
     }
 
     fn upgrade<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         version: i64,
         recorded: &'a Attributes,
     ) -> Answer<'a, Upgraded> {
-        Box::pin(self.client.upgrade(kind, version, recorded.value()))
+        Box::pin(self.client.upgrade(type_name, version, recorded.value()))
     }
 
-    fn import<'a>(&'a self, kind: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
-        Box::pin(self.client.import(kind, key))
+    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
+        Box::pin(self.client.import(type_name, key))
     }
 
     fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
@@ -297,29 +297,29 @@ impl Plugin for Process {
         Box::pin(self.client.apply(request))
     }
 
-    fn read_data<'a>(&'a self, kind: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
-        Box::pin(self.client.read_data(kind, config))
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
+        Box::pin(self.client.read_data(type_name, config))
     }
 
-    fn open<'a>(&'a self, kind: &'a str, config: &'a Data) -> Answer<'a, Opened> {
+    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, Opened> {
         Box::pin(async move {
-            let mut warnings = self.client.validate_ephemeral(kind, config).await?;
-            let mut opened = self.client.open(kind, config).await?;
+            let mut warnings = self.client.validate_ephemeral(type_name, config).await?;
+            let mut opened = self.client.open(type_name, config).await?;
             warnings.append(&mut opened.warnings);
             Ok(Opened { warnings, ..opened })
         })
     }
 
-    fn renew<'a>(&'a self, kind: &'a str, private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
-        Box::pin(self.client.renew(kind, private))
+    fn renew<'a>(&'a self, type_name: &'a str, private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
+        Box::pin(self.client.renew(type_name, private))
     }
 
     fn close_open<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         private: Option<Vec<u8>>,
     ) -> Answer<'a, Vec<Diagnostic>> {
-        Box::pin(self.client.close_ephemeral(kind, private))
+        Box::pin(self.client.close_ephemeral(type_name, private))
     }
 
     fn call<'a>(&'a self, name: &'a str, arguments: &'a [Data]) -> Answer<'a, Data> {
@@ -329,7 +329,7 @@ impl Plugin for Process {
     fn stop(&self) -> Answer<'_, ()> {
         Box::pin(async move {
             if let Some(text) = self.client.stop().await? {
-                tracing::info!(text, "a plugin answered the request to stop with an error");
+                tracing::info!(text, "a plugin returned an error when asked to stop");
             }
             Ok(())
         })

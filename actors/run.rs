@@ -6,7 +6,7 @@ use std::fmt;
 
 /// The kind of failure, which determines the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Class {
+pub enum ErrorKind {
     /// Provider, store or anything else: exit code 1.
     Failed,
     /// The plan no longer holds: exit code 3.
@@ -19,7 +19,7 @@ pub enum Class {
     Specification,
 }
 
-impl Class {
+impl ErrorKind {
     /// Returns the exit code.
     pub fn code(self) -> u8 {
         match self {
@@ -36,7 +36,7 @@ impl Class {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunError {
     /// The kind of failure.
-    pub class: Class,
+    pub error_kind: ErrorKind,
     /// The errors, with their related warnings. Never empty.
     pub diagnostics: Vec<Diagnostic>,
 }
@@ -44,48 +44,49 @@ pub struct RunError {
 impl RunError {
     /// Creates a general failure with only a summary.
     pub fn failed(summary: impl Into<String>) -> Self {
-        Self::of(Class::Failed, Diagnostic::error(summary))
+        Self::of(ErrorKind::Failed, Diagnostic::error(summary))
     }
 
     /// Creates a specification error with only a summary.
     pub fn specification(summary: impl Into<String>) -> Self {
-        Self::of(Class::Specification, Diagnostic::error(summary))
+        Self::of(ErrorKind::Specification, Diagnostic::error(summary))
     }
 
     /// Creates the error for a stale plan, with a line for each reason.
     pub fn stale(is_saved: bool, reasons: &[impl fmt::Display]) -> Self {
-        let mut diagnostic = Diagnostic::error(match is_saved {
-            true => "saved plan is stale; run \"pravo plan\" again:",
-            false => "the plan changed while it waited; run \"pravo apply\" again:",
+        let mut diagnostic = Diagnostic::error(if is_saved {
+            "saved plan is stale; run \"pravo plan\" again:"
+        } else {
+            "the plan changed while it waited; run \"pravo apply\" again:"
         });
         let lines: Vec<String> = reasons.iter().map(|why| format!("  - {why}")).collect();
         diagnostic.detail = lines.join("\n");
-        Self::of(Class::Stale, diagnostic)
+        Self::of(ErrorKind::Stale, diagnostic)
     }
 
     /// Creates the error for a run that could not get its locks. `what` is the command, such as
     /// `apply`.
-    pub fn rejected(what: &str, refusal: &pravo_store::Refusal) -> Self {
+    pub fn rejected(what: &str, refusal: &pravo_store::LockError) -> Self {
         match refusal {
-            pravo_store::Refusal::State(error) => Self::failed(error.to_string()),
+            pravo_store::LockError::State(error) => Self::failed(error.to_string()),
             _ => Self::of(
-                Class::Locked,
+                ErrorKind::Locked,
                 Diagnostic::error(format!("{what} rejected: {refusal}")),
             ),
         }
     }
 
     /// Creates an error from one diagnostic.
-    pub fn of(class: Class, diagnostic: Diagnostic) -> Self {
+    pub fn of(error_kind: ErrorKind, diagnostic: Diagnostic) -> Self {
         Self {
-            class,
+            error_kind,
             diagnostics: vec![diagnostic],
         }
     }
 
     /// Combines errors, dropping duplicate diagnostics. The first one determines the kind.
     pub(crate) fn all(errors: Vec<Self>) -> Option<Self> {
-        let class = errors.first()?.class;
+        let error_kind = errors.first()?.error_kind;
         let mut seen = HashSet::new();
         let mut diagnostics: Vec<Diagnostic> =
             errors.into_iter().flat_map(|e| e.diagnostics).collect();
@@ -96,7 +97,10 @@ impl RunError {
                 d.detail.clone(),
             ))
         });
-        Some(Self { class, diagnostics })
+        Some(Self {
+            error_kind,
+            diagnostics,
+        })
     }
 
     /// Adds a line of advice to the last diagnostic.
@@ -129,9 +133,10 @@ impl RunError {
 impl From<pravo_spec::SpecErrors> for RunError {
     fn from(errors: pravo_spec::SpecErrors) -> Self {
         Self {
-            class: match errors.is_outside() {
-                true => Class::Failed,
-                false => Class::Specification,
+            error_kind: if errors.is_outside() {
+                ErrorKind::Failed
+            } else {
+                ErrorKind::Specification
             },
             diagnostics: errors.0,
         }

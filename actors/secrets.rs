@@ -135,9 +135,12 @@ impl Secrets {
     pub fn mask_errors(&self, mut errors: SpecErrors) -> SpecErrors {
         for error in &mut errors.0 {
             error.summary = self.mask(&error.summary);
-            let lines = error.detail.lines().map(|line| match is_place(line) {
-                true => line.to_owned(),
-                false => self.mask(line),
+            let lines = error.detail.lines().map(|line| {
+                if is_position(line) {
+                    line.to_owned()
+                } else {
+                    self.mask(line)
+                }
             });
             error.detail = lines.collect::<Vec<_>>().join("\n");
         }
@@ -253,7 +256,7 @@ fn in_attributes(attributes: &[Attribute]) -> bool {
 
 /// Returns true if a line is a source position such as `./web.cue:12:3`, whose numbers must not be
 /// masked.
-fn is_place(line: &str) -> bool {
+fn is_position(line: &str) -> bool {
     let mut parts = line.rsplit(':');
     let numbers = parts.by_ref().take(2);
     numbers.filter(|part| part.parse::<u32>().is_ok()).count() == 2

@@ -2,17 +2,17 @@
 
 use crate::cancellation::Cancellation;
 use crate::ephemeral::Ephemerals;
-use crate::estate::current::CurrentEstate;
-use crate::estate::judge::Judge;
-use crate::estate::{Estate, Installed};
 use crate::evaluator::Evaluator;
 use crate::evaluator::client::EvaluatorClient;
 use crate::evaluator::state::EvalState;
+use crate::graph::current::CurrentGraph;
+use crate::graph::policy::PolicyChecker;
+use crate::graph::{Installed, ResourceGraph};
 use crate::loaded::Loaded;
 use crate::node::context::NodeContext;
-use crate::options::{Adopted, ApplyOptions, Options};
+use crate::options::{ApplyOptions, Imported, Options};
 use crate::planner::context::RunContext;
-use crate::planner::{AdoptObject, ApplyPlan, Close, FindDrift, Interrupt, MakePlan, Planner};
+use crate::planner::{ApplyPlan, Close, FindDrift, ImportObject, Interrupt, MakePlan, Planner};
 use crate::plugin::{Masking, Plugins};
 use crate::progress::Progress;
 use crate::provider::Providers;
@@ -24,7 +24,7 @@ use actix::{Actor, Addr, Arbiter, ArbiterHandle, AsyncContext, Handler, Message,
 use crossbeam_channel::{Sender, bounded};
 use pravo_plan::{Plan, Refresh};
 use pravo_state::policy::{Rule, Rules};
-use pravo_state::{Address, Event, Outside};
+use pravo_state::{Address, ClockAndRng, Event};
 use pravo_store::Locker;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -48,7 +48,7 @@ pub struct Job {
     /// records name if they are available.
     pub installed: BTreeMap<String, Installed>,
     /// Clock and randomness.
-    pub outside: Arc<dyn Outside>,
+    pub clock: Arc<dyn ClockAndRng>,
     /// The root, where a recovery file goes.
     pub root: PathBuf,
     /// The channel for events.
@@ -61,7 +61,7 @@ pub struct Job {
 /// interrupts.
 pub struct Session {
     planner: Addr<Planner>,
-    estate: CurrentEstate,
+    graph: CurrentGraph,
     arbiter: ArbiterHandle,
     options: Options,
     thread: Option<JoinHandle<()>>,
@@ -76,12 +76,12 @@ impl Session {
     pub fn start(mut job: Job) -> Result<Self, RunError> {
         let (spec, installed) = (job.specification.as_mut(), job.installed.clone());
         let (values, records) = (job.options.deciding_values.take(), &job.loaded.records);
-        let estate = match values.or(job.options.destroy.then(BTreeMap::new)) {
-            Some(values) => Estate::without_rounds(spec, installed, records, &values)?,
-            None => Estate::new(spec, installed, records)?,
+        let graph = match values.or(job.options.destroy.then(BTreeMap::new)) {
+            Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values)?,
+            None => ResourceGraph::new(spec, installed, records)?,
         };
-        let estate = CurrentEstate::new(Arc::new(estate));
-        let (options, shared) = (job.options.clone(), estate.clone());
+        let graph = CurrentGraph::new(Arc::new(graph));
+        let (options, shared) = (job.options.clone(), graph.clone());
         let (ready, started) = bounded(1);
         let thread = std::thread::Builder::new()
             .name("engine".to_owned())
@@ -105,7 +105,7 @@ impl Session {
             .map_err(|_| RunError::failed("the engine could not be started"))?;
         Ok(Self {
             planner,
-            estate,
+            graph,
             arbiter,
             options,
             thread: Some(thread),
@@ -147,7 +147,7 @@ impl Session {
     /// it has any, [`Plan::is_trial`] is set, and it has to be made again before it is applied.
     ///
     /// # Errors
-    /// As for [`Session::plan`].
+    /// See [`Session::plan`].
     pub fn trial_plan(&self) -> Result<Plan, RunError> {
         let options = Options {
             trial: true,
@@ -158,8 +158,8 @@ impl Session {
 
     /// Returns true if a plan may move or import a record.
     pub fn may_move_or_import(&self) -> bool {
-        let mut declared = self.estate.nodes.iter().map(|node| &node.decl);
-        !self.estate.open.containers.is_empty()
+        let mut declared = self.graph.nodes.iter().map(|node| &node.decl);
+        !self.graph.open.containers.is_empty()
             || declared.any(|decl| decl.imports || !decl.extras.from.is_empty())
     }
 
@@ -183,8 +183,8 @@ impl Session {
     ///
     /// # Errors
     /// Fails if nothing was imported.
-    pub fn import(&self, address: Address, id: String, write: bool) -> Result<Adopted, RunError> {
-        self.ask(AdoptObject { address, id, write })?
+    pub fn import(&self, address: Address, id: String, write: bool) -> Result<Imported, RunError> {
+        self.ask(ImportObject { address, id, write })?
     }
 
     /// Applies a plan that this session made.
@@ -198,7 +198,7 @@ impl Session {
     /// Applies a plan that may be saved, stored or subject to policies.
     ///
     /// # Errors
-    /// As for [`Session::apply`].
+    /// See [`Session::apply`].
     pub fn apply_under(&self, options: ApplyOptions, plan: Plan) -> Result<Applied, RunError> {
         self.ask(ApplyPlan {
             plan: Box::new(plan),
@@ -209,12 +209,12 @@ impl Session {
 
     /// Returns the rules that the specification declares.
     pub fn rules(&self) -> &Rules {
-        &self.estate.rules
+        &self.graph.rules
     }
 
     /// Creates a policy checker for a plan, given rules and their names for messages.
-    pub fn judge(&self, plan: &Plan, rules: Vec<(String, Rule)>) -> Judge {
-        Judge::new(&self.estate, plan, rules)
+    pub fn policy_checker(&self, plan: &Plan, rules: Vec<(String, Rule)>) -> PolicyChecker {
+        PolicyChecker::new(&self.graph, plan, rules)
     }
 
     /// Interrupts the run. Nothing new starts, running work is finished and recorded, and then the
@@ -270,20 +270,20 @@ impl Drop for Session {
 }
 
 /// Starts the evaluator, and connects the parts of a session with each other and with the planner.
-fn wire(job: Job, estate: CurrentEstate, planner: &Addr<Planner>) -> RunContext {
+fn wire(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
     let supervisor = planner.clone().recipient();
     let guard = EndGuard::new(Who::Evaluator, supervisor.clone());
-    let state = EvalState::new(job.specification, Arc::clone(&estate), job.options.log_mask);
+    let state = EvalState::new(job.specification, Arc::clone(&graph), job.options.log_mask);
     let evaluator = Evaluator::new(state, guard).start();
     let plugins = Arc::new(Masking {
         plugins: job.plugins,
         installed: job.installed,
         evaluator: evaluator.clone(),
     });
-    let evaluator = EvaluatorClient::new(evaluator, estate.clone());
+    let evaluator = EvaluatorClient::new(evaluator, graph.clone());
     let cancellation = Rc::new(Cancellation::default());
     let providers = Providers::new(
-        estate.clone(),
+        graph.clone(),
         plugins,
         job.events.clone(),
         supervisor.clone(),
@@ -295,16 +295,16 @@ fn wire(job: Job, estate: CurrentEstate, planner: &Addr<Planner>) -> RunContext 
         Rc::clone(&cancellation),
     ));
     let ephemerals = Ephemerals::new(
-        estate.clone(),
+        graph.clone(),
         evaluator.clone(),
         Rc::clone(&providers),
         Rc::clone(&progress),
         Rc::clone(&cancellation),
-        Arc::clone(&job.outside),
+        Arc::clone(&job.clock),
     );
     let parallelism = job.options.parallelism.max(1);
     let nodes = Rc::new(NodeContext {
-        estate: estate.clone(),
+        graph: graph.clone(),
         evaluator: evaluator.clone(),
         providers,
         ephemerals,
@@ -313,12 +313,12 @@ fn wire(job: Job, estate: CurrentEstate, planner: &Addr<Planner>) -> RunContext 
         permits: Semaphore::new(parallelism),
         locker: job.locker.clone(),
         unwritten: Unwritten::new(job.options.writes),
-        outside: job.outside,
+        clock: job.clock,
         apply_follows: job.options.apply_follows,
     });
     RunContext {
         nodes,
-        estate,
+        graph,
         evaluator,
         progress,
         cancellation,

@@ -1,11 +1,11 @@
 //! The interface between a run and its specification. `pravo_spec` implements it, and tests use a
 //! small fake.
 
-use pravo_spec::saved::{Configured, Proof, Remembered, Subject, UnreadProtection};
+use pravo_spec::saved::{CachedConfig, Configured, InputDigest, Subject, UnreadProtection};
 use pravo_spec::{
-    Answer, AttributeReads, FormerName, Marks, Needs, NodeDecl, OpenContainer, OutputDecl,
-    OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs, Settings,
-    SpecErrors, TransientDecl,
+    Answer, AttributeReads, EphemeralDecl, FormerName, Marks, Needs, NodeDecl, OpenContainer,
+    OutputDecl, OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs,
+    Settings, SpecErrors,
 };
 use pravo_state::policy::Rules;
 use pravo_state::{Address, AttributePath, Data, Schema};
@@ -31,7 +31,7 @@ pub trait Specified: Send + 'static {
     ///
     /// # Errors
     /// Fails if the specification is wrong with these values.
-    fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors>;
+    fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors>;
 
     /// Finds the nodes again, with all values that were filled in.
     ///
@@ -109,14 +109,14 @@ pub trait Specified: Send + 'static {
     /// Returns the configuration of a node, using the values filled in so far.
     ///
     /// # Errors
-    /// Fails if a value does not fit the schema, is missing or is not concrete.
-    fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors>;
+    /// Fails if a value does not match the schema, is missing or is not concrete.
+    fn evaluate_config(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors>;
 
     /// Returns the values of a node's `replace_triggered_by`, in the order of
     /// [`pravo_spec::Lifecycle::triggers`]. An entry that is or contains nodes gives `None`.
     ///
     /// # Errors
-    /// As for [`Specified::desired`].
+    /// See [`Specified::evaluate_config`].
     fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors>;
 
     /// Returns the `$import` of a node, which may be unknown.
@@ -128,7 +128,7 @@ pub trait Specified: Send + 'static {
     /// Returns the configuration object of a provider instance.
     ///
     /// # Errors
-    /// As for [`Specified::desired`].
+    /// See [`Specified::evaluate_config`].
     fn provider_config(&mut self, key: &str, schema: &Schema) -> Result<Data, SpecErrors>;
 
     /// Returns the value of an output.
@@ -154,7 +154,7 @@ pub trait Specified: Send + 'static {
     /// Sets the schema of a node, which says what is sensitive.
     fn know(&mut self, _address: &Address, _schema: &Schema) {}
 
-    /// Returns the parts of a node's or transient's configuration that are made from secrets.
+    /// Returns the parts of a node's or ephemeral value's configuration that are made from secrets.
     ///
     /// # Errors
     /// Fails if a value can't be evaluated.
@@ -169,7 +169,7 @@ pub trait Specified: Send + 'static {
     /// Returns the parts of a provider's configuration that are made from secrets.
     ///
     /// # Errors
-    /// As for [`Specified::sensitive_inputs`].
+    /// See [`Specified::sensitive_inputs`].
     fn sensitive_provider_inputs(
         &mut self,
         _key: &str,
@@ -181,7 +181,7 @@ pub trait Specified: Send + 'static {
     /// Returns true if any part of an output is made from a secret.
     ///
     /// # Errors
-    /// As for [`Specified::sensitive_inputs`].
+    /// See [`Specified::sensitive_inputs`].
     fn is_sensitive_output(
         &mut self,
         _address: &Address,
@@ -200,7 +200,7 @@ pub trait Specified: Send + 'static {
     }
 
     /// Returns the ephemeral values, and their readers.
-    fn transients(&self) -> (Vec<TransientDecl>, Needs) {
+    fn ephemerals(&self) -> (Vec<EphemeralDecl>, Needs) {
         (Vec::new(), Needs::default())
     }
 
@@ -222,17 +222,17 @@ pub trait Specified: Send + 'static {
     }
 
     /// Finds the file and line that set an attribute of a node.
-    fn place_of(&mut self, _address: &Address, _path: &AttributePath) -> Option<Position> {
+    fn position_of(&mut self, _address: &Address, _path: &AttributePath) -> Option<Position> {
         None
     }
 
     /// Returns the cached input digest of a subject, if there is one.
-    fn proof(&self, _subject: Subject<'_>) -> Option<Proof> {
+    fn cached_digest(&self, _subject: Subject<'_>) -> Option<InputDigest> {
         None
     }
 
     /// Caches an input digest for later runs.
-    fn prove(&mut self, _subject: Subject<'_>, _proof: Proof) {}
+    fn cache_digest(&mut self, _subject: Subject<'_>, _proof: InputDigest) {}
 
     /// Returns the cached configuration of a provider instance.
     fn configured(&self, _key: &str) -> Option<Configured> {
@@ -251,7 +251,7 @@ pub trait Specified: Send + 'static {
     }
 }
 
-impl Specified for Remembered {
+impl Specified for CachedConfig {
     fn settings(&self) -> Settings {
         Self::settings(self).clone()
     }
@@ -268,8 +268,8 @@ impl Specified for Remembered {
         Self::outputs(self).to_vec()
     }
 
-    fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
-        Self::settle(self, recorded)
+    fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
+        Self::resolve_containers(self, recorded)
     }
 
     fn discover_again(&mut self) -> Result<(), SpecErrors> {
@@ -321,7 +321,7 @@ impl Specified for Remembered {
 
     fn all_dependencies(&self) -> Vec<Vec<Address>> {
         (0..Self::nodes(self).len())
-            .map(|place| self.dependencies_at(place))
+            .map(|index| self.dependencies_at(index))
             .collect()
     }
 
@@ -329,8 +329,8 @@ impl Specified for Remembered {
         Self::attribute_reads(self).clone()
     }
 
-    fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
-        self.specification()?.desired(address, schema)
+    fn evaluate_config(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
+        self.specification()?.evaluate_config(address, schema)
     }
 
     fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
@@ -397,8 +397,8 @@ impl Specified for Remembered {
         self.specification()?.check_labels(nodes)
     }
 
-    fn transients(&self) -> (Vec<TransientDecl>, Needs) {
-        (Self::transients(self).to_vec(), Self::needs(self).clone())
+    fn ephemerals(&self) -> (Vec<EphemeralDecl>, Needs) {
+        (Self::ephemerals(self).to_vec(), Self::needs(self).clone())
     }
 
     fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
@@ -406,22 +406,23 @@ impl Specified for Remembered {
     }
 
     fn provider_secrets(&mut self, key: &str) -> Result<Vec<AttributePath>, SpecErrors> {
-        match self.transients().is_empty() {
-            true => Ok(Vec::new()),
-            false => Ok(self.specification()?.provider_secrets(key)),
+        if self.ephemerals().is_empty() {
+            Ok(Vec::new())
+        } else {
+            Ok(self.specification()?.provider_secrets(key))
         }
     }
 
-    fn place_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
-        self.specification().ok()?.place_of(address, path)
+    fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
+        self.specification().ok()?.position_of(address, path)
     }
 
-    fn proof(&self, subject: Subject<'_>) -> Option<Proof> {
-        Self::proof(self, subject)
+    fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
+        Self::cached_digest(self, subject)
     }
 
-    fn prove(&mut self, subject: Subject<'_>, proof: Proof) {
-        Self::prove(self, subject, proof);
+    fn cache_digest(&mut self, subject: Subject<'_>, digest: InputDigest) {
+        Self::cache_digest(self, subject, digest);
     }
 
     fn configured(&self, key: &str) -> Option<Configured> {

@@ -12,8 +12,8 @@ use crossbeam_channel::{Receiver, unbounded};
 use estate::Sketch;
 use mortal::{Life, Mortal};
 use pravo_plan::{Plan, Refresh};
-use pravo_state::{Event, Holder, Host, Outside, Time};
-use pravo_store::{Locker, MemoryObjects, Processes, State, block_on};
+use pravo_state::{ClockAndRng, Event, Holder, Host, Time};
+use pravo_store::{Locker, MemoryStore, Processes, State, block_on};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ impl Clock {
     }
 }
 
-impl Outside for Clock {
+impl ClockAndRng for Clock {
     fn now(&self) -> Time {
         let now = self.now.fetch_add(1, Ordering::Relaxed);
         Time::from_unix_ms(i64::try_from(now).unwrap()).unwrap()
@@ -72,12 +72,12 @@ impl Processes for Present {
 /// The things that outlive a process: the cloud, the state and the clock.
 pub(crate) struct World {
     pub(crate) cloud: Arc<Cloud>,
-    pub(crate) objects: Arc<MemoryObjects>,
+    pub(crate) objects: Arc<MemoryStore>,
     pub(crate) clock: Arc<Clock>,
     sessions: AtomicU64,
     pub(crate) parallelism: usize,
     /// The lock timeout of an apply.
-    pub(crate) patience: std::time::Duration,
+    pub(crate) timeout: std::time::Duration,
     pub(crate) actor: Option<String>,
     pub(crate) refresh: Refresh,
     pub(crate) drift: bool,
@@ -101,11 +101,11 @@ impl World {
     pub(crate) fn new() -> Self {
         Self {
             cloud: Arc::new(Cloud::default()),
-            objects: Arc::new(MemoryObjects::new()),
+            objects: Arc::new(MemoryStore::new()),
             clock: Arc::new(Clock::new()),
             sessions: AtomicU64::new(1),
             parallelism: 10,
-            patience: std::time::Duration::ZERO,
+            timeout: std::time::Duration::ZERO,
             actor: None,
             refresh: Refresh::default(),
             drift: false,
@@ -130,7 +130,7 @@ impl World {
     ) -> Result<Running, RunError> {
         let life = Arc::new(Life::new(dies_at));
         let locker = self.locker(&life)?;
-        let outside: Arc<dyn Outside> = Arc::clone(&self.clock) as Arc<dyn Outside>;
+        let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
         let loaded = block_on(Loaded::read(locker.state(), false)).unwrap()?;
         let (events, heard) = unbounded();
         let plugins: Arc<dyn Plugins> = Arc::new(CloudPlugins::new(
@@ -149,12 +149,12 @@ impl World {
             loaded,
             plugins,
             installed: BTreeMap::from([(SOURCE.to_owned(), installed)]),
-            outside,
+            clock,
             root: self.root.clone(),
             events,
             options: Options {
                 parallelism: self.parallelism,
-                lock_timeout: self.patience,
+                lock_timeout: self.timeout,
                 destroy,
                 refresh: self.refresh,
                 drift: self.drift,
@@ -180,8 +180,8 @@ impl World {
             Arc::clone(life),
             self.refuses.clone(),
         ));
-        let outside: Arc<dyn Outside> = Arc::clone(&self.clock) as Arc<dyn Outside>;
-        let state = block_on(State::open_write(mortal, outside.as_ref())).unwrap()?;
+        let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
+        let state = block_on(State::open_write(mortal, clock.as_ref())).unwrap()?;
         let number = self.sessions.fetch_add(1, Ordering::Relaxed);
         let holder = Holder {
             user: "tester".into(),
@@ -195,7 +195,7 @@ impl World {
             plan: None,
         };
         let processes = Arc::new(Present(format!("session {number}")));
-        Ok(Locker::new(state, processes, outside, holder))
+        Ok(Locker::new(state, processes, clock, holder))
     }
 
     /// Plans in a process of its own.

@@ -7,7 +7,7 @@ mod progress;
 
 pub(crate) use progress::Advance;
 
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
 use actix::{
     Actor, ActorFutureExt, ActorTryFutureExt, AsyncContext, Context, Handler, Message,
@@ -15,11 +15,13 @@ use actix::{
 };
 use pravo_state::policy::Approval;
 use pravo_state::{
-    Action, Address, Diagnostic, Lock, Outside, Record, Revision, Status, Time, Touched,
+    Action, Address, ClockAndRng, Diagnostic, Lock, Record, Revision, Status, Time, Touched,
     Transaction as Log, TransactionId, TransactionKind,
 };
 use pravo_store::recovery::{Recovery, Refused};
-use pravo_store::{Ending, Error, Kept, Locker, OpenTransaction, Purpose, Refusal, State, Version};
+use pravo_store::{
+    Ending, Error, LockError, Locker, OpenTransaction, Purpose, State, Version, Versioned,
+};
 use progress::Progress;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -29,26 +31,26 @@ use std::time::Duration;
 #[derive(Message)]
 #[rtype(result = "Result<Back, Error>")]
 pub(crate) struct WriteBack {
-    pub(crate) read: Kept<Record>,
+    pub(crate) read: Versioned<Record>,
     pub(crate) next: Record,
     pub(crate) touched: Touched,
 }
 
 /// Writes the record of an imported object under a brief lock.
 #[derive(Message)]
-#[rtype(result = "Result<Kept<Record>, RunError>")]
-pub(crate) struct Adopt(pub(crate) Record);
+#[rtype(result = "Result<Versioned<Record>, RunError>")]
+pub(crate) struct Import(pub(crate) Record);
 
 /// Removes the record of an import that no apply has confirmed, under the lock of its node.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
-pub(crate) struct UndoImport(pub(crate) Kept<Record>);
+pub(crate) struct UndoImport(pub(crate) Versioned<Record>);
 
 /// Gives records new addresses, under the locks of both.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct Move {
-    pub(crate) moves: Vec<(Kept<Record>, Address)>,
+    pub(crate) moves: Vec<(Versioned<Record>, Address)>,
     pub(crate) lock_timeout: Duration,
 }
 
@@ -56,7 +58,7 @@ pub(crate) struct Move {
 #[derive(Clone, Debug)]
 pub(crate) enum Back {
     /// The record was written.
-    Written(Box<Kept<Record>>),
+    Written(Box<Versioned<Record>>),
     /// Another command holds it; it is left alone.
     Held,
     /// Another command wrote it meanwhile; it is left alone.
@@ -115,7 +117,7 @@ pub(crate) struct Close {
 
 pub(crate) struct Transaction {
     locker: Locker,
-    outside: Arc<dyn Outside>,
+    clock: Arc<dyn ClockAndRng>,
     root: PathBuf,
     id: TransactionId,
     kind: TransactionKind,
@@ -132,15 +134,16 @@ pub(crate) struct Transaction {
 impl Transaction {
     pub(crate) fn new(
         locker: Locker,
-        outside: Arc<dyn Outside>,
+        clock: Arc<dyn ClockAndRng>,
         root: PathBuf,
-        (id, kind): (TransactionId, TransactionKind),
+        id: TransactionId,
+        kind: TransactionKind,
         guard: EndGuard,
     ) -> Self {
         Self {
-            started: outside.now(),
+            started: clock.now(),
             locker,
-            outside,
+            clock,
             root,
             id,
             kind,
@@ -179,19 +182,21 @@ impl Transaction {
         let recovery = Recovery {
             txn: self.id.clone(),
             lineage: self.locker.state().lineage().unwrap_or_default().to_owned(),
-            created: self.outside.now(),
+            created: self.clock.now(),
             writes: self.refused.clone(),
         };
         let mut failure = match error {
             // Only the holder of a node's lock may write its record.
             Error::Conflict { .. } => {
                 let text = format!("lock lost: {error}");
-                RunError::of(Class::Locked, Diagnostic::error(text))
+                RunError::of(ErrorKind::Locked, Diagnostic::error(text))
             }
-            _ => RunError::failed(format!("the state did not take a record: {error}")),
+            _ => RunError::failed(format!(
+                "failed to write the resource to the state: {error}"
+            )),
         };
-        let place = self.locker.state().objects().as_ref();
-        failure.diagnostics[0].detail = match recovery.save_anywhere(&self.root, place) {
+        let index = self.locker.state().objects().as_ref();
+        failure.diagnostics[0].detail = match recovery.save_anywhere(&self.root, index) {
             Ok(path) => {
                 let name = path.strip_prefix(&self.root).unwrap_or(&path).display();
                 format!(
@@ -236,13 +241,13 @@ impl Handler<WriteBack> for Transaction {
     }
 }
 
-impl Handler<Adopt> for Transaction {
-    type Result = ResponseActFuture<Self, Result<Kept<Record>, RunError>>;
+impl Handler<Import> for Transaction {
+    type Result = ResponseActFuture<Self, Result<Versioned<Record>, RunError>>;
 
-    fn handle(&mut self, adopt: Adopt, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, import: Import, _: &mut Self::Context) -> Self::Result {
         let locker = self.locker.clone();
-        let touched = Touched::new(adopt.0.addr.clone(), Action::Import, 0, adopt.0.revision);
-        let work = async move { write_new(&locker, adopt.0).await };
+        let touched = Touched::new(import.0.addr.clone(), Action::Import, 0, import.0.revision);
+        let work = async move { write_new(&locker, import.0).await };
         Box::pin(work.into_actor(self).map_ok(move |kept, transaction, _| {
             transaction.touched.push(touched);
             kept
@@ -298,7 +303,7 @@ impl Handler<Move> for Transaction {
     }
 }
 
-async fn write_new(locker: &Locker, record: Record) -> Result<Kept<Record>, RunError> {
+async fn write_new(locker: &Locker, record: Record) -> Result<Versioned<Record>, RunError> {
     let held = locker.acquire(&record.addr, &Purpose::default()).await;
     let held = held.map_err(|refusal| RunError::rejected("import", &refusal))?;
     let written = locker.state().put_record(&record, None).await;
@@ -308,7 +313,7 @@ async fn write_new(locker: &Locker, record: Record) -> Result<Kept<Record>, RunE
     };
     locker.release(held, ending).await?;
     match written {
-        Ok(version) => Ok(Kept {
+        Ok(version) => Ok(Versioned {
             value: record,
             version,
         }),
@@ -320,11 +325,11 @@ async fn write_new(locker: &Locker, record: Record) -> Result<Kept<Record>, RunE
     }
 }
 
-async fn write_back(locker: &Locker, read: Kept<Record>, next: Record) -> Result<Back, Error> {
+async fn write_back(locker: &Locker, read: Versioned<Record>, next: Record) -> Result<Back, Error> {
     let held = match locker.acquire(&next.addr, &Purpose::default()).await {
         Ok(held) => held,
-        Err(Refusal::State(error)) => return Err(error),
-        Err(Refusal::Held { .. } | Refusal::Left { .. }) => return Ok(Back::Held),
+        Err(LockError::State(error)) => return Err(error),
+        Err(LockError::Held { .. } | LockError::Left { .. }) => return Ok(Back::Held),
     };
     // Reading the recorded object says nothing about another one that was being created.
     let is_in_doubt = match &held.previous {
@@ -344,7 +349,7 @@ async fn write_back(locker: &Locker, read: Kept<Record>, next: Record) -> Result
 /// Writes a record if the state still holds the version that was read.
 async fn write_if_same(state: &State, read: &Version, next: Record) -> Result<Back, Error> {
     match state.put_record(&next, Some(read)).await {
-        Ok(version) => Ok(Back::Written(Box::new(Kept {
+        Ok(version) => Ok(Back::Written(Box::new(Versioned {
             value: next,
             version,
         }))),
@@ -368,8 +373,8 @@ impl Handler<ClearLock> for Transaction {
                     locker.release(held, Ending::Written).await
                 }
                 Ok(held) => locker.release(held, Ending::Nothing).await,
-                Err(Refusal::State(error)) => Err(error),
-                Err(Refusal::Held { .. } | Refusal::Left { .. }) => Ok(()),
+                Err(LockError::State(error)) => Err(error),
+                Err(LockError::Held { .. } | LockError::Left { .. }) => Ok(()),
             };
             if let Err(error) = cleared {
                 tracing::warn!(%error, %address, "a stale lock could not be removed");
@@ -452,7 +457,7 @@ impl Handler<Close> for Transaction {
         let touched = std::mem::take(&mut self.touched);
         let mut open = self.open.take();
         open.iter_mut().for_each(|open| self.progress.copy_to(open));
-        let (state, mut log, now) = (self.locker.state().clone(), self.log(), self.outside.now());
+        let (state, mut log, now) = (self.locker.state().clone(), self.log(), self.clock.now());
         let idle = touched.is_empty() && self.kind == TransactionKind::Plan;
         let locker = self.locker.clone();
         let work = async move {

@@ -3,7 +3,7 @@
 
 use pravo_state::record::Moves;
 use pravo_state::{Address, Record};
-use pravo_store::{Ending, Kept, Locker, Purpose, Records, Refusal};
+use pravo_store::{Ending, LockError, Locker, Purpose, Records, Versioned};
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -78,7 +78,7 @@ impl Unwritten {
             let as_stored = stored.remove(&address);
             let as_stored = as_stored.unwrap_or_else(|| Some(kept.value.clone()));
             stored.insert(value.addr.clone(), as_stored);
-            records.insert(value.addr.clone(), Arc::new(Kept { value, version }));
+            records.insert(value.addr.clone(), Arc::new(Versioned { value, version }));
         }
         records
     }
@@ -122,8 +122,8 @@ impl Unwritten {
         if mode.get() == Writes::AllIfAllowed {
             let tried = match locker.acquire(address, &Purpose::default()).await {
                 Ok(held) => locker.release(held, Ending::Nothing).await,
-                Err(Refusal::State(error)) => Err(error),
-                Err(Refusal::Held { .. } | Refusal::Left { .. }) => Ok(()),
+                Err(LockError::State(error)) => Err(error),
+                Err(LockError::Held { .. } | LockError::Left { .. }) => Ok(()),
             };
             mode.set(tried.as_ref().map_or(Writes::Nothing, |()| Writes::All));
             self.refusal

@@ -2,10 +2,11 @@
 //! and printing generated programs, and what single library calls on a large value cost.
 //!
 //! `cargo bench --bench evaluate [-- SIZE…]` (estates of 1,000, 10,000 and 100,000 resources
-//! without sizes). The peer is `cue` on the path; without one the figures stand alone. A folder of
-//! one's own is measured too: `PRAVO_BENCH_DIR` names it, `PRAVO_BENCH_ARGS` holds the words before
-//! the files (`export -e releases`), and all `.cue` files below it, or below `PRAVO_BENCH_BELOW`
-//! inside it, follow as arguments. `PRAVO_BENCH_BEFORE` names an earlier build to measure too.
+//! without sizes). The peer is `cue` on the path; without one the figures stand alone. A directory
+//! of one's own is measured too: `PRAVO_BENCH_DIR` names it, `PRAVO_BENCH_ARGS` holds the words
+//! before the files (`export -e releases`), and all `.cue` files below it, or below
+//! `PRAVO_BENCH_BELOW` inside it, follow as arguments. `PRAVO_BENCH_BEFORE` names an earlier build
+//! to measure too.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(
@@ -65,15 +66,15 @@ fn estates(dir: &Path, sizes: &[usize], peer: bool) -> Result<(), String> {
     for (style, name) in [(Style::Explicit, "fields"), (Style::Loop, "loops")] {
         let mut before: Option<(usize, PathBuf)> = None;
         for &size in sizes {
-            let folder = dir.join(format!("{name}-{size}"));
-            programs::estate(&folder, size, style).map_err(|e| e.to_string())?;
+            let directory = dir.join(format!("{name}-{size}"));
+            programs::estate(&directory, size, style).map_err(|e| e.to_string())?;
             let title = format!("estate of {size}, {name}");
-            both(&title, &folder, &["eval"], &[], peer)?;
+            both(&title, &directory, &["eval"], &[], peer)?;
             if let Some((smaller, small)) = &before {
-                let times = growth(small, &folder)?;
+                let times = growth(small, &directory)?;
                 println!("{:<34} {times:>9.1} times the time of {smaller}", "");
             }
-            before = Some((size, folder));
+            before = Some((size, directory));
         }
     }
     Ok(())
@@ -82,7 +83,8 @@ fn estates(dir: &Path, sizes: &[usize], peer: bool) -> Result<(), String> {
 /// How many times as long a larger estate takes as a smaller one. They are run in turns: what else
 /// the machine does then slows down both.
 fn growth(small: &Path, large: &Path) -> Result<f64, String> {
-    let seconds = |folder| once(&mut pravo(PRAVO, folder, &["eval"], &[]), &[0]).map(|f| f.seconds);
+    let seconds =
+        |directory| once(&mut pravo(PRAVO, directory, &["eval"], &[]), &[0]).map(|f| f.seconds);
     let (mut short, mut long) = (Vec::new(), Vec::new());
     for _ in 0..TURNS {
         for _ in 0..SHORT_ONES {
@@ -101,14 +103,14 @@ fn others(dir: &Path, peer: bool) -> Result<(), String> {
         ("files of one package", programs::files, 1000),
     ];
     for (name, make, size) in programs {
-        let folder = dir.join(name.replace([' ', ','], "-"));
-        make(&folder, size).map_err(|e| e.to_string())?;
-        both(&format!("{name}: {size}"), &folder, &["eval"], &[], peer)?;
+        let directory = dir.join(name.replace([' ', ','], "-"));
+        make(&directory, size).map_err(|e| e.to_string())?;
+        both(&format!("{name}: {size}"), &directory, &["eval"], &[], peer)?;
     }
     Ok(())
 }
 
-/// The folder that the environment names, if it does.
+/// The directory that the environment names, if it does.
 fn given(peer: bool) -> Result<(), String> {
     let Some(dir) = std::env::var_os("PRAVO_BENCH_DIR").map(PathBuf::from) else {
         return Ok(());

@@ -62,14 +62,14 @@ fn main() -> Result<()> {
     for size in sizes(&[1000]) {
         let peer = peer.filter(|_| size <= 10_000);
         println!("\n{size} resources; pravo | {}", peer.unwrap_or("no peer"));
-        in_a_folder(|dir| beside_the_peer(dir, size, peer))?;
+        in_a_directory(|dir| beside_the_peer(dir, size, peer))?;
     }
-    in_a_folder(|dir| {
+    in_a_directory(|dir| {
         common::together::applies(&dir.join("pravo"), |words| command(PRAVO, dir, words))
     })
 }
 
-fn in_a_folder(work: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
+fn in_a_directory(work: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
     let dir = std::env::temp_dir().join(format!("pravo-bench-{}", std::process::id()));
     fs::create_dir_all(dir.join("pravo"))?;
     let done = install(&dir).and_then(|()| work(&dir));
@@ -119,14 +119,14 @@ fn beside_the_peer(dir: &Path, size: usize, peer: Option<&str>) -> Result<()> {
             .map(|peer| measure(peer, dir, their_words))
             .transpose()?;
         let beside = theirs.map(|(figure, _)| figure);
-        let calls = rows(name, PRAVO, (dir, our_words), beside)?;
+        let calls = rows(name, PRAVO, dir, our_words, beside)?;
         if let Some(calls) = calls {
             let theirs = theirs.and_then(|(_, calls)| calls);
             let theirs = theirs.map_or_else(String::new, |calls| format!("{:>17} {calls:>9}", "|"));
             println!("{:<34} {calls:>9}{theirs}", "  calls of the provider");
         }
         if let Some(earlier) = &earlier
-            && let Err(error) = rows("  the earlier build", earlier, (dir, our_words), beside)
+            && let Err(error) = rows("  the earlier build", earlier, dir, our_words, beside)
         {
             println!("  {error}");
         }
@@ -160,7 +160,8 @@ fn one_node(dir: &Path) -> Result<()> {
 fn rows(
     name: &str,
     program: &str,
-    (dir, words): (&Path, &str),
+    dir: &Path,
+    words: &str,
     peer: Option<Figure>,
 ) -> Result<Option<usize>> {
     let (figure, calls) = measure(program, dir, words)?;
@@ -171,7 +172,7 @@ fn rows(
         let runs = if figure.seconds < 1.0 { RUNS.0 } else { 3 };
         let evaluated = median(runs, forget, || command(program, dir, words))?;
         row("  without a saved evaluation", evaluated, peer);
-        let edit = || edit(&dir.join(folder(program))).map_err(|e| e.to_string());
+        let edit = || edit(&dir.join(directory(program))).map_err(|e| e.to_string());
         let edited = median(runs, edit, || command(program, dir, words))?;
         row("  after an edit", edited, peer);
     }
@@ -190,9 +191,12 @@ fn edit(root: &Path) -> std::io::Result<()> {
 fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, Option<usize>)> {
     let run = || command(program, dir, words);
     let is_plan = words.starts_with("plan");
-    let prepare = || match is_plan {
-        true => Ok(()),
-        false => start_anew(program, dir).map_err(|error| error.to_string()),
+    let prepare = || {
+        if is_plan {
+            Ok(())
+        } else {
+            start_anew(program, dir).map_err(|error| error.to_string())
+        }
     };
     let mut figure = once(&mut run(), &[0])?;
     // The first plan of pravo saves the evaluation, so it is never the one that counts.
@@ -214,7 +218,7 @@ fn measure(program: &str, dir: &Path, words: &str) -> Result<(Figure, Option<usi
 /// Moves the state of a program and the saved evaluations aside. Deleting them would slow the next
 /// run.
 fn start_anew(program: &str, dir: &Path) -> std::io::Result<()> {
-    let states = STATES.map(|name| dir.join(folder(program)).join(name));
+    let states = STATES.map(|name| dir.join(directory(program)).join(name));
     for path in states.iter().chain([&dir.join("cache/evaluations")]) {
         if path.exists() {
             let aside = tempfile::tempdir_in(dir)?.keep();
@@ -224,8 +228,8 @@ fn start_anew(program: &str, dir: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// The folder in which a program runs.
-fn folder(program: &str) -> &'static str {
+/// The directory in which a program runs.
+fn directory(program: &str) -> &'static str {
     match program {
         PRAVO => "pravo",
         _ if PEERS.contains(&program) => "tf",
@@ -236,7 +240,7 @@ fn folder(program: &str) -> &'static str {
 fn command(program: &str, dir: &Path, words: &str) -> Command {
     let mut command = Command::new(program);
     command
-        .current_dir(dir.join(folder(program)))
+        .current_dir(dir.join(directory(program)))
         .args(words.split(' '))
         .env("TF_CLI_CONFIG_FILE", dir.join("cli.tfrc"))
         .env("CHECKPOINT_DISABLE", "1")

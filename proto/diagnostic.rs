@@ -15,9 +15,10 @@ fn one_from_wire(diagnostic: wire::Diagnostic) -> Diagnostic {
         wire::diagnostic::Severity::Warning => Severity::Warning,
         _ => Severity::Error,
     };
-    let (summary, detail) = match diagnostic.summary.is_empty() {
-        true => (diagnostic.detail, String::new()),
-        false => (diagnostic.summary, diagnostic.detail),
+    let (summary, detail) = if diagnostic.summary.is_empty() {
+        (diagnostic.detail, String::new())
+    } else {
+        (diagnostic.summary, diagnostic.detail)
     };
     let path = diagnostic.attribute.as_ref().map(path_from_wire);
     let mut read = Diagnostic::new(severity, summary);

@@ -6,7 +6,7 @@ use std::fmt;
 /// The deepest nesting of a value that is read or written. Real values stay below 50.
 pub(crate) const MAX_DEPTH: usize = 200;
 
-/// A value that does not fit its type, or bytes that are no value.
+/// A value that does not match its type, or bytes that are no value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ValueError {
     /// The path of the error, innermost step first.

@@ -102,7 +102,7 @@ fn write_object(
 /// Fails if the text is not JSON, or does not fit the type.
 pub fn from_bytes(bytes: &[u8], kind: &Type) -> Result<Data, ValueError> {
     let json = serde_json::from_slice(bytes)
-        .map_err(|error| ValueError::new(format!("the value is no JSON: {error}")))?;
+        .map_err(|error| ValueError::new(format!("the value is not valid JSON: {error}")))?;
     from_json(&json, kind)
 }
 

@@ -113,9 +113,10 @@ impl Binary {
         let digits: BigUint = format!("{whole}{fraction}").parse().unwrap_or_default();
         let tens = exponent - fraction.len() as i64;
         let power = BigUint::from(10u8).pow(tens.unsigned_abs() as u32);
-        let (above, below) = match tens >= 0 {
-            true => (digits * power, BigUint::from(1u8)),
-            false => (digits, power),
+        let (above, below) = if tens >= 0 {
+            (digits * power, BigUint::from(1u8))
+        } else {
+            (digits, power)
         };
         let mut places = PRECISION as i64 - above.bits() as i64 + below.bits() as i64;
         let mut mantissa = quotient(&above, &below, places);
@@ -134,13 +135,15 @@ impl Binary {
     /// nearer to.
     fn decimal(&self) -> String {
         let shift = self.places.unsigned_abs();
-        let (digits, places) = match self.places > 0 {
+        let (digits, places) = if self.places > 0 {
             // Dividing by 2 is multiplying by 5 and dividing by 10.
-            true => (
+
+            (
                 &self.mantissa * BigUint::from(5u8).pow(shift as u32),
                 self.places,
-            ),
-            false => (&self.mantissa << shift, 0),
+            )
+        } else {
+            (&self.mantissa << shift, 0)
         };
         let length = digits.to_string().len();
         let shortened = (DISTINCT_DIGITS..=ENOUGH_DIGITS).map(|wanted| {
@@ -159,9 +162,10 @@ impl Binary {
 /// `above / below * 2^places`, rounded to a whole number; a half to the even one.
 fn quotient(above: &BigUint, below: &BigUint, places: i64) -> BigUint {
     let shift = places.unsigned_abs();
-    let (above, below) = match places >= 0 {
-        true => (above << shift, below.clone()),
-        false => (above.clone(), below << shift),
+    let (above, below) = if places >= 0 {
+        (above << shift, below.clone())
+    } else {
+        (above.clone(), below << shift)
     };
     let whole = &above / &below;
     let twice_rest = (above - &whole * &below) << 1u8;

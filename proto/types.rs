@@ -40,7 +40,7 @@ pub fn to_bytes(kind: &Type) -> Vec<u8> {
 /// Fails if the text is not JSON, or not a valid type.
 pub fn from_bytes(bytes: &[u8]) -> Result<Type, ValueError> {
     let json: Value = serde_json::from_slice(bytes)
-        .map_err(|error| ValueError::new(format!("its type is no JSON: {error}")))?;
+        .map_err(|error| ValueError::new(format!("its type is not valid JSON: {error}")))?;
     from_json(&json)
 }
 
@@ -49,7 +49,7 @@ pub fn from_bytes(bytes: &[u8]) -> Result<Type, ValueError> {
 /// # Errors
 /// Fails if the JSON is not a valid type.
 pub fn from_json(json: &Value) -> Result<Type, ValueError> {
-    let unknown = || ValueError::new(format!("{json} is no type"));
+    let unknown = || ValueError::new(format!("{json} is not a type"));
     if let Value::String(name) = json {
         return match name.as_str() {
             "bool" => Ok(Type::Bool),

@@ -61,15 +61,15 @@ fn check(path: &Path) -> Result<(), Failed> {
 }
 
 fn scripts(root: &Path) -> Vec<PathBuf> {
-    let mut folders = vec![root.to_owned()];
+    let mut directories = vec![root.to_owned()];
     let mut found = Vec::new();
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).unwrap() {
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(directory).unwrap() {
             let path = entry.unwrap().path();
             match path.extension() {
-                _ if path.is_dir() => folders.push(path),
+                _ if path.is_dir() => directories.push(path),
                 Some(extension) if extension == "txtar" => found.push(path),
-                _ => panic!("{} is no script", path.display()),
+                _ => panic!("{} is not a script", path.display()),
             }
         }
     }

@@ -1,7 +1,7 @@
 //! The client through which the planner and the nodes call the evaluator.
 
 use super::{Evaluator, FindSecrets, KnownSecrets, PositionOf};
-use crate::estate::current::CurrentEstate;
+use crate::graph::current::CurrentGraph;
 use crate::run::RunError;
 use crate::secrets::{NodeSecrets, recorded_paths};
 use actix::{Addr, Handler, Message};
@@ -12,12 +12,12 @@ use pravo_state::{Address, AttributePath, Record};
 #[derive(Clone)]
 pub(crate) struct EvaluatorClient {
     evaluator: Addr<Evaluator>,
-    estate: CurrentEstate,
+    graph: CurrentGraph,
 }
 
 impl EvaluatorClient {
-    pub(crate) fn new(evaluator: Addr<Evaluator>, estate: CurrentEstate) -> Self {
-        Self { evaluator, estate }
+    pub(crate) fn new(evaluator: Addr<Evaluator>, graph: CurrentGraph) -> Self {
+        Self { evaluator, graph }
     }
 
     /// Sends a message and waits for the response.
@@ -49,11 +49,11 @@ impl EvaluatorClient {
             let Some(path) = path.and_then(AttributePath::parse) else {
                 continue;
             };
-            if let Some(place) = self.position_of(address, path).await {
+            if let Some(index) = self.position_of(address, path).await {
                 if !diagnostic.detail.is_empty() {
                     diagnostic.detail.push('\n');
                 }
-                diagnostic.detail.push_str(&format!("    {place}"));
+                diagnostic.detail.push_str(&format!("    {index}"));
             }
         }
     }
@@ -74,8 +74,11 @@ impl EvaluatorClient {
             return Some(id);
         }
         // It may only happen to contain the secret of another node.
-        let node = &self.estate.nodes[self.estate.place(address)?];
-        let asked = FindSecrets(address.clone(), node.decl.offered.provider_key.clone());
+        let node = &self.graph.nodes[self.graph.index(address)?];
+        let asked = FindSecrets(
+            address.clone(),
+            node.decl.resource_type.provider_key.clone(),
+        );
         let given = self.evaluator.send(asked).await.ok()?;
         (!given.node?.is_in(&given.provider, &id)).then_some(id)
     }
@@ -94,7 +97,7 @@ impl EvaluatorClient {
 
     async fn mark_record(&self, record: &mut Record, read_over: Option<&Record>) {
         let asked = FindSecrets(record.addr.clone(), record.origin.provider_key.clone());
-        let (Some(typed), Ok(given)) = (self.estate.type_of(record), self.ask(asked).await) else {
+        let (Some(typed), Ok(given)) = (self.graph.type_of(record), self.ask(asked).await) else {
             return;
         };
         if given.is_empty() && !typed.has_secrets && record.extras.sensitive.is_empty() {

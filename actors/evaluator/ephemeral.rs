@@ -10,7 +10,7 @@ use pravo_state::Data;
 #[derive(Message)]
 #[rtype(result = "Result<Next, SpecErrors>")]
 pub(crate) struct PrepareCall {
-    pub(crate) place: usize,
+    pub(crate) index: usize,
     /// True if the value is needed to destroy an object.
     pub(crate) for_delete: bool,
 }
@@ -19,7 +19,7 @@ pub(crate) struct PrepareCall {
 #[derive(Message)]
 #[rtype(result = "Result<(), SpecErrors>")]
 pub(crate) struct Give {
-    pub(crate) place: usize,
+    pub(crate) index: usize,
     pub(crate) value: Data,
 }
 
@@ -32,7 +32,7 @@ impl Handler<PrepareCall> for Evaluator {
     type Result = Result<Next, SpecErrors>;
 
     fn handle(&mut self, asked: PrepareCall, _: &mut Self::Context) -> Self::Result {
-        self.state().request(asked.place, asked.for_delete)
+        self.state().request(asked.index, asked.for_delete)
     }
 }
 
@@ -40,7 +40,7 @@ impl Handler<Give> for Evaluator {
     type Result = Result<(), SpecErrors>;
 
     fn handle(&mut self, give: Give, _: &mut Self::Context) -> Self::Result {
-        self.state().give(give.place, &give.value)
+        self.state().give(give.index, &give.value)
     }
 }
 
@@ -48,6 +48,6 @@ impl Handler<Forget> for Evaluator {
     type Result = ();
 
     fn handle(&mut self, _: Forget, _: &mut Self::Context) {
-        self.state().forget_transients();
+        self.state().forget_ephemerals();
     }
 }

@@ -3,16 +3,16 @@
 mod changed;
 mod constraints;
 mod diff;
+mod ephemerals;
 mod memory;
 mod opinion;
 mod outcome;
 mod rounds;
 mod secrets;
-mod transients;
 
-use crate::estate::is_foreign;
-use crate::estate::transients::Reader;
-use crate::estate::{Estate, Instance};
+use crate::graph::ephemerals::Reader;
+use crate::graph::is_foreign;
+use crate::graph::{Instance, ResourceGraph};
 use crate::known::Known;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
@@ -21,10 +21,12 @@ use pravo_plan::reach::ReadCause;
 use pravo_plan::triggers::{LastChange, Trigger, TriggerNode};
 use pravo_plan::{OutputValue, Reason, Refresh, Triggers};
 use pravo_provider::ImportKey;
-use pravo_spec::saved::Proof;
+use pravo_spec::saved::InputDigest;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Mode, Record, Time, hash};
 
+use ephemerals::Passing;
+pub(crate) use ephemerals::{EphemeralCall, Next};
 pub(crate) use opinion::{Claims, Objection, Opinion};
 use pravo_store::Records;
 pub(crate) use rounds::Discovered;
@@ -33,8 +35,6 @@ pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
-use transients::Passing;
-pub(crate) use transients::{EphemeralCall, Next};
 
 /// The records and requests that a pass of a plan starts from.
 #[derive(Clone)]
@@ -95,7 +95,7 @@ impl ProviderNow {
     }
 
     /// Returns true if it can be used without applying anything first.
-    pub(crate) fn is_settled(&self) -> bool {
+    pub(crate) fn is_usable(&self) -> bool {
         self.asleep || self.is_known()
     }
 }
@@ -148,7 +148,7 @@ pub(crate) enum NodeDecision {
 
 /// The values that a node publishes to its dependents.
 #[derive(Clone, Debug, Default)]
-pub(crate) enum Settled {
+pub(crate) enum PublishedValue {
     /// The values of its record.
     #[default]
     Same,
@@ -162,7 +162,7 @@ pub(crate) enum Settled {
 
 #[derive(Clone, Default)]
 struct NodeEvalState {
-    settled: Settled,
+    published: PublishedValue,
     /// True if its configuration has the recorded hash.
     as_recorded: bool,
     /// True if an ignored part of its configuration waits for an apply, so that its dependents wait
@@ -178,17 +178,20 @@ struct NodeEvalState {
     /// True if the values of all its dependencies have been filled in.
     above: bool,
     /// The digest of all its inputs, or `None` while one of them waits for an apply.
-    inputs: Option<Proof>,
+    inputs: Option<InputDigest>,
 }
 
 impl NodeEvalState {
     /// Returns true if an apply has to change the node.
     fn is_pending(&self) -> bool {
-        matches!(self.settled, Settled::Planned { pending: true, .. })
+        matches!(
+            self.published,
+            PublishedValue::Planned { pending: true, .. }
+        )
     }
 
     fn is_held(&self) -> bool {
-        matches!(self.settled, Settled::Held)
+        matches!(self.published, PublishedValue::Held)
     }
 }
 
@@ -197,7 +200,7 @@ pub(crate) struct EvalState {
     /// Receives every secret, if there is a log.
     log_mask: Option<LogMask>,
     spec: Box<dyn Specified>,
-    estate: Arc<Estate>,
+    graph: Arc<ResourceGraph>,
     input: PlanInput,
 
     nodes: Vec<NodeEvalState>,
@@ -217,7 +220,7 @@ pub(crate) struct EvalState {
 impl EvalState {
     pub(crate) fn new(
         spec: Box<dyn Specified>,
-        estate: Arc<Estate>,
+        graph: Arc<ResourceGraph>,
         log_mask: Option<LogMask>,
     ) -> Self {
         let mut state = Self {
@@ -227,37 +230,41 @@ impl EvalState {
             passing: Vec::new(),
             is_applying: false,
             spec,
-            input: PlanInput::of(Known::new(&estate, Records::new()), Time::EPOCH),
-            estate: Arc::clone(&estate),
+            input: PlanInput::of(Known::new(&graph, Records::new()), Time::EPOCH),
+            graph: Arc::clone(&graph),
             nodes: Vec::new(),
             ranks: Vec::new(),
             providers: FxHashMap::default(),
             secrets: None,
         };
-        state.use_estate(estate);
+        state.use_graph(graph);
         state
     }
 
     /// Switches to another graph, and resets everything that is indexed by node.
-    fn use_estate(&mut self, estate: Arc<Estate>) {
-        self.ranks = vec![0; estate.sorted.len()];
-        for (rank, place) in estate.sorted.iter().enumerate() {
-            self.ranks[*place] = rank;
+    fn use_graph(&mut self, graph: Arc<ResourceGraph>) {
+        self.ranks = vec![0; graph.sorted.len()];
+        for (rank, index) in graph.sorted.iter().enumerate() {
+            self.ranks[*index] = rank;
         }
-        for secret in &estate.secrets {
+        for secret in &graph.secrets {
             self.hidden.all(&Data::String(secret.clone()));
         }
-        self.nodes = vec![NodeEvalState::default(); estate.nodes.len()];
-        self.passing = vec![Passing::Asleep; estate.transients.list.len()];
+        self.nodes = vec![NodeEvalState::default(); graph.nodes.len()];
+        self.passing = vec![Passing::Asleep; graph.ephemerals.list.len()];
         self.providers.clear();
         self.secrets = None;
-        self.flow.add_sources(&estate);
-        self.estate = estate;
+        self.flow.add_sources(&graph);
+        self.graph = graph;
     }
 
     /// Finds the file and line that set an attribute of a node.
-    pub(crate) fn place_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
-        self.spec.place_of(address, path)
+    pub(crate) fn position_of(
+        &mut self,
+        address: &Address,
+        path: &AttributePath,
+    ) -> Option<Position> {
+        self.spec.position_of(address, path)
     }
 
     /// Loads the records, and clears all published values.
@@ -268,9 +275,9 @@ impl EvalState {
     }
 
     /// Restores the node values of a saved plan.
-    pub(crate) fn restore(&mut self, nodes: Vec<(usize, Settled)>) {
-        for (place, settled) in nodes {
-            self.enter(place, settled);
+    pub(crate) fn restore(&mut self, nodes: Vec<(usize, PublishedValue)>) {
+        for (index, published) in nodes {
+            self.enter(index, published);
         }
     }
 
@@ -278,27 +285,27 @@ impl EvalState {
         self.input = input;
         self.reset_secrets();
         self.providers.clear();
-        self.forget_transients();
+        self.forget_ephemerals();
     }
 
     /// Publishes the values that an apply gave a node.
     pub(crate) fn keep(&mut self, address: &Address, object: Arc<Data>, applied_at: Option<Time>) {
-        let Some(place) = self.estate.place(address) else {
+        let Some(index) = self.graph.index(address) else {
             return;
         };
-        if self.nodes[place].filled && !std::mem::replace(&mut self.is_applying, true) {
+        if self.nodes[index].filled && !std::mem::replace(&mut self.is_applying, true) {
             self.forget_planned_values();
         }
         self.enter(
-            place,
-            Settled::Planned {
+            index,
+            PublishedValue::Planned {
                 object,
                 pending: false,
             },
         );
-        self.nodes[place].inputs = None;
-        self.nodes[place].applied_at = applied_at;
-        self.wake_transients(address);
+        self.nodes[index].inputs = None;
+        self.nodes[index].applied_at = applied_at;
+        self.wake_ephemerals(address);
         // An instance whose configuration reads the node may be known now.
         self.providers.retain(|_, provider| provider.is_known());
     }
@@ -313,46 +320,46 @@ impl EvalState {
     }
 
     /// Stores the values of a node. They are filled in when a dependent needs them.
-    pub(crate) fn enter(&mut self, place: usize, settled: Settled) {
-        if let Settled::Planned { object, .. } = &settled {
-            self.learn(place, object);
+    pub(crate) fn enter(&mut self, index: usize, published: PublishedValue) {
+        if let PublishedValue::Planned { object, .. } = &published {
+            self.learn(index, object);
         }
-        self.nodes[place].settled = settled;
-        if !std::mem::take(&mut self.nodes[place].filled) {
+        self.nodes[index].published = published;
+        if !std::mem::take(&mut self.nodes[index].filled) {
             return;
         }
         // The values that were filled in for its dependents are now outdated.
-        let mut open = self.estate.graph.downstream(place).to_vec();
+        let mut open = self.graph.graph.downstream(index).to_vec();
         while let Some(below) = open.pop() {
             if self.nodes[below].waits {
                 self.nodes[below].filled = false;
             }
             if std::mem::take(&mut self.nodes[below].above) {
-                open.extend(self.estate.graph.downstream(below));
+                open.extend(self.graph.graph.downstream(below));
             }
         }
     }
 
-    fn record(&self, place: usize) -> Option<&Record> {
-        self.input.records.at(place).map(|kept| &kept.value)
+    fn record(&self, index: usize) -> Option<&Record> {
+        self.input.records.at(index).map(|kept| &kept.value)
     }
 
     /// Returns the values of a node as its dependents see them, or `None` if it has none yet.
-    fn value(&self, place: usize) -> Result<Option<Arc<Data>>, SpecErrors> {
-        match &self.nodes[place].settled {
-            Settled::Planned { object, .. } => Ok(Some(Arc::clone(object))),
-            Settled::Failed => Ok(None),
-            Settled::Same | Settled::Held => Ok(self.recorded(place)?.map(Arc::new)),
+    fn value(&self, index: usize) -> Result<Option<Arc<Data>>, SpecErrors> {
+        match &self.nodes[index].published {
+            PublishedValue::Planned { object, .. } => Ok(Some(Arc::clone(object))),
+            PublishedValue::Failed => Ok(None),
+            PublishedValue::Same | PublishedValue::Held => Ok(self.recorded(index)?.map(Arc::new)),
         }
     }
 
     /// Returns the values that the record of a node holds.
-    fn recorded(&self, place: usize) -> Result<Option<Data>, SpecErrors> {
-        let node = &self.estate.nodes[place];
+    fn recorded(&self, index: usize) -> Result<Option<Data>, SpecErrors> {
+        let node = &self.graph.nodes[index];
         let fits = |r: &&Record| {
             r.schema_version == node.typed.schema.version && !is_foreign(r, &node.decl)
         };
-        let Some(record) = self.record(place).filter(fits) else {
+        let Some(record) = self.record(index).filter(fits) else {
             return Ok(None);
         };
         let object = node.typed.object(record);
@@ -362,90 +369,94 @@ impl EvalState {
     }
 
     /// Fills the values of these nodes and their dependencies into the specification.
-    fn fill(&mut self, places: &[usize]) -> Result<(), SpecErrors> {
-        for place in self.not_filled_above(places) {
-            self.fill_one(place)?;
+    fn fill(&mut self, indexes: &[usize]) -> Result<(), SpecErrors> {
+        for index in self.unfilled_dependencies(indexes) {
+            self.fill_one(index)?;
         }
-        for place in places {
-            self.fill_one(*place)?;
+        for index in indexes {
+            self.fill_one(*index)?;
         }
         Ok(())
     }
 
-    fn fill_one(&mut self, place: usize) -> Result<(), SpecErrors> {
-        if self.nodes[place].filled {
+    fn fill_one(&mut self, index: usize) -> Result<(), SpecErrors> {
+        if self.nodes[index].filled {
             return Ok(());
         }
-        if let Some(object) = self.value(place)? {
-            let object = self.for_readers(place, object)?;
-            let node = &self.estate.nodes[place];
+        if let Some(object) = self.value(index)? {
+            let object = self.for_readers(index, object)?;
+            let node = &self.graph.nodes[index];
             let schema = &node.typed.schema;
             let filled = self.spec.fill(&node.decl.address, schema, &object);
             self.discreet(filled)?;
-            self.note_answer(place, &object);
+            self.note_answer(index, &object);
         }
-        self.nodes[place].filled = true;
+        self.nodes[index].filled = true;
         Ok(())
     }
 
     /// Returns the object with unknown values wherever an ignored part of its configuration waits
     /// for an apply.
-    fn for_readers(&mut self, place: usize, object: Arc<Data>) -> Result<Arc<Data>, SpecErrors> {
-        let estate = Arc::clone(&self.estate);
-        let node = &estate.nodes[place];
-        self.nodes[place].waits = false;
-        if node.ignored.is_empty() || self.pending_upstream(place).is_empty() {
+    fn for_readers(&mut self, index: usize, object: Arc<Data>) -> Result<Arc<Data>, SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        let node = &graph.nodes[index];
+        self.nodes[index].waits = false;
+        if node.ignored.is_empty() || self.pending_upstream(index).is_empty() {
             return Ok(object);
         }
-        let config = self.spec.desired(&node.decl.address, &node.typed.schema);
+        let config = self
+            .spec
+            .evaluate_config(&node.decl.address, &node.typed.schema);
         let seen = pravo_plan::ignored::waiting(&object, &self.discreet(config)?, &node.ignored);
-        self.nodes[place].waits = seen != *object;
+        self.nodes[index].waits = seen != *object;
         Ok(Arc::new(seen))
     }
 
     /// Returns the dependencies of these nodes that are not filled in yet, in topological order. A
     /// node that was skipped without evaluation has not filled in its own.
-    fn not_filled_above(&mut self, places: &[usize]) -> Vec<usize> {
+    fn unfilled_dependencies(&mut self, indexes: &[usize]) -> Vec<usize> {
         let mut found = Vec::new();
-        let mut open: Vec<usize> = places.to_vec();
-        while let Some(place) = open.pop() {
-            if !std::mem::replace(&mut self.nodes[place].above, true) {
-                let upstream = self.estate.graph.upstream(place);
+        let mut open: Vec<usize> = indexes.to_vec();
+        while let Some(index) = open.pop() {
+            if !std::mem::replace(&mut self.nodes[index].above, true) {
+                let upstream = self.graph.graph.upstream(index);
                 found.extend_from_slice(upstream);
                 open.extend_from_slice(upstream);
             }
         }
-        found.sort_by_key(|place| self.ranks[*place]);
+        found.sort_by_key(|index| self.ranks[*index]);
         found.dedup();
         found
     }
 
     fn fill_addresses(&mut self, addresses: &[Address]) -> Result<(), SpecErrors> {
-        let places: Vec<usize> = addresses
+        let indexes: Vec<usize> = addresses
             .iter()
-            .filter_map(|a| self.estate.place(a))
+            .filter_map(|a| self.graph.index(a))
             .collect();
-        self.fill(&places)
+        self.fill(&indexes)
     }
 
     /// Returns the configuration of a node.
     pub(crate) fn config(&mut self, address: &Address) -> Result<Data, SpecErrors> {
-        self.config_at(self.place(address)?)
+        self.config_at(self.index(address)?)
     }
 
-    fn place(&self, address: &Address) -> Result<usize, SpecErrors> {
-        let place = self.estate.place(address);
-        place.ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))
+    fn index(&self, address: &Address) -> Result<usize, SpecErrors> {
+        let index = self.graph.index(address);
+        index.ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))
     }
 
-    fn config_at(&mut self, place: usize) -> Result<Data, SpecErrors> {
-        let estate = Arc::clone(&self.estate);
-        self.fill(estate.graph.upstream(place))?;
-        let node = &estate.nodes[place];
-        let config = self.spec.desired(&node.decl.address, &node.typed.schema);
+    fn config_at(&mut self, index: usize) -> Result<Data, SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        self.fill(graph.graph.upstream(index))?;
+        let node = &graph.nodes[index];
+        let config = self
+            .spec
+            .evaluate_config(&node.decl.address, &node.typed.schema);
         let config = self.discreet(config)?;
-        self.note_config(place, &config)?;
-        self.nodes[place].has_open_constraints = self.spec.has_open_constraints(&node.decl.address);
+        self.note_config(index, &config)?;
+        self.nodes[index].has_open_constraints = self.spec.has_open_constraints(&node.decl.address);
         Ok(pravo_plan::normal::canonical(
             &node.typed.schema.block,
             config,
@@ -454,18 +465,18 @@ impl EvalState {
 
     /// Evaluates the `replace_triggered_by` of a node.
     pub(crate) fn triggers(&mut self, address: &Address) -> Result<Triggers, SpecErrors> {
-        self.triggers_at(self.place(address)?)
+        self.triggers_at(self.index(address)?)
     }
 
-    fn triggers_at(&mut self, place: usize) -> Result<Triggers, SpecErrors> {
-        let estate = Arc::clone(&self.estate);
-        let names = &estate.nodes[place].decl.extras.lifecycle.triggers;
+    fn triggers_at(&mut self, index: usize) -> Result<Triggers, SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        let names = &graph.nodes[index].decl.extras.lifecycle.triggers;
         if names.is_empty() {
             return Ok(Triggers::default());
         }
-        self.fill(estate.graph.upstream(place))?;
+        self.fill(graph.graph.upstream(index))?;
         let mut values = Vec::new();
-        let triggers = self.spec.triggers(estate.graph.address(place));
+        let triggers = self.spec.triggers(graph.graph.address(index));
         for (name, value) in names.iter().zip(self.discreet(triggers)?) {
             let trigger = match value {
                 Some(value) => Trigger::Value(value),
@@ -480,11 +491,11 @@ impl EvalState {
     ///
     /// # Errors
     /// Fails if the id is not known yet, or differs from that of an unconfirmed import.
-    fn import(&mut self, place: usize) -> Result<Option<ImportKey>, SpecErrors> {
-        let estate = Arc::clone(&self.estate);
-        let decl = &estate.nodes[place].decl;
+    fn import(&mut self, index: usize) -> Result<Option<ImportKey>, SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        let decl = &graph.nodes[index].decl;
         let imported = self
-            .record(place)
+            .record(index)
             .map(|record| record.extras.imported.clone());
         if !decl.imports || matches!(imported, Some(None)) {
             return Ok(None);
@@ -500,8 +511,7 @@ impl EvalState {
             (true, Data::String(id)) => ImportKey::Id(id),
             (true, Data::Map(identity)) => ImportKey::Identity(identity),
             _ => {
-                let text = "the ID has to be known before an apply; write it down or take it from \
-                            a data source";
+                let text = "the ID has to be known before an apply; use a literal or a data source";
                 return wrong(text.to_owned());
             }
         };
@@ -517,23 +527,23 @@ impl EvalState {
 
     /// Returns the nodes at and below a path. Their values are unknown where there are none yet.
     fn nodes_in(&self, path: &str) -> Result<Vec<TriggerNode>, SpecErrors> {
-        let nodes = self.estate.nodes.iter().enumerate();
+        let nodes = self.graph.nodes.iter().enumerate();
         let nodes = nodes.filter(|(_, node)| node.decl.address.is_in(path));
-        let node = |(place, _)| {
-            let object = self.value(place)?;
+        let node = |(index, _)| {
+            let object = self.value(index)?;
             Ok(TriggerNode {
                 object: object.map_or(Data::Unknown, |object| Data::clone(&object)),
-                last_change: self.last_change(place),
+                last_change: self.last_change(index),
             })
         };
         nodes.map(node).collect()
     }
 
-    fn last_change(&self, place: usize) -> LastChange {
-        let node = &self.nodes[place];
-        let recorded = self.record(place).and_then(|record| record.applied_at);
+    fn last_change(&self, index: usize) -> LastChange {
+        let node = &self.nodes[index];
+        let recorded = self.record(index).and_then(|record| record.applied_at);
         match node.applied_at.or(recorded) {
-            _ if self.estate.nodes[place].decl.mode == Mode::Data => LastChange::NotRecorded,
+            _ if self.graph.nodes[index].decl.mode == Mode::Data => LastChange::NotRecorded,
             _ if node.is_pending() => LastChange::Pending,
             Some(time) => LastChange::At(time),
             None => LastChange::Never,
@@ -545,8 +555,8 @@ impl EvalState {
         if let Some(provider) = self.providers.get(key) {
             return Ok(provider.clone());
         }
-        let estate = Arc::clone(&self.estate);
-        let Some(instance) = estate.instances.get(key) else {
+        let graph = Arc::clone(&self.graph);
+        let Some(instance) = graph.instances.get(key) else {
             return Err(SpecErrors::one(format!("there is no provider {key}")));
         };
         self.fill_addresses(&instance.dependencies)?;
@@ -565,24 +575,24 @@ impl EvalState {
         if now.is_known() {
             return Ok(now);
         }
-        let estate = Arc::clone(&self.estate);
-        let instance = &estate.instances[key];
-        let above = estate
+        let graph = Arc::clone(&self.graph);
+        let instance = &graph.instances[key];
+        let above = graph
             .graph
-            .needed(instance.dependencies.iter().filter_map(|a| estate.place(a)));
-        let mut places: Vec<usize> = (0..above.len()).filter(|place| above[*place]).collect();
-        places.sort_by_key(|place| self.ranks[*place]);
-        for place in &places {
-            if let Some(object) = self.recorded(*place)? {
-                let node = &estate.nodes[*place];
+            .needed(instance.dependencies.iter().filter_map(|a| graph.index(a)));
+        let mut indexes: Vec<usize> = (0..above.len()).filter(|index| above[*index]).collect();
+        indexes.sort_by_key(|index| self.ranks[*index]);
+        for index in &indexes {
+            if let Some(object) = self.recorded(*index)? {
+                let node = &graph.nodes[*index];
                 let schema = &node.typed.schema;
                 let filled = self.spec.fill(&node.decl.address, schema, &object);
                 self.discreet(filled)?;
-                self.nodes[*place].filled = false;
+                self.nodes[*index].filled = false;
             }
         }
         let recorded = self.configured(instance);
-        self.fill(&places)?;
+        self.fill(&indexes)?;
         recorded
     }
 
@@ -593,16 +603,18 @@ impl EvalState {
         let config = self.spec.provider_config(key, schema);
         let config = self.discreet(config)?;
         self.note_provider_config(key, &schema.block, &config)?;
-        let points = match self.estate.transients.configure(key) {
-            true => self.where_it_points(key, &schema.block, &config)?,
-            false => config.clone(),
+        let points = if self.graph.ephemerals.configure(key) {
+            self.where_it_points(key, &schema.block, &config)?
+        } else {
+            config.clone()
         };
         let is_known = points.is_wholly_known();
-        let digest = match is_known {
-            true => hash::provider_config(&points, &schema.block)
+        let digest = if is_known {
+            hash::provider_config(&points, &schema.block)
                 .map_err(|problem| SpecErrors::one(format!("provider {key}: {problem}")))?
-                .or_else(|| hash::hidden_config(&config)),
-            false => None,
+                .or_else(|| hash::hidden_config(&config))
+        } else {
+            None
         };
         let asleep = is_known && !config.is_wholly_known() && self.lacks(Reader::Instance(key));
         Ok(ProviderNow {
@@ -620,12 +632,12 @@ impl EvalState {
         recorded: &BTreeMap<String, OutputValue>,
     ) -> BTreeMap<String, Result<OutputValue, SpecErrors>> {
         let mut values = BTreeMap::new();
-        for decl in Arc::clone(&self.estate).outputs.iter() {
+        for decl in Arc::clone(&self.graph).outputs.iter() {
             let name = decl.address.to_string();
-            if self.estate.open.outputs.contains(&name) {
+            if self.graph.open.outputs.contains(&name) {
                 continue;
             }
-            let value = match recorded.get(&name).filter(|old| self.is_proved(decl, old)) {
+            let value = match recorded.get(&name).filter(|old| self.is_cached(decl, old)) {
                 Some(old) => Ok(old.clone()),
                 None => self.output(decl, &name),
             };
@@ -645,7 +657,7 @@ impl EvalState {
             value: output.value,
             sensitive: output.sensitive || self.is_sensitive_output(&decl.address)?,
         };
-        self.prove_output(decl, &output);
+        self.cache_output_digest(decl, &output);
         Ok(output)
     }
 }

@@ -3,11 +3,11 @@
 use super::{Found, Installer};
 use crate::diagnostics::about;
 use crate::plugin::Problem;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
 use pravo_plan::decide::value_at;
 use pravo_provider::{CallError, Client};
-use pravo_spec::{Offered, Position, Specification, Transient};
+use pravo_spec::{Ephemeral, Position, ResourceType, Specification};
 use pravo_state::{Address, AttributePath, Data, Diagnostic, Mode, ProviderSchema, Severity};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -73,7 +73,7 @@ impl Installer {
                     client.close().await;
                     let diagnostics = Problem::from(error).diagnostics().into_iter();
                     return Err(RunError {
-                        class: Class::Failed,
+                        error_kind: ErrorKind::Failed,
                         diagnostics: diagnostics.map(|d| check.masked(d)).collect(),
                     });
                 }
@@ -88,27 +88,27 @@ impl Installer {
 struct User {
     subject: Subject,
     address: Address,
-    offered: Offered,
+    resource_type: ResourceType,
 }
 
 fn users_by_source(specification: &Specification) -> BTreeMap<String, Vec<User>> {
     let mut users = BTreeMap::<String, Vec<User>>::new();
-    let mut add = |subject, address: &Address, offered: &Offered| {
+    let mut add = |subject, address: &Address, resource_type: &ResourceType| {
         users
-            .entry(offered.source.to_string())
+            .entry(resource_type.source.to_string())
             .or_default()
             .push(User {
                 subject,
                 address: address.clone(),
-                offered: offered.clone(),
+                resource_type: resource_type.clone(),
             });
     };
     for node in specification.nodes() {
-        add(Subject::Node(node.mode), &node.address, &node.offered);
+        add(Subject::Node(node.mode), &node.address, &node.resource_type);
     }
-    for transient in specification.transients() {
-        if let Transient::Ephemeral(offered) = &transient.what {
-            add(Subject::Ephemeral, &transient.address, offered);
+    for ephemeral in specification.ephemerals() {
+        if let Ephemeral::Ephemeral(resource_type) = &ephemeral.what {
+            add(Subject::Ephemeral, &ephemeral.address, resource_type);
         }
     }
     users
@@ -123,7 +123,7 @@ fn checks(
     let mut checks = Vec::new();
     let keys: BTreeSet<&str> = users
         .iter()
-        .map(|user| &*user.offered.provider_key)
+        .map(|user| &*user.resource_type.provider_key)
         .collect();
     for provider in specification.providers().to_vec() {
         if !keys.contains(provider.key.as_str()) {
@@ -142,7 +142,7 @@ fn checks(
         });
     }
     for user in users {
-        let (address, type_name) = (user.address, user.offered.kind.to_string());
+        let (address, type_name) = (user.address, user.resource_type.type_name.to_string());
         let types = match user.subject {
             Subject::Node(Mode::Managed) => &schema.resources,
             Subject::Node(Mode::Data) => &schema.data_sources,
@@ -153,7 +153,7 @@ fn checks(
                 "{address}: the installed provider has no type {type_name}; run \"pravo init\""
             ))
         })?;
-        let config = specification.desired(&address, schema)?;
+        let config = specification.evaluate_config(&address, schema)?;
         let mut secrets = secrets_at(&config, &specification.secrets(&address));
         secrets.take(&schema.block, &config);
         checks.push(Check {
@@ -200,7 +200,7 @@ impl Check {
             .attribute
             .as_deref()
             .and_then(AttributePath::parse);
-        let position = specification.place_of(&self.address, &path.unwrap_or_default());
+        let position = specification.position_of(&self.address, &path.unwrap_or_default());
         let mut diagnostic = self.masked(diagnostic);
         if let Some(position) = position.as_ref().or(self.position.as_ref())
             && diagnostic.severity == Severity::Error

@@ -1,7 +1,7 @@
 //! Tests for renewing locks during a long apply, with a paused clock.
 
 use super::{Confirm, Lock, LockLost, NoteCreate};
-use crate::Class;
+use crate::ErrorKind;
 use crate::cancellation::Cancellation;
 
 use crate::testing::World;
@@ -80,7 +80,7 @@ fn locks_are_renewed_a_few_at_a_time_and_one_that_is_lost_ends_the_apply() {
         let taken = taken.replace("\"nonce\":", "\"nonce\":\"another\",\"was\":");
         world.objects.plant("locks/n7.lock", taken);
         tokio::time::sleep(Duration::from_secs(125)).await;
-        assert_eq!(cancellation.error().unwrap().class, Class::Locked);
+        assert_eq!(cancellation.error().unwrap().error_kind, ErrorKind::Locked);
     });
 }
 

@@ -7,16 +7,16 @@ mod keep;
 mod origin;
 
 use crate::cancellation::Cancellation;
-use crate::estate::Declared;
+use crate::graph::Declared;
 use crate::lock::{Confirm, Lock, NoteCreate};
 use crate::node::context::NodeContext;
 use crate::provider::ApplyGuard;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use crate::transaction::Transaction;
 use actix::{Addr, MailboxError};
-use pravo_plan::{Action, Change, Frozen, Order, Triggers};
+use pravo_plan::{Action, Change, Order, PlannedState, Triggers};
 use pravo_state::{Address, Diagnostic, Record, Revision, Time, TransactionId};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::sync::Arc;
 use tokio::sync::SemaphorePermit;
 
@@ -24,9 +24,9 @@ use tokio::sync::SemaphorePermit;
 #[derive(Clone)]
 pub(crate) struct Subject {
     pub(crate) change: Arc<Change>,
-    pub(crate) frozen: Arc<Frozen>,
+    pub(crate) planned_states: Arc<PlannedState>,
     /// The record, as it was found under the lock.
-    pub(crate) record: Option<Box<Kept<Record>>>,
+    pub(crate) record: Option<Box<Versioned<Record>>>,
 }
 
 impl Subject {
@@ -42,13 +42,13 @@ impl Subject {
 
     /// Returns the first part of a change that has two.
     pub(crate) fn first_of_two_parts(&self) -> Option<Part> {
-        let renews = self.renews().then_some(Part::Make);
-        self.ends_first().then_some(Part::End).or(renews)
+        let creates_first = self.creates_first().then_some(Part::Make);
+        self.ends_first().then_some(Part::End).or(creates_first)
     }
 
     /// Returns true if an old object is destroyed after its replacement exists
     /// (`create_before_destroy`, or deposed objects).
-    pub(crate) fn renews(&self) -> bool {
+    pub(crate) fn creates_first(&self) -> bool {
         let change = &self.change;
         let has_deposed = !(change.extras.deposed.is_empty() && change.extras.spared.is_empty());
         let leaves = change.order == Order::CreateFirst || has_deposed;
@@ -73,7 +73,7 @@ pub(crate) struct ApplyWork {
     /// True if the plan comes from a file.
     pub(crate) is_saved: bool,
     /// The policies, if there are any.
-    pub(crate) judge: Option<Arc<crate::estate::judge::Judge>>,
+    pub(crate) checker: Option<Arc<crate::graph::policy::PolicyChecker>>,
     pub(crate) lock: Addr<Lock>,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
@@ -108,7 +108,7 @@ pub(crate) struct Report {
     pub(crate) keep_lock: bool,
     /// True if the first part of a replacement found that nothing needs to change, so that there is
     /// no second.
-    pub(crate) settled: bool,
+    pub(crate) is_unchanged: bool,
     /// The revision of an object that was destroyed to be replaced.
     pub(crate) ended_at: Option<u64>,
     /// The revision after the last write, or `None` if nothing was written.
@@ -131,7 +131,7 @@ impl Report {
             cleared: 0,
             touched: false,
             keep_lock: false,
-            settled: false,
+            is_unchanged: false,
             ended_at: None,
             written: None,
             config_hash: None,
@@ -179,7 +179,7 @@ struct Run<'a> {
     work: ApplyWork,
     part: Part,
     /// The record that this step wrote, if the next step of the node needs it.
-    kept: Option<Box<Kept<Record>>>,
+    kept: Option<Box<Versioned<Record>>>,
     /// The current values of `replace_triggered_by`.
     triggers: Triggers,
     /// The time of the object's last change, from the record that this step wrote.
@@ -239,22 +239,22 @@ pub(super) async fn run(
 impl Run<'_> {
     /// Checks the object that is about to be created or updated against the policies. A refusal
     /// stops the apply.
-    async fn admit(&self, planned: &pravo_state::Data) -> Result<(), Stopped> {
-        let Some(judge) = self.work.judge.clone() else {
+    async fn enforce(&self, planned: &pravo_state::Data) -> Result<(), Stopped> {
+        let Some(checker) = self.work.checker.clone() else {
             return Ok(());
         };
         let (change, planned) = (Arc::clone(&self.work.subject.change), planned.clone());
-        let judged = tokio::task::spawn_blocking(move || judge.admit(&change, &planned)).await;
+        let judged = tokio::task::spawn_blocking(move || checker.enforce(&change, &planned)).await;
         judged
-            .unwrap_or_else(|_| Err(RunError::failed("the policies could not be judged")))
+            .unwrap_or_else(|_| Err(RunError::failed("could not check the policies")))
             .map_err(Stopped::Whole)
     }
 
     async fn carry_out(&mut self) -> Result<(), Stopped> {
-        let place = self.context.estate.place(self.address);
+        let index = self.context.graph.index(self.address);
         let change = Arc::clone(&self.work.subject.change);
-        let estate = Arc::clone(&self.context.estate);
-        let declared: Option<&Declared> = place.map(|place| &estate.nodes[place]);
+        let graph = Arc::clone(&self.context.graph);
+        let declared: Option<&Declared> = index.map(|index| &graph.nodes[index]);
         self.permit = self.context.permits.acquire().await.ok();
         if self.permit.is_none() || self.cancellation().is_set() {
             return Err(Stopped::NotStarted);
@@ -270,7 +270,7 @@ impl Run<'_> {
         let leaves = change.action == Action::Forget && !change.gone;
         if self.part == Part::End && !leaves {
             self.clear().await?;
-            if self.work.subject.renews() {
+            if self.work.subject.creates_first() {
                 return Ok(());
             }
         }
@@ -308,9 +308,10 @@ impl Run<'_> {
     /// check before an object is changed.
     async fn confirm(&self) -> Result<(), Stopped> {
         self.still_held(self.work.lock.send(Confirm).await)?;
-        match self.cancellation().is_set() {
-            true => Err(Stopped::NotStarted),
-            false => Ok(()),
+        if self.cancellation().is_set() {
+            Err(Stopped::NotStarted)
+        } else {
+            Ok(())
         }
     }
 
@@ -347,6 +348,6 @@ impl Run<'_> {
         }
         let mut error = Diagnostic::error(reason);
         error.detail = "  run \"pravo plan\" again".to_owned();
-        RunError::of(Class::Stale, error)
+        RunError::of(ErrorKind::Stale, error)
     }
 }

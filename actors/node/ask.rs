@@ -1,6 +1,6 @@
 //! The sequences of provider calls for one object, in the order that Terraform uses.
 
-use crate::estate::{Typed, Wanted};
+use crate::graph::{Typed, Wanted};
 use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
 use crate::provider::calls::{Import, ReadDataSource, Upgrade, Validate};
@@ -37,7 +37,7 @@ pub(crate) struct Proposal {
 #[derive(Clone, Copy)]
 pub(crate) struct Asked<'a> {
     pub(crate) plugin: &'a ProviderHandle,
-    pub(crate) kind: &'a str,
+    pub(crate) type_name: &'a str,
     pub(crate) typed: &'a Typed,
     /// The provider, for messages: source and version.
     pub(crate) named: &'a str,
@@ -60,8 +60,8 @@ pub(crate) fn kept_identity(identity: Option<&Identity>) -> Option<(Attributes, 
 
 /// Converts an object without a schema to the form in which it is recorded.
 pub(crate) fn kept(object: &Data) -> Option<Attributes> {
-    let kind = json::infer_type(object).ok()?;
-    Attributes::from_data(object, &kind).ok()
+    let type_name = json::infer_type(object).ok()?;
+    Attributes::from_data(object, &type_name).ok()
 }
 
 impl Asked<'_> {
@@ -82,7 +82,7 @@ impl Asked<'_> {
     async fn validate(&self, mode: Mode, config: &Data) -> Result<Vec<Diagnostic>, Problem> {
         let validate = Validate {
             mode,
-            type_name: self.kind.to_owned(),
+            type_name: self.type_name.to_owned(),
             config: config.clone(),
         };
         Ok(self.plugin.call(validate).await?)
@@ -91,7 +91,7 @@ impl Asked<'_> {
     /// Returns the recorded object, upgraded to the current schema.
     pub(crate) async fn stored(&self, record: &Record) -> Result<Object, Problem> {
         let upgrade = Upgrade {
-            type_name: self.kind.to_owned(),
+            type_name: self.type_name.to_owned(),
             schema_version: record.schema_version,
             attributes: record.attributes.clone(),
         };
@@ -112,7 +112,7 @@ impl Asked<'_> {
         object: &Object,
     ) -> Result<(Object, Vec<Diagnostic>), Problem> {
         let request = ReadRequest {
-            kind: self.kind.to_owned(),
+            type_name: self.type_name.to_owned(),
             state: object.data.clone(),
             private: object.private.clone(),
             identity: object.identity.clone(),
@@ -136,7 +136,7 @@ impl Asked<'_> {
         key: &ImportKey,
     ) -> Result<(Object, Vec<Diagnostic>), Problem> {
         let import = Import {
-            type_name: self.kind.to_owned(),
+            type_name: self.type_name.to_owned(),
             key: key.clone(),
         };
         let imported = self.plugin.call(import).await?;
@@ -197,7 +197,7 @@ impl Asked<'_> {
         let block = &self.typed.schema.block;
         let config = keep_ignored(block, &prior.data, wanted.config, wanted.ignored);
         let request = PlanRequest {
-            kind: self.kind.to_owned(),
+            type_name: self.type_name.to_owned(),
             proposed: proposed_new(block, &prior.data, &config),
             prior: prior.data.clone(),
             config: config.clone(),
@@ -215,13 +215,13 @@ impl Asked<'_> {
         }
         if answer.legacy {
             for violation in violations {
-                tracing::debug!(kind = self.kind, %violation, "an old plugin plans freely");
+                tracing::debug!(type_name = self.type_name, %violation, "an old plugin plans freely");
             }
             return Ok(answer);
         }
         let lines: Vec<String> = violations.iter().map(|v| format!("- {v}")).collect();
         let mut wrong = Diagnostic::error(format!(
-            "the provider {} planned what it must not; this is a bug of the provider",
+            "the provider {} produced an invalid plan; this is a bug in the provider",
             self.named
         ));
         wrong.detail = lines.join("\n");
@@ -242,7 +242,7 @@ impl Asked<'_> {
             return Ok(proposal);
         }
         let request = PlanRequest {
-            kind: self.kind.to_owned(),
+            type_name: self.type_name.to_owned(),
             prior: prior.data.clone(),
             proposed: Data::Null,
             config: Data::Null,
@@ -267,7 +267,7 @@ impl Asked<'_> {
     pub(crate) async fn look_up(&self, config: &Data) -> Result<(Data, Vec<Diagnostic>), Problem> {
         let mut warnings = self.validate(Mode::Data, config).await?;
         let read = ReadDataSource {
-            type_name: self.kind.to_owned(),
+            type_name: self.type_name.to_owned(),
             config: config.clone(),
         };
         let answer = self.plugin.call(read).await?;

@@ -2,12 +2,12 @@
 
 use crate::cancellation::Cancellation;
 use crate::ephemeral::Ephemerals;
-use crate::estate::current::CurrentEstate;
 use crate::evaluator::client::EvaluatorClient;
+use crate::graph::current::CurrentGraph;
 use crate::progress::Progress;
 use crate::provider::Providers;
 use crate::writes::Unwritten;
-use pravo_state::Outside;
+use pravo_state::ClockAndRng;
 use pravo_store::Locker;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use tokio::sync::Semaphore;
 /// The services that a node may use. It gets its lock and transaction with its work, and knows the
 /// planner only as the recipient of its report.
 pub(crate) struct NodeContext {
-    pub(crate) estate: CurrentEstate,
+    pub(crate) graph: CurrentGraph,
     pub(crate) evaluator: EvaluatorClient,
     pub(crate) providers: Rc<Providers>,
     pub(crate) ephemerals: Ephemerals,
@@ -26,7 +26,7 @@ pub(crate) struct NodeContext {
     pub(crate) permits: Semaphore,
     pub(crate) locker: Locker,
     pub(crate) unwritten: Unwritten,
-    pub(crate) outside: Arc<dyn Outside>,
+    pub(crate) clock: Arc<dyn ClockAndRng>,
     /// True if the command applies its own plan.
     pub(crate) apply_follows: bool,
 }

@@ -4,7 +4,7 @@
 //! so a checkout that still has the old type can go on using it.
 
 use super::ask::{Asked, Object, identity_of};
-use crate::estate::is_foreign;
+use crate::graph::is_foreign;
 use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
 use pravo_plan::normal::canonical;
@@ -16,9 +16,9 @@ use pravo_state::{Diagnostic, Mode, Record, Severity};
 /// Returns true if a resource keeps its type and goes to a provider of the same name in another
 /// namespace. That one can read the record as it is.
 pub(crate) fn is_of_fork(record: &Record, decl: &NodeDecl) -> bool {
-    let (old, new) = (&record.origin, &decl.offered);
+    let (old, new) = (&record.origin, &decl.resource_type);
     (record.mode, decl.mode) == (Mode::Managed, Mode::Managed)
-        && old.kind == new.kind
+        && old.type_name == new.type_name
         && old.provider.rsplit('/').next() == new.source.rsplit('/').next()
         && record.extras.deposed.is_empty()
 }
@@ -64,9 +64,9 @@ pub(crate) async fn convert(
     }
     let private = record.extras.private.as_ref();
     let request = MoveRequest {
-        kind: decl.offered.kind.to_string(),
+        type_name: decl.resource_type.type_name.to_string(),
         from_provider: record.origin.provider.to_string(),
-        from_kind: record.origin.kind.to_string(),
+        from_kind: record.origin.type_name.to_string(),
         schema_version: record.schema_version,
         attributes: record.attributes.value(),
         private: private.map(|p| p.bytes().to_vec()).unwrap_or_default(),
@@ -90,7 +90,7 @@ pub(crate) async fn convert(
 
 /// Builds the error for a record that can't be converted. None of its advice destroys the object.
 pub(crate) fn refusal(record: &Record, decl: &NodeDecl, why: &str) -> Diagnostic {
-    let (old, new) = (&record.origin, &decl.offered);
+    let (old, new) = (&record.origin, &decl.resource_type);
     let (from, to) = (
         shell_word(record.addr.as_str()),
         shell_word(decl.address.as_str()),
@@ -107,7 +107,7 @@ pub(crate) fn refusal(record: &Record, decl: &NodeDecl, why: &str) -> Diagnostic
             word(decl.mode).to_owned(),
             advice,
         )
-    } else if old.kind == new.kind {
+    } else if old.type_name == new.type_name {
         let advice = format!(
             "if the provider only has a new name, run \"pravo state replace-provider {} {}\"",
             old.provider, new.source
@@ -119,7 +119,11 @@ pub(crate) fn refusal(record: &Record, decl: &NodeDecl, why: &str) -> Diagnostic
         )
     } else {
         let advice = format!("to keep the object, {forget}, then \"pravo import {to} ID\"");
-        (format!("a {}", old.kind), format!("a {}", new.kind), advice)
+        (
+            format!("a {}", old.type_name),
+            format!("a {}", new.type_name),
+            advice,
+        )
     };
     let mut error = Diagnostic::error(format!("the record of {} is {was}, not {is}", record.addr));
     error.detail = format!("{why}\n{advice}");

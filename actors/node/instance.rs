@@ -3,11 +3,11 @@
 //! The wrong one looks in another region or account: it forgets the object, or destroys another one
 //! of the same name. Instances can be renamed, so the recorded key alone does not decide.
 
-use crate::estate::Estate;
 use crate::evaluator::ConfigureForRecorded;
 use crate::evaluator::state::ProviderNow;
+use crate::graph::ResourceGraph;
 use crate::node::context::NodeContext;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use pravo_plan::propose::empty_value;
 use pravo_plan::reach::has_other_provider_config;
 use pravo_state::hash::HIDDEN_CONFIG;
@@ -21,7 +21,7 @@ type Chosen = Result<ProviderNow, Option<RunError>>;
 pub(crate) async fn instance_of(context: &NodeContext, record: &Record) -> Chosen {
     match declared_for(context, record).await? {
         Some(instance) => Ok(instance),
-        None => unconfigured(&context.estate, record).ok_or(None),
+        None => unconfigured(&context.graph, record).ok_or(None),
     }
 }
 
@@ -47,9 +47,9 @@ pub(crate) async fn instance_of_deposed(
     if let Some(instance) = declared(context, record, &old.provider_key).await? {
         return Ok(instance);
     }
-    let plain = unconfigured(&context.estate, &record.of_deposed(old));
+    let plain = unconfigured(&context.graph, &record.of_deposed(old));
     plain
-        .filter(|_| !is_configurable(&context.estate, record))
+        .filter(|_| !is_configurable(&context.graph, record))
         .ok_or(None)
 }
 
@@ -71,11 +71,11 @@ async fn declared_for(
         return Ok(renamed);
     }
     // A record that does not say how its instance was configured would match any other.
-    let is_telling = match record.extras.provider_config.as_deref() {
+    let is_distinctive = match record.extras.provider_config.as_deref() {
         Some(digest) => digest != HIDDEN_CONFIG,
         None => recorded.is_some() && !record.is_from_tfstate(),
     };
-    for key in context.estate.instances.keys().filter(|_| is_telling) {
+    for key in context.graph.instances.keys().filter(|_| is_distinctive) {
         // The errors of an unrelated instance are reported by whatever needs it.
         if let Ok(Some(other)) = declared(context, record, key).await
             && other.is_known()
@@ -92,10 +92,10 @@ async fn of_resource(
     context: &NodeContext,
     record: &Record,
 ) -> Result<Option<ProviderNow>, RunError> {
-    let Some(place) = context.estate.place(&record.addr) else {
+    let Some(index) = context.graph.index(&record.addr) else {
         return Ok(None);
     };
-    let key = &context.estate.nodes[place].decl.offered.provider_key;
+    let key = &context.graph.nodes[index].decl.resource_type.provider_key;
     declared(context, record, key).await
 }
 
@@ -105,7 +105,7 @@ async fn declared(
     record: &Record,
     key: &str,
 ) -> Result<Option<ProviderNow>, RunError> {
-    let instance = context.estate.instances.get(key);
+    let instance = context.graph.instances.get(key);
     if instance.is_none_or(|instance| instance.decl.source != record.origin.provider) {
         return Ok(None);
     }
@@ -119,16 +119,16 @@ async fn declared(
 
 /// Returns an empty configuration for an instance that is no longer declared, if it is known to
 /// have had none.
-fn unconfigured(estate: &Estate, record: &Record) -> Option<ProviderNow> {
+fn unconfigured(graph: &ResourceGraph, record: &Record) -> Option<ProviderNow> {
     let key = record.origin.provider_key.as_str();
-    let plugin = estate.installed.get(record.origin.provider.as_str())?;
+    let plugin = graph.installed.get(record.origin.provider.as_str())?;
     let block = &plugin.schema.provider.block;
     let needs_some =
         block.attributes.iter().any(|a| a.required) || block.blocks.iter().any(|b| b.min_items > 0);
     // A state file does not say how its providers were configured.
     let may_have_had_some = record.extras.provider_config.is_some()
-        || record.is_from_tfstate() && is_configurable(estate, record);
-    let is_usable = !needs_some && !may_have_had_some && !estate.instances.contains_key(key);
+        || record.is_from_tfstate() && is_configurable(graph, record);
+    let is_usable = !needs_some && !may_have_had_some && !graph.instances.contains_key(key);
     is_usable.then(|| ProviderNow {
         key: key.to_owned(),
         config: Arc::new(empty_value(block)),
@@ -137,20 +137,25 @@ fn unconfigured(estate: &Estate, record: &Record) -> Option<ProviderNow> {
     })
 }
 
-fn is_configurable(estate: &Estate, record: &Record) -> bool {
-    let plugin = estate.installed.get(record.origin.provider.as_str());
+fn is_configurable(graph: &ResourceGraph, record: &Record) -> bool {
+    let plugin = graph.installed.get(record.origin.provider.as_str());
     let block = plugin.map(|plugin| &plugin.schema.provider.block);
     block.is_none_or(|block| !block.attributes.is_empty() || !block.blocks.is_empty())
 }
 
 /// Builds the error for records whose provider instance is no longer declared.
-pub(crate) fn missing(estate: &Estate, key: &str, source: &str, addresses: &[Address]) -> RunError {
+pub(crate) fn missing(
+    graph: &ResourceGraph,
+    key: &str,
+    source: &str,
+    addresses: &[Address],
+) -> RunError {
     let names: Vec<&str> = addresses.iter().map(Address::as_str).collect();
     let mut diagnostic = Diagnostic::error(format!(
         "the provider instance {key} ({source}) is not declared, but records need it: {}",
         names.join(", ")
     ));
-    diagnostic.detail = match estate.instances.get(key).map(|other| &other.decl.source) {
+    diagnostic.detail = match graph.instances.get(key).map(|other| &other.decl.source) {
         Some(other) if other != source => format!(
             "  ${key} is {other} now; if the provider only has a new name, run \"pravo state \
              replace-provider {source} {other}\""
@@ -159,5 +164,5 @@ pub(crate) fn missing(estate: &Estate, key: &str, source: &str, addresses: &[Add
         _ if key.contains(['.', '[']) => format!("  put the instance {key} back for one apply"),
         _ => format!("  put ${key} back for one apply"),
     };
-    RunError::of(Class::Failed, diagnostic)
+    RunError::of(ErrorKind::Failed, diagnostic)
 }

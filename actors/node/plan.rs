@@ -1,7 +1,7 @@
 //! Plans one node with its provider: refreshes the record if that is due, asks for a plan, and
 //! chooses the action.
 
-mod adopt;
+mod import;
 mod look_up;
 mod read;
 mod work;
@@ -12,21 +12,21 @@ pub(crate) use work::{Aim, Entry, NodeInput, PlanWork, Planned, Report};
 use super::ask::{Asked, Object, Proposal};
 use super::stored;
 use crate::diagnostics::{about, not_ready};
-use crate::estate::Typed;
-use crate::estate::Wanted;
-use crate::estate::transients::Reader;
 use crate::evaluator::EvaluateConfig;
 use crate::evaluator::state::Task;
+use crate::graph::Typed;
+use crate::graph::Wanted;
+use crate::graph::ephemerals::Reader;
 use crate::node::context::NodeContext;
 use crate::plugin::Problem;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use pravo_plan::drift::Found;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
-use pravo_plan::{Action, ChangeExtras, Frozen, Path, Reason};
+use pravo_plan::{Action, ChangeExtras, Path, PlannedState, Reason};
 use pravo_spec::foreign_references;
 use pravo_state::{Address, AttributePath, Data, Mode, Rare, Record, Severity};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use read::Prior;
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ struct Refreshed {
     imported: Option<Object>,
     /// The configuration that was generated from it.
     written: Option<Data>,
-    kept: Option<Arc<Kept<Record>>>,
+    kept: Option<Arc<Versioned<Record>>>,
     /// The entry for the log, while `kept` is still to be written.
     unwritten: Option<pravo_state::Action>,
     warnings: Vec<String>,
@@ -93,13 +93,13 @@ async fn work_on(
     // Rare paths are boxed here and below, because the future of every node is as large as its
     // largest path.
     if matches!(&work.aim, Aim::Declared(task) if task.import.is_some()) {
-        Box::pin(adopt::adopt(context, work, &plugin, refreshed)).await?;
+        Box::pin(import::import(context, work, &plugin, refreshed)).await?;
     }
     let work = &*work;
-    let named = context.estate.named(&work.source);
+    let named = context.graph.named(&work.source);
     let asked = Asked {
         plugin: &plugin,
-        kind: &work.kind,
+        type_name: &work.type_name,
         typed: &work.typed,
         named,
     };
@@ -120,20 +120,22 @@ async fn work_on(
         }
     };
     refreshed.is_lost = result.as_ref().is_err_and(Problem::is_lost);
-    result.map_err(|problem| match (told(context, work, problem), &work.aim) {
-        (error, Aim::Delete { .. }) if !refreshed.is_lost => {
-            error.with_way_to_forget(&work.address)
-        }
-        (error, _) => error,
-    })
+    result.map_err(
+        |problem| match (annotate(context, work, problem), &work.aim) {
+            (error, Aim::Delete { .. }) if !refreshed.is_lost => {
+                error.with_way_to_forget(&work.address)
+            }
+            (error, _) => error,
+        },
+    )
 }
 
 /// Evaluates the configuration of a declared node.
 async fn config_of(context: &NodeContext, work: &PlanWork) -> Result<Option<Data>, RunError> {
-    let Some(place) = work.place else {
+    let Some(index) = work.index else {
         return Ok(None);
     };
-    context.ephemerals.provide(Reader::Node(place)).await?;
+    context.ephemerals.provide(Reader::Node(index)).await?;
     Ok(Some(
         context
             .evaluator
@@ -194,8 +196,7 @@ fn without_plugin(
         return Err(error);
     }
     refreshed.warnings.push(format!(
-        "provider {} can't be configured before other changes are applied; what is new there is \
-         planned without asking it",
+        "provider {} can't be configured before other changes are applied; its new resources are planned without it",
         now.key
     ));
     let block = &work.typed.schema.block;
@@ -204,13 +205,13 @@ fn without_plugin(
         planned: proposed_new(block, &Data::Unknown, &task.config),
         ..kept_as_it_is(&Object::default())
     };
-    let reasons = (task.causes.clone(), None);
-    let entry = entry(work, task, &Object::default(), proposal, reasons);
+    let reasons = task.causes.clone();
+    let entry = entry(work, task, &Object::default(), proposal, reasons, None);
     Ok(Planned::Entry(Box::new(entry)))
 }
 
 /// Adds the node's address to a provider's errors. Warnings are emitted at once.
-fn told(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
+fn annotate(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
     let (errors, warnings): (Vec<_>, Vec<_>) = problem
         .diagnostics()
         .into_iter()
@@ -221,23 +222,23 @@ fn told(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
         .map(|d| about(&work.address, d))
         .collect();
     RunError {
-        class: Class::Failed,
+        error_kind: ErrorKind::Failed,
         diagnostics,
     }
 }
 
 /// Warns of references in Terraform's syntax, with their source positions.
-async fn tell_foreign(context: &NodeContext, address: &Address, config: &Data) {
-    let is_node = |address: &Address| context.estate.place(address).is_some();
+async fn warn_about_foreign(context: &NodeContext, address: &Address, config: &Data) {
+    let is_node = |address: &Address| context.graph.index(address).is_some();
     let mut warnings = foreign_references(config, &is_node);
     for warning in &mut warnings {
         let path = warning.attribute.as_deref().and_then(AttributePath::parse);
-        if let Some(place) = context
+        if let Some(index) = context
             .evaluator
             .position_of(address, path.unwrap_or_default())
             .await
         {
-            warning.detail = format!("  {place}");
+            warning.detail = format!("  {index}");
         }
     }
     context.progress.warn(address, warnings);
@@ -254,7 +255,7 @@ pub(crate) fn shown_id(typed: &Typed, object: &Data) -> Option<String> {
 
 /// Returns the paths in the node's `ignore_changes`.
 fn ignored<'a>(context: &'a NodeContext, work: &PlanWork) -> &'a [Path] {
-    let node = work.place.map(|place| &context.estate.nodes[place]);
+    let node = work.index.map(|index| &context.graph.nodes[index]);
     node.map_or(&[], |node| &node.ignored)
 }
 
@@ -307,7 +308,7 @@ async fn declared(
     let has_cause = !task.causes.iter().all(Reason::is_about_record);
     let is_read = work.found(prior.found()).is_some();
     if has_cause {
-        tell_foreign(context, &work.address, &task.config).await;
+        warn_about_foreign(context, &work.address, &task.config).await;
     }
     let proposed = if has_cause || is_read || work.has_other_provider_config() {
         let wanted = Wanted {
@@ -342,9 +343,9 @@ async fn declared(
         let news = is_news.then(|| Arc::new(prior.data));
         return Ok(Planned::Same { reasons, news });
     }
-    let about = (reasons, work.found(refreshed.found));
+    let found = work.found(refreshed.found);
     Ok(Planned::Entry(Box::new(entry(
-        work, task, &prior, proposal, about,
+        work, task, &prior, proposal, reasons, found,
     ))))
 }
 
@@ -364,7 +365,8 @@ fn entry(
     task: &Task,
     prior: &Object,
     proposal: Proposal,
-    (mut reasons, found): (Vec<Reason>, Option<Found>),
+    mut reasons: Vec<Reason>,
+    found: Option<Found>,
 ) -> Entry {
     let record = work.record.as_ref();
     let tainted = record.is_some_and(|record| record.tainted);
@@ -376,9 +378,10 @@ fn entry(
         reasons.push(Reason::RequiresReplace(proposal.requires_replace.clone()));
     }
     let block = &work.typed.schema.block;
-    let write_only_set = match block.has_write_only() {
-        true => pravo_plan::normal::without_write_only(block, task.config.clone()).1,
-        false => Vec::new(),
+    let write_only_set = if block.has_write_only() {
+        pravo_plan::normal::without_write_only(block, task.config.clone()).1
+    } else {
+        Vec::new()
     };
     let before = (!prior.data.is_null()).then(|| Arc::new(prior.data.clone()));
     let planned = Arc::new(proposal.planned);
@@ -397,7 +400,7 @@ fn entry(
         read: None,
         gone,
         drifted: marked || found.is_some_and(Found::is_drift),
-        frozen: Box::new(Frozen {
+        planned_states: Box::new(PlannedState {
             prior: before.unwrap_or_default(),
             planned,
             private: prior.private.as_slice().into(),
@@ -441,12 +444,12 @@ async fn delete(
         read: None,
         gone,
         drifted: refreshed.found.is_some_and(Found::is_drift),
-        frozen: Box::new(Frozen {
+        planned_states: Box::new(PlannedState {
             prior: before,
             private: prior.private.into(),
             planned_private: proposal.private.into(),
             schema_version: work.typed.schema.version,
-            ..Frozen::default()
+            ..PlannedState::default()
         }),
     })))
 }

@@ -1,8 +1,8 @@
 //! The record of a node after an apply.
 
 use super::ask::{Object, kept_identity};
-use crate::estate::{Declared, Estate};
 use crate::evaluator::state::ProviderNow;
+use crate::graph::{Declared, ResourceGraph};
 use pravo_plan::Triggers;
 use pravo_state::record::{Attributes, Mode};
 use pravo_state::{AttributePath, Opaque, Record, Time, TransactionId, json, sensitive};
@@ -20,7 +20,7 @@ pub(crate) enum Succession {
 /// The transaction that writes a record, and the time of the write.
 #[derive(Clone, Copy)]
 pub(crate) struct Writer<'a> {
-    pub(crate) estate: &'a Estate,
+    pub(crate) graph: &'a ResourceGraph,
     pub(crate) txn: &'a TransactionId,
     pub(crate) now: Time,
     /// The parts that are made from sensitive values.
@@ -39,15 +39,20 @@ impl Writer<'_> {
         object: &Object,
         provider: &ProviderNow,
         hash: &str,
-        (old, succession): (Option<&Record>, Succession),
+        old: Option<&Record>,
+        succession: Succession,
     ) -> Result<Record, json::Error> {
         let decl = &node.decl;
-        let offered = &decl.offered;
-        let mut record = Record::new(decl.address.clone(), decl.mode, offered.kind.clone());
+        let resource_type = &decl.resource_type;
+        let mut record = Record::new(
+            decl.address.clone(),
+            decl.mode,
+            resource_type.type_name.clone(),
+        );
         let origin = record.origin_mut();
-        origin.provider = offered.source.clone();
-        origin.provider_key = offered.provider_key.clone();
-        origin.provider_version = self.estate.version(&offered.source).into();
+        origin.provider = resource_type.source.clone();
+        origin.provider_key = resource_type.provider_key.clone();
+        origin.provider_version = self.graph.version(&resource_type.source).into();
         record.schema_version = node.typed.schema.version;
         record.attributes = Attributes::from_data(&object.data, &node.typed.kind)?;
         record.extras.private = Opaque::new(object.private.clone());
@@ -62,7 +67,7 @@ impl Writer<'_> {
         let paths: BTreeSet<&AttributePath> = by_schema.iter().chain(self.sensitive).collect();
         record.extras.triggers = self.triggers.known();
         record.extras.ignored_keys = pravo_plan::ignored::map_keys(&node.ignored);
-        record.promise(decl.extras.lifecycle.promises(old));
+        record.promise(decl.extras.lifecycle.recorded_lifecycle(old));
         record.prevent_destroy |= self.protects;
         record.extras.sensitive = paths.into_iter().map(ToString::to_string).collect();
         record.refreshed_at = Some(self.now);
@@ -72,7 +77,7 @@ impl Writer<'_> {
             record.extras.rest = old.extras.rest.clone();
             record.extras.configured = old.extras.configured.clone();
             record.extras.deposed = old.extras.deposed.clone();
-            record.extras.adopted = old.extras.adopted && succession == Succession::Goes;
+            record.extras.is_imported = old.extras.is_imported && succession == Succession::Goes;
         }
         Ok(record)
     }

@@ -22,7 +22,8 @@ impl Stored {
     /// that are made from sensitive values.
     pub(crate) fn find(
         block: &Block,
-        (config, stored): (&Data, &Data),
+        config: &Data,
+        stored: &Data,
         paths: &[Path],
         sensitive: &[Path],
     ) -> Self {

@@ -2,9 +2,9 @@
 //! and works out the outcome for its dependents.
 
 use super::plan::{self, Aim, NodeInput, PlanWork, Planned};
-use crate::estate::transients::Reader;
-use crate::evaluator::state::{NodeDecision, Settled};
+use crate::evaluator::state::{NodeDecision, PublishedValue};
 use crate::evaluator::{CheckAnswer, DiffNode, PublishPlanned};
+use crate::graph::ephemerals::Reader;
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use pravo_plan::propagation::Outcome;
@@ -46,22 +46,22 @@ pub(super) async fn record(context: &NodeContext, work: PlanWork) -> Report {
 
 /// Plans a declared node. `reached` is true if something that it reads has changed.
 pub(super) async fn declared(context: &NodeContext, input: NodeInput, reached: bool) -> Report {
-    let place = input.place;
-    let finding = match diff(context, place).await {
+    let index = input.index;
+    let finding = match diff(context, index).await {
         Ok(NodeDecision::Reach(task)) => {
             let work = input.work(context, Aim::Declared(task));
             let finding = Finding::Asked(Box::new(plan::run(context, work).await));
-            check_answer(context, place, finding).await
+            check_answer(context, index, finding).await
         }
         Ok(decision) => Finding::Decided(decision),
         Err(error) => Finding::Failed(error),
     };
-    let settled = finding.settled();
+    let published = finding.published();
     match context
         .evaluator
         .ask(PublishPlanned {
-            place,
-            settled,
+            index,
+            published,
             reached,
         })
         .await
@@ -72,13 +72,13 @@ pub(super) async fn declared(context: &NodeContext, input: NodeInput, reached: b
 }
 
 /// Fails a node whose provider picked a value that its constraints do not allow.
-async fn check_answer(context: &NodeContext, place: usize, mut finding: Finding) -> Finding {
-    let object = match finding.settled() {
-        Settled::Planned { object, .. } => Some(object),
-        Settled::Same => None,
-        Settled::Failed | Settled::Held => return finding,
+async fn check_answer(context: &NodeContext, index: usize, mut finding: Finding) -> Finding {
+    let object = match finding.published() {
+        PublishedValue::Planned { object, .. } => Some(object),
+        PublishedValue::Same => None,
+        PublishedValue::Failed | PublishedValue::Held => return finding,
     };
-    let checked = context.evaluator.ask(CheckAnswer(place, object)).await;
+    let checked = context.evaluator.ask(CheckAnswer(index, object)).await;
     if let Err(error) = checked.and_then(|checked| checked.map_err(RunError::from))
         && let Finding::Asked(report) = &mut finding
     {
@@ -89,12 +89,12 @@ async fn check_answer(context: &NodeContext, place: usize, mut finding: Finding)
 
 /// Asks for the decision, after opening the ephemeral resources and calling the functions that it
 /// needs.
-async fn diff(context: &NodeContext, place: usize) -> Result<NodeDecision, RunError> {
+async fn diff(context: &NodeContext, index: usize) -> Result<NodeDecision, RunError> {
     loop {
-        match context.evaluator.ask(DiffNode(place)).await? {
+        match context.evaluator.ask(DiffNode(index)).await? {
             NodeDecision::Needs => {
                 let _permit = context.permits.acquire().await;
-                context.ephemerals.provide(Reader::Node(place)).await?;
+                context.ephemerals.provide(Reader::Node(index)).await?;
             }
             NodeDecision::Failed(errors) => return Err(errors.into()),
             decision => return Ok(decision),
@@ -104,20 +104,20 @@ async fn diff(context: &NodeContext, place: usize) -> Result<NodeDecision, RunEr
 
 impl Finding {
     /// Returns the values that the node publishes to its dependents.
-    fn settled(&self) -> Settled {
+    fn published(&self) -> PublishedValue {
         let (object, pending) = match self {
-            Self::Failed(_) => return Settled::Failed,
-            Self::Decided(NodeDecision::Held) => return Settled::Held,
+            Self::Failed(_) => return PublishedValue::Failed,
+            Self::Decided(NodeDecision::Held) => return PublishedValue::Held,
             Self::Decided(NodeDecision::Answered { answer, .. }) => (Some(answer), false),
             Self::Decided(NodeDecision::Deferred { planned, .. }) => (Some(planned), true),
             Self::Decided(_) => (None, false),
             Self::Asked(report) => match &report.result {
-                Err(_) => return Settled::Failed,
+                Err(_) => return PublishedValue::Failed,
                 Ok(Planned::Same { news, .. }) => (news.as_ref(), false),
                 Ok(Planned::Entry(entry)) => (entry.after.as_ref(), entry.is_pending()),
             },
         };
-        object.map_or(Settled::Same, |object| Settled::Planned {
+        object.map_or(PublishedValue::Same, |object| PublishedValue::Planned {
             object: Arc::clone(object),
             pending,
         })

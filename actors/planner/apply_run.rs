@@ -8,9 +8,9 @@ mod policies;
 mod review;
 
 use super::{ApplyPlan, Inbox, PhaseMessage};
-use crate::estate::judge::Judge;
-use crate::evaluator::state::{PlanInput, Settled};
+use crate::evaluator::state::{PlanInput, PublishedValue};
 use crate::evaluator::{Load, Restore};
+use crate::graph::policy::PolicyChecker;
 use crate::known::Known;
 use crate::lock::Lock;
 use crate::node::apply::{ApplyWork, Ended as Was, Part, Report, Subject};
@@ -22,7 +22,7 @@ use crate::run::{Applied, RunError};
 use crate::supervision::{Who, post};
 use crate::transaction::{Advance, Begin, Close, Note, Transaction};
 use actix::{Actor, Addr};
-use pravo_plan::order::{Fate, Order as Steps, Step, Task, apply_order};
+use pravo_plan::order::{Order as Steps, Step, StepKind, Task, apply_order};
 use pravo_plan::propagation::{Propagation, Visit};
 use pravo_plan::stale::stale;
 use pravo_plan::{Action, Plan};
@@ -61,16 +61,17 @@ pub(super) async fn apply_plan(
         later,
         stored,
         approvals,
-        judge,
+        checker,
     } = options;
     if later.is_some() {
         restore(context, &plan).await?;
     }
     let (id, txn) = stored.unzip();
-    let txn = txn.unwrap_or_else(|| TransactionId::make(context.nodes.outside.as_ref()));
-    let kind = match plan.is_destroy() {
-        true => TransactionKind::Destroy,
-        false => TransactionKind::Apply,
+    let txn = txn.unwrap_or_else(|| TransactionId::make(context.nodes.clock.as_ref()));
+    let kind = if plan.is_destroy() {
+        TransactionKind::Destroy
+    } else {
+        TransactionKind::Apply
     };
     let transaction = context
         .transaction(&txn, kind)
@@ -90,7 +91,7 @@ pub(super) async fn apply_plan(
         transaction,
         locks: HashMap::new(),
         finished: 0,
-        judge,
+        checker,
     };
     let started = std::time::Instant::now();
     let applied = run.run(lock_timeout).await;
@@ -104,17 +105,17 @@ pub(super) async fn apply_plan(
 
 /// Gives the evaluator the values that it had when a saved plan was made.
 async fn restore(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
-    let records = Known::new(&context.estate, context.records().await?.records);
+    let records = Known::new(&context.graph, context.records().await?.records);
     context
         .evaluator
-        .ask(Load(PlanInput::of(records, context.nodes.outside.now())))
+        .ask(Load(PlanInput::of(records, context.nodes.clock.now())))
         .await?;
     let planned = plan.changes.iter().filter_map(|change| {
-        let settled = Settled::Planned {
+        let published = PublishedValue::Planned {
             object: change.after.clone()?,
             pending: change.action.is_change() || change.deferred(),
         };
-        Some((context.estate.place(&change.address)?, settled))
+        Some((context.graph.index(&change.address)?, published))
     });
     context.evaluator.ask(Restore(planned.collect())).await
 }
@@ -138,7 +139,7 @@ struct ApplyRun<'a> {
     transaction: Addr<Transaction>,
     locks: HashMap<Address, Addr<Lock>>,
     intent: Arc<Intent>,
-    judge: Option<Arc<Judge>>,
+    checker: Option<Arc<PolicyChecker>>,
 }
 
 /// The work and the result for one node of an apply.
@@ -159,17 +160,19 @@ impl Job {
     }
 
     /// Returns true if the first part of a replacement found that nothing is left to do.
-    fn is_settled(&self) -> bool {
-        self.report.as_ref().is_some_and(|report| report.settled)
+    fn needs_no_change(&self) -> bool {
+        self.report
+            .as_ref()
+            .is_some_and(|report| report.is_unchanged)
     }
 }
 
 fn jobs(plan: &mut Plan) -> Vec<Job> {
     let changes = std::mem::take(&mut plan.changes);
-    let frozen = &mut plan.frozen;
+    let planned_states = &mut plan.planned_states;
     let jobs = changes.into_iter().map(|change| {
         let subject = Subject {
-            frozen: Arc::from(frozen.remove(&change.address).unwrap_or_default()),
+            planned_states: Arc::from(planned_states.remove(&change.address).unwrap_or_default()),
             change: Arc::new(change),
             record: None,
         };
@@ -184,14 +187,14 @@ fn jobs(plan: &mut Plan) -> Vec<Job> {
     jobs.collect()
 }
 
-fn fate(subject: &Subject) -> Fate {
+fn step_kind(subject: &Subject) -> StepKind {
     let change = &subject.change;
     match change.action {
-        _ if change.removed => Fate::Gone,
-        _ if subject.ends_first() => Fate::Replaced,
-        _ if subject.renews() => Fate::Renewed,
-        Action::Update => Fate::Changed,
-        _ => Fate::Made,
+        _ if change.removed => StepKind::Gone,
+        _ if subject.ends_first() => StepKind::Replaced,
+        _ if subject.creates_first() => StepKind::Renewed,
+        Action::Update => StepKind::Changed,
+        _ => StepKind::Made,
     }
 }
 
@@ -325,20 +328,21 @@ impl ApplyRun<'_> {
             .map(|(subject, deposed)| Task {
                 deposed,
                 address: &subject.change.address,
-                fate: fate(subject),
-                declared: match subject.change.removed {
-                    true => &[],
-                    false => &subject.change.dependencies,
+                step_kind: step_kind(subject),
+                declared: if subject.change.removed {
+                    &[]
+                } else {
+                    &subject.change.dependencies
                 },
                 recorded: subject.record.as_ref().map_or(&[], |r| &r.dependencies),
                 awaited: subject.change.awaited_changes(),
-                heir: subject.change.extras.heir.as_ref(),
+                successor: subject.change.extras.successor.as_ref(),
             })
             .collect();
-        apply_order(&tasks, &self.context.estate.graph).map_err(|cycle| {
+        apply_order(&tasks, &self.context.graph.graph).map_err(|cycle| {
             let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
             RunError::failed(format!(
-                "dependency cycle between {}: they can be neither made nor destroyed in any order",
+                "dependency cycle between {}: no order of creating and destroying them works",
                 names.join(", ")
             ))
         })
@@ -381,7 +385,7 @@ impl ApplyRun<'_> {
                 _ => Advance::Ended(address),
             };
             post(&self.transaction, advance);
-            if self.jobs[at].node.is_none() || report.settled || !report.is_done() {
+            if self.jobs[at].node.is_none() || report.is_unchanged || !report.is_done() {
                 self.finished += 1;
                 self.context.progress.emit(Event::Advanced {
                     done: self.finished,
@@ -407,7 +411,7 @@ impl ApplyRun<'_> {
         };
         let job = &mut self.jobs[at];
         let node = job.node.take();
-        if job.is_settled() && part == Part::Make {
+        if job.needs_no_change() && part == Part::Make {
             return None;
         }
         if blocked {
@@ -418,7 +422,7 @@ impl ApplyRun<'_> {
             let work = ApplyWork {
                 subject: job.subject.take()?,
                 is_saved: self.is_saved,
-                judge: self.judge.clone(),
+                checker: self.checker.clone(),
                 lock: self.locks[&job.address].clone(),
                 transaction: self.transaction.clone(),
                 txn: self.txn.clone(),
@@ -507,7 +511,7 @@ impl ApplyRun<'_> {
             }
         }
         let stopped = self.context.cancellation.error();
-        let class = stopped.as_ref().map(|stopped| stopped.class);
+        let error_kind = stopped.as_ref().map(|stopped| stopped.error_kind);
         // The error that stopped the whole apply comes last, where it is seen.
         errors.retain(|error| Some(error) != stopped.as_ref());
         errors.extend(stopped);
@@ -517,8 +521,8 @@ impl ApplyRun<'_> {
             errors.push(RunError::failed(text));
         }
         applied.error = RunError::all(errors);
-        if let (Some(error), Some(class)) = (&mut applied.error, class) {
-            error.class = class;
+        if let (Some(error), Some(error_kind)) = (&mut applied.error, error_kind) {
+            error.error_kind = error_kind;
         }
         applied
     }

@@ -1,8 +1,8 @@
 //! The context that the plans and applies of a session share.
 
 use crate::cancellation::Cancellation;
-use crate::estate::current::CurrentEstate;
 use crate::evaluator::client::EvaluatorClient;
+use crate::graph::current::CurrentGraph;
 use crate::loaded::Loaded;
 use crate::lock::LockLost;
 use crate::node::context::NodeContext;
@@ -23,7 +23,7 @@ use std::sync::Arc;
 pub(crate) struct RunContext {
     /// The part that it shares with the nodes.
     pub(crate) nodes: Rc<NodeContext>,
-    pub(crate) estate: CurrentEstate,
+    pub(crate) graph: CurrentGraph,
     pub(crate) evaluator: EvaluatorClient,
     pub(crate) progress: Rc<Progress>,
     pub(crate) cancellation: Rc<Cancellation>,
@@ -65,13 +65,7 @@ impl RunContext {
     /// Returns a transaction that is not started yet.
     pub(super) fn transaction(&self, id: &TransactionId, kind: TransactionKind) -> Transaction {
         let guard = EndGuard::new(Who::Transaction, self.supervisor.clone());
-        let (locker, outside) = (self.locker.clone(), Arc::clone(&self.nodes.outside));
-        Transaction::new(
-            locker,
-            outside,
-            self.root.clone(),
-            (id.clone(), kind),
-            guard,
-        )
+        let (locker, clock) = (self.locker.clone(), Arc::clone(&self.nodes.clock));
+        Transaction::new(locker, clock, self.root.clone(), id.clone(), kind, guard)
     }
 }

@@ -1,18 +1,18 @@
 //! Collects the results of a plan while it runs.
 
-mod by_place;
+mod by_index;
 
-use crate::estate::Estate;
-use crate::estate::open::Deciders;
+use crate::graph::ResourceGraph;
+use crate::graph::open::Deciders;
 use crate::known::Known;
 use crate::node::plan::{Entry, Planned, Report};
 use crate::run::RunError;
-use by_place::ByPlace;
+use by_index::ByIndex;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
-use pravo_plan::{Action, Frozen, ReadKind, Reason};
+use pravo_plan::{Action, PlannedState, ReadKind, Reason};
 use pravo_state::{Address, Data, Lock, Mode, Outputs, Rare, Time};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -20,14 +20,14 @@ use std::sync::Arc;
 pub(super) struct Findings {
     pub(super) now: Time,
     pub(super) records: Known,
-    pub(super) locks: Vec<Kept<Lock>>,
+    pub(super) locks: Vec<Versioned<Lock>>,
     pub(super) outputs: Option<Outputs>,
     /// The records that this plan refreshed, each with the reason and the result.
     pub(super) reads: HashMap<Address, (ReadCause, Found)>,
     /// The nodes whose objects were imported in this plan.
     pub(super) imported: BTreeSet<Address>,
     /// The entries of declared nodes, by index.
-    pub(super) entries: ByPlace,
+    pub(super) entries: ByIndex,
     /// The entries of removed nodes, by address.
     pub(super) gone: BTreeMap<Address, Entry>,
     /// The nodes that their provider planned as unchanged, with the reasons.
@@ -46,7 +46,7 @@ pub(super) struct Findings {
     /// The nodes that may have changed, once all have been looked at.
     pub(super) dirty: Option<Vec<usize>>,
     /// Protected records that are forgotten, each with the record that takes over the protection.
-    pub(super) protection_heirs: Vec<(Address, Address)>,
+    pub(super) protection_successors: Vec<(Address, Address)>,
     /// The old objects that are left where they are, by the addresses of their records.
     pub(super) spared: HashMap<Address, Spared>,
 }
@@ -64,7 +64,7 @@ impl Findings {
     pub(super) fn new(
         now: Time,
         records: Known,
-        locks: Vec<Kept<Lock>>,
+        locks: Vec<Versioned<Lock>>,
         outputs: Option<Outputs>,
     ) -> Self {
         Self {
@@ -74,7 +74,7 @@ impl Findings {
             outputs,
             reads: HashMap::new(),
             imported: BTreeSet::new(),
-            entries: ByPlace::default(),
+            entries: ByIndex::default(),
             gone: BTreeMap::new(),
             same: HashMap::new(),
             warnings: BTreeMap::new(),
@@ -84,42 +84,42 @@ impl Findings {
             deciders: Deciders::default(),
             left_out: BTreeSet::new(),
             dirty: None,
-            protection_heirs: Vec::new(),
+            protection_successors: Vec::new(),
             spared: HashMap::new(),
         }
     }
 
     /// Clears the results for these nodes, which the next pass plans again. Refreshes are kept.
-    pub(super) fn forget(&mut self, estate: &Estate, places: &[usize]) {
-        for place in places {
-            self.entries.remove(*place);
-            self.same.remove(place);
-            self.held.remove(estate.graph.address(*place));
+    pub(super) fn forget(&mut self, graph: &ResourceGraph, indexes: &[usize]) {
+        for index in indexes {
+            self.entries.remove(*index);
+            self.same.remove(index);
+            self.held.remove(graph.graph.address(*index));
         }
     }
 
     /// Moves the results to the indexes of the next round. `planned` has the old index of each node
     /// whose results stay. Refreshes are kept.
-    pub(super) fn renumber(&mut self, estate: &Arc<Estate>, planned: &[Option<usize>]) {
+    pub(super) fn renumber(&mut self, graph: &Arc<ResourceGraph>, planned: &[Option<usize>]) {
         let mut entries: HashMap<_, _> = self.entries.take().collect();
         let mut same = std::mem::take(&mut self.same);
-        for (place, old) in planned.iter().enumerate() {
+        for (index, old) in planned.iter().enumerate() {
             if let Some(entry) = old.and_then(|old| entries.remove(&old)) {
-                self.entries.insert(place, entry);
+                self.entries.insert(index, entry);
             }
             let reasons = old.and_then(|old| same.remove(&old));
-            self.same.extend(reasons.map(|reasons| (place, reasons)));
+            self.same.extend(reasons.map(|reasons| (index, reasons)));
         }
-        self.records = Known::new(estate, self.records.all());
+        self.records = Known::new(graph, self.records.all());
         self.held.clear();
         self.dirty = Some((0..planned.len()).collect());
     }
 
     /// Returns the undeclared records that are to be deleted. Holds those that an open container
     /// may still need, and those that a held record depends on.
-    pub(super) fn undeclared(&mut self, estate: &Estate) -> Vec<Address> {
+    pub(super) fn undeclared(&mut self, graph: &ResourceGraph) -> Vec<Address> {
         let kept = self.records.undeclared();
-        let kept = kept.filter(|record| estate.open.keeps(record));
+        let kept = kept.filter(|record| graph.open.keeps(record));
         self.held.extend(kept.map(|record| record.addr.clone()));
         let mut users: Vec<Address> = self.held.iter().cloned().collect();
         while let Some(user) = users.pop() {
@@ -184,11 +184,11 @@ impl Findings {
     /// Adds an entry for a node whose object is unchanged, but whose record has to be rewritten.
     pub(super) fn rewrite(
         &mut self,
-        estate: &Estate,
-        place: usize,
+        graph: &ResourceGraph,
+        index: usize,
         mut reasons: Vec<Reason>,
     ) -> Result<(), RunError> {
-        let node = &estate.nodes[place];
+        let node = &graph.nodes[index];
         let Some(record) = self.records.get(&node.decl.address) else {
             return Ok(());
         };
@@ -205,40 +205,41 @@ impl Findings {
             .as_ref()
             .map(|p| Box::from(p.bytes()))
             .unwrap_or_default();
-        let frozen = Frozen {
+        let planned_states = PlannedState {
             prior: Arc::clone(&object),
             planned: Arc::clone(&object),
             private: private.clone(),
             planned_private: private,
             schema_version: record.schema_version,
             config_hash: Some(record.config_hash.as_str().into()),
-            ..Frozen::default()
+            ..PlannedState::default()
         };
         let entry = Entry {
             before: Some(Arc::clone(&object)),
             after: Some(object),
             drifted: record.is_marked(),
-            ..bare(Action::NoOp, reasons, frozen)
+            ..bare(Action::NoOp, reasons, planned_states)
         };
-        self.entries.insert(place, Box::new(entry));
+        self.entries.insert(index, Box::new(entry));
         Ok(())
     }
 
     /// Adds an entry for a data source that an earlier pass has read.
     pub(super) fn answered(
         &mut self,
-        estate: &Estate,
-        place: usize,
-        (hash, answer): (String, Arc<Data>),
+        graph: &ResourceGraph,
+        index: usize,
+        hash: String,
+        answer: Arc<Data>,
     ) {
-        let node = &estate.nodes[place];
+        let node = &graph.nodes[index];
         let record = self.records.get(&node.decl.address);
         let recorded = record.and_then(|record| node.typed.object(record).ok());
         let same_hash = record.is_some_and(|record| record.config_hash == hash);
         let same = recorded.as_ref() == Some(answer.as_ref());
         if same && same_hash {
             self.same
-                .insert(place, vec![Reason::Refreshed(false), Reason::Skipped]);
+                .insert(index, vec![Reason::Refreshed(false), Reason::Skipped]);
             return;
         }
         let (read, reason) = match (&recorded, same) {
@@ -257,50 +258,51 @@ impl Findings {
         } else {
             Action::NoOp
         };
-        let frozen = Frozen {
+        let planned_states = PlannedState {
             planned: Arc::clone(&answer),
             schema_version: node.typed.schema.version,
             config_hash: Some(hash.into()),
-            ..Frozen::default()
+            ..PlannedState::default()
         };
         let entry = Entry {
             before: recorded.map(Arc::new),
             after: Some(answer),
             read,
-            ..bare(action, vec![reason], frozen)
+            ..bare(action, vec![reason], planned_states)
         };
-        self.entries.insert(place, Box::new(entry));
+        self.entries.insert(index, Box::new(entry));
     }
 
     /// Adds an entry for a data source that is deferred to the apply.
     pub(super) fn deferred(
         &mut self,
-        estate: &Estate,
-        place: usize,
-        (planned, reasons): (Arc<Data>, Vec<Reason>),
+        graph: &ResourceGraph,
+        index: usize,
+        planned: Arc<Data>,
+        reasons: Vec<Reason>,
     ) {
-        let node = &estate.nodes[place];
+        let node = &graph.nodes[index];
         let recorded = self
             .records
             .get(&node.decl.address)
             .and_then(|record| node.typed.object(record).ok());
-        let frozen = Frozen {
+        let planned_states = PlannedState {
             planned: Arc::clone(&planned),
             schema_version: node.typed.schema.version,
-            ..Frozen::default()
+            ..PlannedState::default()
         };
         let entry = Entry {
             before: recorded.map(Arc::new),
             after: Some(planned),
             read: Some(ReadKind::Deferred),
-            ..bare(Action::Read, reasons, frozen)
+            ..bare(Action::Read, reasons, planned_states)
         };
-        self.entries.insert(place, Box::new(entry));
+        self.entries.insert(index, Box::new(entry));
     }
 }
 
 /// Builds an entry without objects.
-fn bare(action: Action, reasons: Vec<Reason>, frozen: Frozen) -> Entry {
+fn bare(action: Action, reasons: Vec<Reason>, planned_states: PlannedState) -> Entry {
     Entry {
         action,
         before: None,
@@ -310,6 +312,6 @@ fn bare(action: Action, reasons: Vec<Reason>, frozen: Frozen) -> Entry {
         read: None,
         gone: false,
         drifted: false,
-        frozen: Box::new(frozen),
+        planned_states: Box::new(planned_states),
     }
 }

@@ -1,9 +1,9 @@
 //! Collects the facts that may prevent destroying an object, and passes them to [`decide`].
 
-use crate::estate::Estate;
+use crate::graph::ResourceGraph;
 use crate::known::Known;
-use crate::run::{Class, RunError};
-use pravo_plan::decide::destroy::{Cause, Objection, Request, Verdict, decide};
+use crate::run::{ErrorKind, RunError};
+use pravo_plan::decide::destroy::{Cause, DestroyDecision, Objection, Request, decide};
 use pravo_plan::decide::same;
 use pravo_state::{Address, Deposed, Diagnostic, Mode, Name, Record};
 use std::cell::OnceCell;
@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 /// The parts of the specification and the records that matter for deletes.
 pub(super) struct Gate {
-    estate: Arc<Estate>,
+    graph: Arc<ResourceGraph>,
     records: Known,
     is_destroy: bool,
     /// The records that the plan removes.
@@ -29,13 +29,13 @@ pub(super) struct Gate {
 
 impl Gate {
     pub(super) fn new(
-        estate: &Arc<Estate>,
+        graph: &Arc<ResourceGraph>,
         records: Known,
         is_destroy: bool,
         going: BTreeSet<Address>,
     ) -> Self {
         Self {
-            estate: Arc::clone(estate),
+            graph: Arc::clone(graph),
             records,
             is_destroy,
             going,
@@ -47,7 +47,7 @@ impl Gate {
     }
 
     /// Decides about the object of a record that is removed.
-    pub(super) fn removal(&self, record: &Record) -> Verdict {
+    pub(super) fn removal(&self, record: &Record) -> DestroyDecision {
         if self.is_destroy {
             self.ask(record, Cause::Destroy)
         } else {
@@ -56,22 +56,22 @@ impl Gate {
     }
 
     /// Decides about the old object of a replacement.
-    pub(super) fn replacement(&self, record: &Record) -> Verdict {
+    pub(super) fn replacement(&self, record: &Record) -> DestroyDecision {
         self.ask(record, Cause::Replaced)
     }
 
     /// Decides about a deposed object.
-    pub(super) fn deposed(&self, record: &Record, old: &Deposed) -> Verdict {
+    pub(super) fn deposed(&self, record: &Record, old: &Deposed) -> DestroyDecision {
         self.ask(&record.of_deposed(old), Cause::Deposed)
     }
 
-    fn ask(&self, record: &Record, cause: Cause) -> Verdict {
-        let estate = &self.estate;
-        let places = self.nodes_naming(record);
-        let written = |place: &usize| estate.promises(Some(*place), record);
-        let mut named_by = places.iter().map(|place| estate.graph.address(*place));
-        let unread = estate.unread_protection.as_ref().filter(|unread| {
-            cause == Cause::Destroy && (unread.is_broken || estate.open.keeps(record))
+    fn ask(&self, record: &Record, cause: Cause) -> DestroyDecision {
+        let graph = &self.graph;
+        let indexes = self.nodes_naming(record);
+        let written = |index: &usize| graph.recorded_lifecycle(Some(*index), record);
+        let mut named_by = indexes.iter().map(|index| graph.graph.address(*index));
+        let unread = graph.unread_protection.as_ref().filter(|unread| {
+            cause == Cause::Destroy && (unread.is_broken || graph.open.keeps(record))
         });
         let stays =
             |other: &&Record| !self.going.contains(&other.addr) || self.is_kept(other, record);
@@ -80,7 +80,7 @@ impl Gate {
         decide(&Request {
             record,
             cause,
-            written: places.iter().map(written).collect(),
+            written: indexes.iter().map(written).collect(),
             named_by: named_by.find(|address| **address != record.addr),
             unread_protection: unread.map(|unread| unread.place.as_str()),
             also_held_by: twin.or_else(importer),
@@ -91,45 +91,46 @@ impl Gate {
     /// Returns true if `$lifecycle` keeps the object of a record. The old half of a move that was
     /// killed has `destroy: false` too, but does not mean its `twin`.
     fn is_kept(&self, record: &Record, twin: &Record) -> bool {
-        let promises = self
-            .estate
-            .promises(self.estate.place(&record.addr), record);
-        (promises.forget || promises.prevent_destroy) && !same::is_copy(record, twin)
+        let recorded_lifecycle = self
+            .graph
+            .recorded_lifecycle(self.graph.index(&record.addr), record);
+        (recorded_lifecycle.forget || recorded_lifecycle.prevent_destroy)
+            && !same::is_copy(record, twin)
     }
 
     /// Returns the places of the nodes that name a record: by its address, with `$from`, or by an
     /// address that it had before a move that this specification does not ask for.
     pub(super) fn nodes_naming(&self, record: &Record) -> Vec<usize> {
-        let estate = &self.estate;
+        let graph = &self.graph;
         let successors = self.successors.get_or_init(|| {
             let mut successors = HashMap::<_, Vec<_>>::new();
-            for (place, node) in estate.nodes.iter().enumerate() {
+            for (index, node) in graph.nodes.iter().enumerate() {
                 for from in &node.decl.extras.from {
-                    successors.entry(from.clone()).or_default().push(place);
+                    successors.entry(from.clone()).or_default().push(index);
                 }
             }
             successors
         });
         let naming = |address| {
             let successors = successors.get(address).into_iter().flatten().copied();
-            estate.place(address).into_iter().chain(successors)
+            graph.index(address).into_iter().chain(successors)
         };
-        let mut places: Vec<usize> = naming(&record.addr).collect();
-        if !estate.asks_for_move(record) {
+        let mut indexes: Vec<usize> = naming(&record.addr).collect();
+        if !graph.asks_for_move(record) {
             let former = record.extras.moved_from.iter().flat_map(naming);
-            places.extend(former.filter(|place| self.records.at(*place).is_none()));
+            indexes.extend(former.filter(|index| self.records.at(*index).is_none()));
         }
-        places
+        indexes
     }
 
     /// Returns the other records that hold the object of a record.
     pub(super) fn twins<'a>(&'a self, record: &'a Record) -> impl Iterator<Item = &'a Record> {
-        let of_kind = self.alike().get(&record.origin.kind);
+        let of_kind = self.alike().get(&record.origin.type_name);
         let alike = of_kind.and_then(|of_kind| of_kind.get(&same::key(record)));
         let others = alike.into_iter().flatten().filter(|at| **at != record.addr);
         let others = others.filter_map(|address| Some(&self.records.get(address)?.value));
         others.filter(move |other| {
-            let typed = self.estate.type_of(record);
+            let typed = self.graph.type_of(record);
             same::has_same_provider_name(record, other)
                 && typed.is_some_and(|typed| same::is_held_twice(&typed.block, record, other))
         })
@@ -140,8 +141,8 @@ impl Gate {
     fn importer(&self, record: &Record) -> Option<&Address> {
         let by_id = self.new_imports.get_or_init(|| {
             let mut by_id = HashMap::<_, Vec<_>>::new();
-            for (place, other) in self.records.placed() {
-                if place.is_some() && other.extras.imported.is_some() && !other.is_from_tfstate() {
+            for (index, other) in self.records.indexed() {
+                if index.is_some() && other.extras.imported.is_some() && !other.is_from_tfstate() {
                     let addresses = by_id.entry(same::key(other)).or_default();
                     addresses.push(other.addr.clone());
                 }
@@ -149,7 +150,8 @@ impl Gate {
             by_id
         });
         let is_other_type = |other: &Record| {
-            other.origin.kind != record.origin.kind && same::has_same_provider_name(record, other)
+            other.origin.type_name != record.origin.type_name
+                && same::has_same_provider_name(record, other)
         };
         let found = (!by_id.is_empty()).then(|| by_id.get(&same::key(record)))??;
         let mut found = found.iter();
@@ -159,16 +161,19 @@ impl Gate {
     /// Only an import or a move gives an object a second record, so other types are left out.
     fn alike(&self) -> &HashMap<Name, HashMap<String, Vec<Address>>> {
         self.alike.get_or_init(|| {
-            let records = self.records.placed().map(|(_, kept)| &kept.value);
+            let records = self.records.indexed().map(|(_, kept)| &kept.value);
             let resources: Vec<&Record> = records.filter(|r| r.mode == Mode::Managed).collect();
             let kinds: HashSet<&Name> = resources
                 .iter()
                 .filter(|record| same::is_imported(record) || !record.extras.moved_from.is_empty())
-                .map(|record| &record.origin.kind)
+                .map(|record| &record.origin.type_name)
                 .collect();
             let mut alike = HashMap::<Name, HashMap<_, Vec<_>>>::new();
-            for record in resources.iter().filter(|r| kinds.contains(&r.origin.kind)) {
-                let of_kind = alike.entry(record.origin.kind.clone()).or_default();
+            for record in resources
+                .iter()
+                .filter(|r| kinds.contains(&r.origin.type_name))
+            {
+                let of_kind = alike.entry(record.origin.type_name.clone()).or_default();
                 let addresses = of_kind.entry(same::key(record)).or_default();
                 addresses.push(record.addr.clone());
             }
@@ -181,30 +186,31 @@ impl Gate {
         let address = &record.addr;
         let mut diagnostic = Diagnostic::error(match objection {
             // This message names no address, so it is the same for every record and is shown once.
-            Objection::UnreadProtection(place) => format!(
-                "nothing is destroyed, because it is not known what the $lifecycle at {place} \
+            Objection::UnreadProtection(index) => format!(
+                "nothing is destroyed, because it is not known what the $lifecycle at {index} \
                  protects"
             ),
             _ => format!("{address}: would be destroyed, but {objection}"),
         });
         let advice = match objection {
             Objection::Protected if self.nodes_naming(record).is_empty() => {
-                "if it has a new name, give that to its record with \"pravo state mv\"\n  if it may \
-                 go, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
+                "if it has a new name, give that to its record with \"pravo state mv\"\n  to destroy it, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
                  remove it"
                     .to_owned()
             }
             _ => advice(address, objection),
         };
         diagnostic.detail = format!("  {advice}");
-        RunError::of(Class::Failed, diagnostic)
+        RunError::of(ErrorKind::Failed, diagnostic)
     }
 }
 
 /// Returns advice on how to resolve an objection.
 pub(super) fn advice(address: &Address, objection: &Objection) -> String {
     match objection {
-        Objection::Protected => "set $lifecycle: prevent_destroy: false first, if it may go".into(),
+        Objection::Protected => {
+            "set $lifecycle: prevent_destroy: false first to allow destroying it".into()
+        }
         Objection::Named(other) => format!(
             "move the record with \"pravo state mv\" if it belongs to {other}; otherwise remove the \
              $from that names {address}"

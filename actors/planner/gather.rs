@@ -12,9 +12,9 @@ pub(super) use announce::{stopped_creates, under_other_config, warnings};
 pub(super) use sensitive::mark;
 
 use super::findings::Findings;
-use crate::estate::transients::Reader;
-use crate::estate::{Estate, open};
 use crate::evaluator::EvaluateOutputs;
+use crate::graph::ephemerals::Reader;
+use crate::graph::{ResourceGraph, open};
 use crate::options::Options;
 
 use crate::node::plan::{Entry, shown_id};
@@ -25,12 +25,12 @@ use actix::Addr;
 use pravo_plan::outputs::output_changes;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{
-    Action, Change, ChangeExtras, Frozen, Header, LeftAlone, Order, OutputAction, OutputValue,
-    Plan, PlanMode, PlanProvider, Reason, Refresh, reach,
+    Action, Change, ChangeExtras, Header, LeftAlone, Order, OutputAction, OutputValue, Plan,
+    PlanMode, PlanProvider, PlannedState, Reason, Refresh, reach,
 };
 use pravo_spec::OutputDecl;
-use pravo_state::{Address, Outputs, Record, Revision, json};
-use pravo_store::Refusal;
+use pravo_state::{Address, Lock, Outputs, Record, Revision, json};
+use pravo_store::{LockError, Versioned};
 use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -41,7 +41,7 @@ pub(super) async fn gather(
     input: &Options,
     transaction: &Addr<Transaction>,
 ) -> Result<Plan, RunError> {
-    let estate = &*context.estate;
+    let graph = &*context.graph;
     clear_left_locks(context, findings, transaction).await?;
     if input.refresh == Refresh::Nothing {
         announce::unread(context, findings);
@@ -51,32 +51,32 @@ pub(super) async fn gather(
     let mut held: Vec<Address> = held.cloned().collect();
     let (held_nodes, mut containers) = (held.len(), Vec::new());
     if !input.destroy {
-        held.extend(hold_outputs(estate, findings, &mut outputs));
-        containers = estate.open.with_work(&findings.left_out, &held);
+        held.extend(hold_outputs(graph, findings, &mut outputs));
+        containers = graph.open.with_work(&findings.left_out, &held);
     }
     let open: Vec<String> = containers.iter().map(|c| open::describe(c)).collect();
-    let expected = expected::list(estate, findings, input);
-    let (mut entries, blast_radius) = entries(estate, findings);
+    let expected = expected::list(graph, findings, input);
+    let (mut entries, blast_radius) = entries(graph, findings);
     sensitive::mark(context, &findings.records, &mut entries.changes).await?;
     if !input.drift {
         refuse_reserved(context, findings, &entries.changes)?;
     }
-    let renamed = renamed::note(estate, findings, &mut entries);
-    let (changes, frozen) = entries.into_parts();
-    let mut summary = summary::count(estate, findings, &changes, held_nodes, input);
+    let renamed = renamed::note(graph, findings, &mut entries);
+    let (changes, planned_states) = entries.into_parts();
+    let mut summary = summary::count(graph, findings, &changes, held_nodes, input);
     summary.left = summary::left(&held, &containers);
     summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = context.nodes.ephemerals.counts();
-    let left_alone = match input.lists_all() {
-        true => left_alone(estate, findings, &expected.expects),
-        false => Vec::new(),
+    let left_alone = if input.lists_all() {
+        left_alone(graph, findings, &expected.expects)
+    } else {
+        Vec::new()
     };
-    let locks = findings.locks.iter();
-    let stopped = locks.filter_map(|lock| context.locker.trace(lock));
+    let trace = |lock: &Versioned<Lock>| context.locker.trace(lock).cloned();
     let mut warnings = open.clone();
     warnings.extend(announce::partial(findings));
-    warnings.extend(announce::nothing_declared(estate, &changes, input));
+    warnings.extend(announce::nothing_declared(graph, &changes, input));
     warnings.extend(renamed.into_iter().filter(|_| !input.drift));
     warnings.extend(under_other_config(findings).filter(|_| input.drift));
     warnings.extend(announce::left_behind(&changes));
@@ -88,25 +88,25 @@ pub(super) async fn gather(
         left_alone,
         order: expected.order,
         outputs,
-        transients: context.nodes.ephemerals.used(),
+        ephemerals: context.nodes.ephemerals.used(),
         summary,
         open,
         is_trial: false,
-        undecided: estate.open.paths(),
+        undecided: graph.open.paths(),
         held,
         deciding_values: BTreeMap::new(),
         left_out: findings.left_out.iter().cloned().collect(),
         warnings,
         expects: expected.expects,
         reads: expected.reads,
-        frozen,
+        planned_states,
         changes,
         needs: BTreeMap::new(),
         policies: Vec::new(),
-        stopped: stopped.cloned().collect(),
+        stopped: findings.locks.iter().filter_map(trace).collect(),
     };
     if input.save {
-        plan.needs = needs::find(estate, findings, &plan);
+        plan.needs = needs::find(graph, findings, &plan);
     }
     Ok(plan)
 }
@@ -114,15 +114,15 @@ pub(super) async fn gather(
 /// Keeps the outputs that wait for an open container from being deleted, and returns those of them
 /// that are recorded, or declared and selected.
 fn hold_outputs(
-    estate: &Estate,
+    graph: &ResourceGraph,
     findings: &Findings,
     outputs: &mut BTreeMap<String, pravo_plan::OutputChange>,
 ) -> Vec<Address> {
-    let waiting = &estate.open.outputs;
+    let waiting = &graph.open.outputs;
     let mut held = BTreeSet::new();
     outputs.retain(|name, change| {
         let is_deleted = change.action == OutputAction::Delete;
-        if is_deleted && estate.open.contains(name) {
+        if is_deleted && graph.open.contains(name) {
             held.extend(Address::parse(name));
             return false;
         }
@@ -132,7 +132,7 @@ fn hold_outputs(
         let mut read = output.dependencies.iter();
         waiting.contains(output.address.as_str()) && !read.any(|a| findings.left_out.contains(a))
     };
-    let declared = estate.outputs.iter().filter(is_held);
+    let declared = graph.outputs.iter().filter(is_held);
     held.extend(declared.map(|output| output.address.clone()));
     held.into_iter().collect()
 }
@@ -142,11 +142,11 @@ async fn clear_left_locks(
     findings: &mut Findings,
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
-    let settled = announce::stopped_creates(context, findings).await;
+    let finished = announce::stopped_creates(context, findings).await;
     if context.nodes.unwritten.writes_nothing() {
         return Ok(());
     }
-    for lock in settled {
+    for lock in finished {
         if transaction
             .send(ClearLock(lock.addr.clone(), Some(lock)))
             .await
@@ -163,60 +163,56 @@ async fn clear_left_locks(
 struct Entries {
     changes: Vec<Change>,
     /// The index of each node, if it is declared. This saves a search by address.
-    places: Vec<Option<usize>>,
+    indexes: Vec<Option<usize>>,
     #[expect(clippy::vec_box, reason = "the plan takes the boxes")]
-    frozen: Vec<Box<Frozen>>,
+    planned_states: Vec<Box<PlannedState>>,
 }
 
 impl Entries {
     fn reserve(&mut self, count: usize) {
         self.changes.reserve_exact(count);
-        self.places.reserve_exact(count);
-        self.frozen.reserve_exact(count);
+        self.indexes.reserve_exact(count);
+        self.planned_states.reserve_exact(count);
     }
 
-    fn push(&mut self, place: Option<usize>, (change, frozen): (Change, Box<Frozen>)) {
+    fn push(&mut self, index: Option<usize>, change: Change, planned_states: Box<PlannedState>) {
         self.changes.push(change);
-        self.places.push(place);
-        self.frozen.push(frozen);
+        self.indexes.push(index);
+        self.planned_states.push(planned_states);
     }
 
     /// Returns each change with the index of its node.
-    fn placed(&self) -> impl Iterator<Item = (Option<usize>, &Change)> {
-        self.places.iter().copied().zip(&self.changes)
+    fn indexed(&self) -> impl Iterator<Item = (Option<usize>, &Change)> {
+        self.indexes.iter().copied().zip(&self.changes)
     }
 
-    fn into_parts(self) -> (Vec<Change>, BTreeMap<Address, Box<Frozen>>) {
+    fn into_parts(self) -> (Vec<Change>, BTreeMap<Address, Box<PlannedState>>) {
         let addresses = self.changes.iter().map(|change| change.address.clone());
-        let frozen = addresses.zip(self.frozen).collect();
-        (self.changes, frozen)
+        let planned_states = addresses.zip(self.planned_states).collect();
+        (self.changes, planned_states)
     }
 }
 
 /// Makes the entries of the plan, and counts their blast radius.
-fn entries(estate: &Estate, findings: &mut Findings) -> (Entries, usize) {
+fn entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usize) {
     let mut all = Entries::default();
-    match findings.entries.places().count() + findings.gone.len() {
+    match findings.entries.indexes().count() + findings.gone.len() {
         0 => return (all, 0),
         count => all.reserve(count),
     }
-    for (place, entry) in findings.entries.take() {
-        all.push(
-            Some(place),
-            declared_change(estate, findings, place, *entry),
-        );
+    for (index, entry) in findings.entries.take() {
+        let (change, state) = declared_change(graph, findings, index, *entry);
+        all.push(Some(index), change, state);
     }
     let gone = std::mem::take(&mut findings.gone);
-    let edges = RecordedEdges::new(estate, findings);
+    let edges = RecordedEdges::new(graph, findings);
     for (address, entry) in gone {
-        let place = estate.place(&address);
-        all.push(
-            place,
-            gone_change(estate, (findings, &edges), (place, address), entry),
-        );
+        let index = graph.index(&address);
+        let (change, state) = gone_change(graph, findings, &edges, index, address, entry);
+        all.push(index, change, state);
     }
-    let changed = all.placed().filter(|(_, change)| change.is_change());
-    let blast_radius = edges.blast_radius(changed.map(|(place, change)| (place, &change.address)));
+    let changed = all.indexed().filter(|(_, change)| change.is_change());
+    let blast_radius = edges.blast_radius(changed.map(|(index, change)| (index, &change.address)));
     (all, blast_radius)
 }
 
@@ -238,7 +234,7 @@ fn header(context: &RunContext, findings: &Findings, input: &Options) -> Header 
             .to_owned(),
         tags: input.tags.clone(),
         inject_vars: input.inject_vars,
-        fingerprint: context.estate.fingerprint.clone(),
+        fingerprint: context.graph.fingerprint.clone(),
         mode: if input.destroy {
             PlanMode::Destroy
         } else {
@@ -250,7 +246,7 @@ fn header(context: &RunContext, findings: &Findings, input: &Options) -> Header 
 
 /// Returns the instances that were started or that a change needs, declared or not.
 fn providers(context: &RunContext, findings: &Findings, changes: &[Change]) -> Vec<PlanProvider> {
-    let (estate, started) = (&context.estate, context.nodes.providers.used_instances());
+    let (graph, started) = (&context.graph, context.nodes.providers.used_instances());
     let removed = changes
         .iter()
         .filter(|change| change.action == Action::Delete);
@@ -261,11 +257,11 @@ fn providers(context: &RunContext, findings: &Findings, changes: &[Change]) -> V
     let runs = changes.chunk_by(|one, next| one.provider == next.provider);
     let keys = runs.map(|run| run[0].provider.as_str());
     let keys = keys.chain(started.iter().map(String::as_str));
-    sources.extend(keys.filter_map(|key| Some((key, &*estate.instances.get(key)?.decl.source))));
+    sources.extend(keys.filter_map(|key| Some((key, &*graph.instances.get(key)?.decl.source))));
     let provider = |(key, source): (&str, &str)| PlanProvider {
         key: key.to_owned(),
         source: source.to_owned(),
-        version: estate.version(source).to_owned(),
+        version: graph.version(source).to_owned(),
     };
     sources.into_iter().map(provider).collect()
 }
@@ -283,7 +279,7 @@ async fn outputs(
     } else {
         BTreeMap::new()
     };
-    let outputs = &context.estate.outputs;
+    let outputs = &context.graph.outputs;
     if destroy {
         let is_gone = |address: &Address| findings.gone.contains_key(address);
         for output in outputs
@@ -295,7 +291,7 @@ async fn outputs(
         return Ok(output_changes(&recorded, &wanted));
     }
     let mut chosen = BTreeSet::new();
-    for (place, output) in outputs.iter().enumerate() {
+    for (index, output) in outputs.iter().enumerate() {
         if !output
             .dependencies
             .iter()
@@ -304,7 +300,7 @@ async fn outputs(
             context
                 .nodes
                 .ephemerals
-                .provide(Reader::Output(place))
+                .provide(Reader::Output(index))
                 .await?;
             chosen.insert(output.address.as_str());
         }
@@ -342,22 +338,22 @@ pub(super) fn recorded_outputs(
 }
 
 pub(super) fn declared_change(
-    estate: &Estate,
+    graph: &ResourceGraph,
     findings: &Findings,
-    place: usize,
+    index: usize,
     entry: Entry,
-) -> (Change, Box<Frozen>) {
-    let record = findings.records.at(place).map(|kept| &kept.value);
-    let node = &estate.nodes[place];
+) -> (Change, Box<PlannedState>) {
+    let record = findings.records.at(index).map(|kept| &kept.value);
+    let node = &graph.nodes[index];
     let address = node.decl.address.clone();
-    let mut dependents: Vec<Address> = estate
+    let mut dependents: Vec<Address> = graph
         .graph
-        .downstream(place)
+        .downstream(index)
         .iter()
-        .map(|down| estate.graph.address(*down).clone())
+        .map(|down| graph.graph.address(*down).clone())
         .collect();
     dependents.sort();
-    let order = order(estate, findings, place, entry.action);
+    let order = order(graph, findings, index, entry.action);
     let has_old_objects = match (entry.action, order) {
         (Action::Replace, Order::DeleteFirst) => false,
         (Action::Replace, Order::CreateFirst) => true,
@@ -366,9 +362,9 @@ pub(super) fn declared_change(
     let keeps_deposed = has_old_objects && findings.used_by_held.contains(&address);
     let change = Change {
         mode: node.decl.mode,
-        type_name: node.decl.offered.kind.clone(),
+        type_name: node.decl.resource_type.type_name.clone(),
         action: entry.action,
-        provider: node.decl.offered.provider_key.clone(),
+        provider: node.decl.resource_type.provider_key.clone(),
         reasons: entry.reasons,
         before: entry.before,
         after: entry.after,
@@ -385,7 +381,7 @@ pub(super) fn declared_change(
             requires_replace: entry.extras.requires_replace.clone(),
             write_only_set: entry.extras.write_only_set.clone(),
             sensitive_before: sensitive::recorded(record),
-            deposed: deposed(estate, findings, record.filter(|_| !keeps_deposed)),
+            deposed: deposed(graph, findings, record.filter(|_| !keeps_deposed)),
             keeps_deposed,
             spared: findings.spared_keys(&address).to_vec(),
             imported: record.and_then(|r| r.extras.imported.clone()),
@@ -395,11 +391,15 @@ pub(super) fn declared_change(
         .into(),
         address,
     };
-    (change, entry.frozen)
+    (change, entry.planned_states)
 }
 
 /// Lists the deposed objects of a node that are destroyed, each by its `id`.
-fn deposed(estate: &Estate, findings: &Findings, record: Option<&Record>) -> Vec<Option<String>> {
+fn deposed(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    record: Option<&Record>,
+) -> Vec<Option<String>> {
     let Some(record) = record.filter(|record| !record.extras.deposed.is_empty()) else {
         return Vec::new();
     };
@@ -409,32 +409,34 @@ fn deposed(estate: &Estate, findings: &Findings, record: Option<&Record>) -> Vec
         .filter(|old| !spared.contains(&old.key))
         .map(|old| record.of_deposed(old));
     let id = |old: Record| {
-        let typed = estate.type_of(&old)?;
+        let typed = graph.type_of(&old)?;
         shown_id(typed, &typed.object(&old).ok()?)
     };
     objects.map(id).collect()
 }
 
 /// Chooses what happens to the old object of a replaced node.
-fn order(estate: &Estate, findings: &Findings, place: usize, action: Action) -> Order {
-    match findings.spared.get(estate.graph.address(place)) {
+fn order(graph: &ResourceGraph, findings: &Findings, index: usize, action: Action) -> Order {
+    match findings.spared.get(graph.graph.address(index)) {
         _ if action != Action::Replace => Order::DeleteFirst,
         Some(spared) if spared.object => Order::LeaveOld,
-        _ if estate.renewed[place] => Order::CreateFirst,
+        _ if graph.renewed[index] => Order::CreateFirst,
         _ => Order::DeleteFirst,
     }
 }
 
 fn gone_change(
-    estate: &Estate,
-    (findings, edges): (&Findings, &RecordedEdges<'_>),
-    (place, address): (Option<usize>, Address),
+    graph: &ResourceGraph,
+    findings: &Findings,
+    edges: &RecordedEdges<'_>,
+    index: Option<usize>,
+    address: Address,
     entry: Entry,
-) -> (Change, Box<Frozen>) {
-    let record = findings.records.of(place, &address).map(|kept| &kept.value);
-    let typed = record.and_then(|record| estate.type_of(record));
+) -> (Change, Box<PlannedState>) {
+    let record = findings.records.of(index, &address).map(|kept| &kept.value);
+    let typed = record.and_then(|record| graph.type_of(record));
     let mut dependents: Vec<Address> = edges
-        .dependents((place, &address))
+        .dependents((index, &address))
         .map(|(_, below)| below.clone())
         .collect();
     dependents.sort();
@@ -442,7 +444,7 @@ fn gone_change(
     let change = Change {
         mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
         type_name: record
-            .map(|record| record.origin.kind.clone())
+            .map(|record| record.origin.type_name.clone())
             .unwrap_or_default(),
         action: entry.action,
         provider: record
@@ -466,7 +468,7 @@ fn gone_change(
             sensitive_before: sensitive::recorded(record),
             deposed: match entry.action {
                 Action::Forget if !entry.gone => Vec::new(),
-                _ => deposed(estate, findings, record),
+                _ => deposed(graph, findings, record),
             },
             spared: findings.spared_keys(&address).to_vec(),
             imported: record.and_then(|record| record.extras.imported.clone()),
@@ -476,7 +478,7 @@ fn gone_change(
         .into(),
         address,
     };
-    (change, entry.frozen)
+    (change, entry.planned_states)
 }
 
 /// Fails if the plan changes a node that another actor has reserved.
@@ -502,24 +504,24 @@ fn refuse_reserved(
             let lock = Box::new(first.value.clone());
             Err(RunError::rejected(
                 "plan",
-                &Refusal::Held { lock, others: 0 },
+                &LockError::Held { lock, others: 0 },
             ))
         }
     }
 }
 
 fn left_alone(
-    estate: &Estate,
+    graph: &ResourceGraph,
     findings: &Findings,
     changed: &BTreeMap<Address, Revision>,
 ) -> Vec<LeftAlone> {
     let mut left = Vec::new();
-    for (place, node) in estate.nodes.iter().enumerate() {
+    for (index, node) in graph.nodes.iter().enumerate() {
         let address = &node.decl.address;
         if changed.contains_key(address) {
             continue;
         }
-        let reasons = match findings.same.get(&place) {
+        let reasons = match findings.same.get(&index) {
             Some(reasons) if !reasons.is_empty() => reasons.clone(),
             _ if findings.left_out.contains(address) => vec![Reason::LeftOut],
             _ if findings.held.contains(address) => vec![Reason::Held],
@@ -528,7 +530,7 @@ fn left_alone(
         left.push(LeftAlone {
             address: address.clone(),
             mode: node.decl.mode,
-            type_name: node.decl.offered.kind.to_string(),
+            type_name: node.decl.resource_type.type_name.to_string(),
             skipped: !reasons.contains(&Reason::Full),
             reasons,
         });
@@ -538,7 +540,7 @@ fn left_alone(
     left.extend(held.map(|record| LeftAlone {
         address: record.addr.clone(),
         mode: record.mode,
-        type_name: record.origin.kind.to_string(),
+        type_name: record.origin.type_name.to_string(),
         skipped: true,
         reasons: vec![Reason::Held],
     }));

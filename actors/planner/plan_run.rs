@@ -1,35 +1,35 @@
 //! Runs one plan: first the moves, then the passes over the declared nodes, then the removed nodes.
 
 mod active;
-mod adopt;
 mod confirm;
 mod guard;
+mod import;
 mod moves;
 mod propagate;
+mod refresh_expired;
 mod requests;
 mod rounds;
 mod select;
 mod sign_in;
 mod stuck;
-mod sweep;
 mod undo;
 
-pub(super) use adopt::adopt;
-pub(super) use sweep::find_drift;
+pub(super) use import::import;
+pub(super) use refresh_expired::find_drift;
 
 use super::findings::Findings;
 use super::{Inbox, gather, removed};
 use crate::diagnostics::not_ready;
-use crate::estate::transients::Reader;
 use crate::evaluator::state::PlanInput;
 use crate::evaluator::{Configure, Load};
+use crate::graph::ephemerals::Reader;
 use crate::known::Known;
 use crate::loaded::{Loaded, LocksAndOutputs};
 use crate::node::plan::{NodeInput, Planned};
 use crate::node::visit::Finding;
 use crate::options::Options;
 use crate::planner::context::RunContext;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Close, Transaction};
 use active::{ActiveNodes, Role};
 use actix::{Actor, Addr};
@@ -54,13 +54,7 @@ pub(super) async fn make_plan(
     first_actor: u64,
     options: Options,
 ) -> Result<Plan, RunError> {
-    let mut run = PlanRun::new(
-        context,
-        (inbox, first_actor),
-        TransactionKind::Plan,
-        options,
-    )
-    .await?;
+    let mut run = PlanRun::new(context, inbox, first_actor, TransactionKind::Plan, options).await?;
     let mode = run
         .options
         .trial
@@ -95,7 +89,8 @@ struct PlanRun<'a> {
 impl<'a> PlanRun<'a> {
     async fn new(
         context: &'a RunContext,
-        (inbox, first_actor): (Inbox, u64),
+        inbox: Inbox,
+        first_actor: u64,
         kind: TransactionKind,
         mut options: Options,
     ) -> Result<Self, RunError> {
@@ -113,9 +108,9 @@ impl<'a> PlanRun<'a> {
             took,
             counts: vec![("records", records.len() as u64)],
         });
-        let txn = TransactionId::make(context.nodes.outside.as_ref());
+        let txn = TransactionId::make(context.nodes.clock.as_ref());
         let transaction = context.transaction(&txn, kind);
-        options.replace = requests::replaced(&options.replace, &context.estate, &records);
+        options.replace = requests::replaced(&options.replace, &context.graph, &records);
         let replace = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
         let requests = options.replace.iter().map(replace).collect();
         Ok(Self {
@@ -126,13 +121,13 @@ impl<'a> PlanRun<'a> {
             txn,
             requests,
             answers: HashMap::new(),
-            answered: vec![false; context.estate.nodes.len()],
+            answered: vec![false; context.graph.nodes.len()],
             errors: Vec::new(),
             losses: HashMap::new(),
             messages: 0,
             findings: Findings::new(
-                context.nodes.outside.now(),
-                Known::new(&context.estate, records),
+                context.nodes.clock.now(),
+                Known::new(&context.graph, records),
                 locks,
                 outputs,
             ),
@@ -170,13 +165,13 @@ impl<'a> PlanRun<'a> {
             self.undo_unconfirmed().await?;
             self.select()?;
             self.context.evaluator.ask(Load(self.input())).await?;
-            let records = self.findings.records.placed().map(|(_, kept)| kept);
+            let records = self.findings.records.indexed().map(|(_, kept)| kept);
             let resources = records.filter(|record| record.mode == Mode::Managed);
             let keys = resources.map(|record| record.origin.provider_key.to_string());
             self.read_provider_inputs(&keys.collect()).await;
         } else {
             warnings = self.declared().await?;
-            warnings.extend_from_slice(&self.context.estate.warnings);
+            warnings.extend_from_slice(&self.context.graph.warnings);
         }
         self.removed().await?;
         let is_whole = !self.options.destroy && self.findings.left_out.is_empty();
@@ -255,11 +250,11 @@ impl<'a> PlanRun<'a> {
         }
     }
 
-    fn node_input(&self, place: usize) -> NodeInput {
-        let address = &self.context.estate.nodes[place].decl.address;
+    fn node_input(&self, index: usize) -> NodeInput {
+        let address = &self.context.graph.nodes[index].decl.address;
         NodeInput {
-            place,
-            record: self.findings.records.shared(place),
+            index,
+            record: self.findings.records.shared(index),
             earlier: self.findings.reads.get(address).cloned(),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
@@ -270,7 +265,7 @@ impl<'a> PlanRun<'a> {
     /// Starts the providers that nothing needed, so that a wrong configuration shows.
     async fn start_all_providers(&mut self) -> Result<(), RunError> {
         let mut starting = Vec::new();
-        for (key, instance) in &self.context.estate.instances {
+        for (key, instance) in &self.context.graph.instances {
             if let Err(error) = self
                 .context
                 .nodes
@@ -312,11 +307,11 @@ impl<'a> PlanRun<'a> {
         let errors: Vec<RunError> = self.errors.drain(..).map(|(_, error)| error).collect();
         let is_wrong = errors
             .iter()
-            .any(|error| error.class == Class::Specification);
+            .any(|error| error.error_kind == ErrorKind::Specification);
         match RunError::all(errors) {
             None => Ok(()),
             Some(error) if is_wrong => Err(RunError {
-                class: Class::Specification,
+                error_kind: ErrorKind::Specification,
                 ..error
             }),
             Some(error) => Err(error),
@@ -326,18 +321,25 @@ impl<'a> PlanRun<'a> {
     /// Plans the destruction of undeclared records, or of everything in a destroy.
     async fn removed(&mut self) -> Result<(), RunError> {
         let (all, records) = (self.options.destroy, self.findings.records.clone());
-        let mut gone: Vec<Address> = match all {
-            true => records.sorted().map(|kept| kept.addr.clone()).collect(),
-            false => self.findings.undeclared(&self.context.estate),
+        let mut gone: Vec<Address> = if all {
+            records.sorted().map(|kept| kept.addr.clone()).collect()
+        } else {
+            self.findings.undeclared(&self.context.graph)
         };
         gone.retain(|address| !self.findings.left_out.contains(address));
         let (left, gate) = (self.left_locks(), self.gate(gone.iter().cloned().collect()));
         let mut missing = BTreeMap::<_, Vec<Address>>::new();
         for kept in gone.iter().filter_map(|address| records.get(address)) {
-            let about = (kept, left.get(&kept.addr), all);
-            let by = (self.transaction.clone(), self.txn.clone());
-            let when = (self.options.refresh, self.findings.now);
-            match removed::plan(self.context, &gate, about, by, when).await {
+            let removal = removed::Removal {
+                record: kept,
+                lock: left.get(&kept.addr),
+                destroy: all,
+                transaction: self.transaction.clone(),
+                txn: self.txn.clone(),
+                refresh: self.options.refresh,
+                now: self.findings.now,
+            };
+            match removed::plan(self.context, &gate, removal).await {
                 removed::Follows::Entry(entry) => {
                     self.findings.removed(&kept.addr, Planned::Entry(entry))
                 }
@@ -350,7 +352,7 @@ impl<'a> PlanRun<'a> {
                 }
                 removed::Follows::Work(work) => {
                     self.active.plan_record(Role::Record, work);
-                    self.hear_records(ActiveNodes::has_room).await?;
+                    self.receive_records(ActiveNodes::has_capacity).await?;
                 }
                 removed::Follows::Missing => {
                     let key = (
@@ -365,16 +367,19 @@ impl<'a> PlanRun<'a> {
         for ((key, source), addresses) in missing {
             self.errors.push((
                 LAST,
-                crate::node::instance::missing(&self.context.estate, &key, &source, &addresses),
+                crate::node::instance::missing(&self.context.graph, &key, &source, &addresses),
             ));
         }
-        self.hear_records(ActiveNodes::is_idle).await?;
+        self.receive_records(ActiveNodes::is_idle).await?;
         self.guard_old_objects(&gate).await;
         Ok(())
     }
 
     /// Receives the reports of nodes that work only on records, until a condition holds.
-    async fn hear_records(&mut self, until: fn(&ActiveNodes<'a>) -> bool) -> Result<(), RunError> {
+    async fn receive_records(
+        &mut self,
+        until: fn(&ActiveNodes<'a>) -> bool,
+    ) -> Result<(), RunError> {
         while !until(&self.active) {
             let (_, report) = self.active.next_report().await?;
             if let Some((address, planned)) = self.take_answer(LAST, report.finding) {

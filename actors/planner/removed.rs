@@ -1,19 +1,19 @@
 //! Plans the records that are no longer declared.
 
 use super::gate::Gate;
-use crate::estate::Typed;
 use crate::evaluator::state::ProviderNow;
+use crate::graph::Typed;
 use crate::node::instance::instance_of;
 use crate::node::plan::{Aim, Entry, PlanWork};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::Transaction;
 use actix::Addr;
-use pravo_plan::decide::destroy::{Objection, Verdict};
+use pravo_plan::decide::destroy::{DestroyDecision, Objection};
 use pravo_plan::reach::{Look, read_cause};
 use pravo_plan::{Action, Reason, Refresh};
 use pravo_state::{Lock, Mode, Rare, Record, Time, TransactionId};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::sync::Arc;
 
 /// The decision for a record that is to be removed.
@@ -30,15 +30,23 @@ pub(super) enum Follows {
     Failed(RunError),
 }
 
+/// A record that is to be removed, and the run that removes it.
+pub(super) struct Removal<'a> {
+    pub(super) record: &'a Versioned<Record>,
+    /// The lock that an earlier run left on the record.
+    pub(super) lock: Option<&'a Lock>,
+    /// True if the plan destroys all resources.
+    pub(super) destroy: bool,
+    pub(super) transaction: Addr<Transaction>,
+    pub(super) txn: TransactionId,
+    pub(super) refresh: Refresh,
+    pub(super) now: Time,
+}
+
 /// Decides what to do with a record that is undeclared, or is part of a destroy.
-pub(super) async fn plan(
-    context: &RunContext,
-    gate: &Gate,
-    (kept, lock, destroy): (&Kept<Record>, Option<&Lock>, bool),
-    (transaction, txn): (Addr<Transaction>, TransactionId),
-    (refresh, now): (Refresh, Time),
-) -> Follows {
-    let causes = if destroy {
+pub(super) async fn plan(context: &RunContext, gate: &Gate, removal: Removal<'_>) -> Follows {
+    let kept = removal.record;
+    let causes = if removal.destroy {
         Vec::new()
     } else {
         vec![Reason::NotInSpecification]
@@ -47,11 +55,11 @@ pub(super) async fn plan(
         return Follows::Entry(Box::new(alone(Action::NoOp, causes)));
     }
     match gate.removal(kept) {
-        Verdict::Destroy => {}
-        Verdict::Leave(why) => {
+        DestroyDecision::Destroy => {}
+        DestroyDecision::Leave(why) => {
             return Follows::Left(Box::new(alone(Action::Forget, causes)), why);
         }
-        Verdict::Refuse(why) => return Follows::Failed(gate.refusal(kept, &why)),
+        DestroyDecision::Refuse(why) => return Follows::Failed(gate.refusal(kept, &why)),
     }
     let provider = match instance_of(&context.nodes, kept).await {
         Ok(provider) => provider,
@@ -62,14 +70,7 @@ pub(super) async fn plan(
         Ok(typed) => typed,
         Err(error) => return Follows::Failed(error),
     };
-    Follows::Work(Box::new(work(
-        context,
-        (kept, lock),
-        (typed, provider),
-        causes,
-        (transaction, txn),
-        (refresh, now),
-    )))
+    Follows::Work(Box::new(work(context, removal, typed, provider, causes)))
 }
 
 /// Returns the schema of a record's type, if its provider can be called now.
@@ -85,11 +86,11 @@ pub(super) fn usable_type(
             provider.key
         )));
     }
-    context.estate.type_of(record).cloned().ok_or_else(|| {
-        let named = context.estate.named(&record.origin.provider);
+    context.graph.type_of(record).cloned().ok_or_else(|| {
+        let named = context.graph.named(&record.origin.provider);
         RunError::failed(format!(
             "{address}: the provider {named} has no resource {}",
-            record.origin.kind
+            record.origin.type_name
         ))
     })
 }
@@ -104,24 +105,32 @@ fn alone(action: Action, reasons: Vec<Reason>) -> Entry {
         read: None,
         gone: false,
         drifted: false,
-        frozen: Box::default(),
+        planned_states: Box::default(),
     }
 }
 
 fn work(
     context: &RunContext,
-    (kept, lock): (&Kept<Record>, Option<&Lock>),
-    (typed, provider): (Arc<Typed>, ProviderNow),
+    removal: Removal<'_>,
+    typed: Arc<Typed>,
+    provider: ProviderNow,
     causes: Vec<Reason>,
-    (transaction, txn): (Addr<Transaction>, TransactionId),
-    (refresh, now): (Refresh, Time),
 ) -> PlanWork {
+    let Removal {
+        record: kept,
+        lock,
+        transaction,
+        txn,
+        refresh,
+        now,
+        ..
+    } = removal;
     let declared = context
-        .estate
-        .place(&kept.addr)
-        .map(|place| &context.estate.nodes[place]);
+        .graph
+        .index(&kept.addr)
+        .map(|index| &context.graph.nodes[index]);
     let age = declared
-        .map_or(&context.estate.default_age, |node| &node.age)
+        .map_or(&context.graph.default_age, |node| &node.age)
         .clone();
     let look = Look {
         refresh,
@@ -134,9 +143,9 @@ fn work(
     let read = read_cause(kept, &look, now);
     PlanWork {
         address: kept.addr.clone(),
-        place: None,
+        index: None,
         mode: kept.mode,
-        kind: kept.origin.kind.clone(),
+        type_name: kept.origin.type_name.clone(),
         source: kept.origin.provider.clone(),
         typed,
         age,

@@ -1,8 +1,8 @@
 //! Wraps plugins so that their diagnostics contain no known secret.
 
 use super::{Answer, Plugin, Plugins};
-use crate::estate::Installed;
 use crate::evaluator::{Evaluator, KnownSecrets};
+use crate::graph::Installed;
 use crate::secrets::Secrets;
 use actix::Addr;
 use pravo_provider::{
@@ -43,7 +43,7 @@ struct Masked {
 }
 
 /// Selects the warnings of a response.
-type Told<T> = fn(&mut T) -> &mut Vec<Diagnostic>;
+type WarningsOf<T> = fn(&mut T) -> &mut Vec<Diagnostic>;
 
 impl Masked {
     /// Masks the secrets of the request, and all others that the run knows, in a response.
@@ -52,9 +52,9 @@ impl Masked {
         schema: Option<&Schema>,
         sent: &[&Data],
         mut answer: Result<T, CallError>,
-        told: Told<T>,
+        warnings_of: WarningsOf<T>,
     ) -> Result<T, CallError> {
-        if texts(&mut answer, told).is_empty() {
+        if texts(&mut answer, warnings_of).is_empty() {
             return answer;
         }
         let mut secrets = Secrets::default();
@@ -64,21 +64,21 @@ impl Masked {
         if let Ok(known) = self.evaluator.send(KnownSecrets).await {
             secrets.join(&known);
         }
-        for text in texts(&mut answer, told) {
+        for text in texts(&mut answer, warnings_of) {
             *text = verbatim(&secrets.mask(text));
         }
         answer
     }
 
-    fn resource(&self, kind: &str) -> Option<&Schema> {
-        self.schema.resources.get(kind)
+    fn resource(&self, type_name: &str) -> Option<&Schema> {
+        self.schema.resources.get(type_name)
     }
 }
 
 /// Returns the strings that the plugin wrote in a response.
-fn texts<T>(answer: &mut Result<T, CallError>, told: Told<T>) -> Vec<&mut String> {
+fn texts<T>(answer: &mut Result<T, CallError>, warnings_of: WarningsOf<T>) -> Vec<&mut String> {
     let all = match answer {
-        Ok(answer) => told(answer),
+        Ok(answer) => warnings_of(answer),
         Err(CallError::Diagnostics(all)) => all,
         Err(CallError::Refused { text, .. } | CallError::Function { text, .. }) => {
             return vec![text];
@@ -87,7 +87,7 @@ fn texts<T>(answer: &mut Result<T, CallError>, told: Told<T>) -> Vec<&mut String
         Err(_) => return Vec::new(),
     };
     all.iter_mut()
-        .flat_map(|told| [&mut told.summary, &mut told.detail])
+        .flat_map(|warnings_of| [&mut warnings_of.summary, &mut warnings_of.detail])
         .collect()
 }
 
@@ -95,8 +95,13 @@ impl Plugin for Masked {
     fn configure<'a>(&'a self, config: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             let answer = self.plugin.configure(config).await;
-            self.mask(Some(&self.schema.provider), &[config], answer, |told| told)
-                .await
+            self.mask(
+                Some(&self.schema.provider),
+                &[config],
+                answer,
+                |warnings_of| warnings_of,
+            )
+            .await
         })
     }
 
@@ -111,35 +116,36 @@ impl Plugin for Masked {
     fn validate<'a>(
         &'a self,
         mode: Mode,
-        kind: &'a str,
+        type_name: &'a str,
         config: &'a Data,
     ) -> Answer<'a, Vec<Diagnostic>> {
         Box::pin(async move {
-            let answer = self.plugin.validate(mode, kind, config).await;
+            let answer = self.plugin.validate(mode, type_name, config).await;
             let schema = match mode {
-                Mode::Managed => self.resource(kind),
-                Mode::Data => self.schema.data_sources.get(kind),
+                Mode::Managed => self.resource(type_name),
+                Mode::Data => self.schema.data_sources.get(type_name),
             };
-            self.mask(schema, &[config], answer, |told| told).await
+            self.mask(schema, &[config], answer, |warnings_of| warnings_of)
+                .await
         })
     }
 
     fn upgrade<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         version: i64,
         recorded: &'a Attributes,
     ) -> Answer<'a, Upgraded> {
         Box::pin(async move {
-            let answer = self.plugin.upgrade(kind, version, recorded).await;
-            self.mask(self.resource(kind), &[], answer, |a| &mut a.warnings)
+            let answer = self.plugin.upgrade(type_name, version, recorded).await;
+            self.mask(self.resource(type_name), &[], answer, |a| &mut a.warnings)
                 .await
         })
     }
 
-    fn import<'a>(&'a self, kind: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
+    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
         Box::pin(async move {
-            let answer = self.plugin.import(kind, key).await;
+            let answer = self.plugin.import(type_name, key).await;
             self.mask(None, &[], answer, |a| &mut a.warnings).await
         })
     }
@@ -154,7 +160,7 @@ impl Plugin for Masked {
     fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read> {
         Box::pin(async move {
             let answer = self.plugin.read(request).await;
-            let schema = self.resource(&request.kind);
+            let schema = self.resource(&request.type_name);
             self.mask(schema, &[&request.state], answer, |a| &mut a.warnings)
                 .await
         })
@@ -164,7 +170,7 @@ impl Plugin for Masked {
         Box::pin(async move {
             let answer = self.plugin.plan(request).await;
             let (schema, sent) = (
-                self.resource(&request.kind),
+                self.resource(&request.type_name),
                 [&request.config, &request.prior],
             );
             self.mask(schema, &sent, answer, |a| &mut a.warnings).await
@@ -174,7 +180,7 @@ impl Plugin for Masked {
     fn apply<'a>(&'a self, request: &'a ApplyRequest) -> Answer<'a, Applied> {
         Box::pin(async move {
             let answer = self.plugin.apply(request).await;
-            let schema = self.resource(&request.kind);
+            let schema = self.resource(&request.type_name);
             let talks = |made: &&Applied| !made.diagnostics.is_empty();
             let made = answer
                 .as_ref()
@@ -188,40 +194,41 @@ impl Plugin for Masked {
         })
     }
 
-    fn read_data<'a>(&'a self, kind: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
         Box::pin(async move {
-            let answer = self.plugin.read_data(kind, config).await;
-            let schema = self.schema.data_sources.get(kind);
+            let answer = self.plugin.read_data(type_name, config).await;
+            let schema = self.schema.data_sources.get(type_name);
             self.mask(schema, &[config], answer, |a| &mut a.warnings)
                 .await
         })
     }
 
-    fn open<'a>(&'a self, kind: &'a str, config: &'a Data) -> Answer<'a, Opened> {
+    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, Opened> {
         Box::pin(async move {
-            let answer = self.plugin.open(kind, config).await;
-            let schema = self.schema.ephemerals.get(kind);
+            let answer = self.plugin.open(type_name, config).await;
+            let schema = self.schema.ephemerals.get(type_name);
             let result = answer.as_ref().map(|opened| opened.result.clone());
             let sent = [config, &result.unwrap_or_default()];
             self.mask(schema, &sent, answer, |a| &mut a.warnings).await
         })
     }
 
-    fn renew<'a>(&'a self, kind: &'a str, private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
+    fn renew<'a>(&'a self, type_name: &'a str, private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
         Box::pin(async move {
-            let answer = self.plugin.renew(kind, private).await;
+            let answer = self.plugin.renew(type_name, private).await;
             self.mask(None, &[], answer, |a| &mut a.warnings).await
         })
     }
 
     fn close_open<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         private: Option<Vec<u8>>,
     ) -> Answer<'a, Vec<Diagnostic>> {
         Box::pin(async move {
-            let answer = self.plugin.close_open(kind, private).await;
-            self.mask(None, &[], answer, |told| told).await
+            let answer = self.plugin.close_open(type_name, private).await;
+            self.mask(None, &[], answer, |warnings_of| warnings_of)
+                .await
         })
     }
 
@@ -231,7 +238,9 @@ impl Plugin for Masked {
                 Ok(answer) => Ok(answer),
                 // Only a failure contains text from the plugin.
                 Err(failure) => {
-                    let failed = self.mask(None, &[], Err(failure), |told| told).await;
+                    let failed = self
+                        .mask(None, &[], Err(failure), |warnings_of| warnings_of)
+                        .await;
                     failed.map(|_: Vec<Diagnostic>| Data::Null)
                 }
             }

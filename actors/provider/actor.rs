@@ -378,7 +378,7 @@ impl Handler<Interrupt> for Provider {
         Box::pin(async move {
             for plugin in plugins {
                 if let Err(error) = plugin.stop().await {
-                    tracing::info!(%error, "a plugin did not take the request to stop");
+                    tracing::info!(%error, "could not ask a plugin to stop");
                 }
             }
         })

@@ -3,9 +3,9 @@
 
 use super::actor::{Instance, Interrupt, Provider, ProviderHandle, ProviderRef, Stop};
 use super::calls::CallFunction;
-use crate::estate::current::CurrentEstate;
-use crate::estate::transients::{Reader, What};
 use crate::evaluator::state::ProviderNow;
+use crate::graph::current::CurrentGraph;
+use crate::graph::ephemerals::{Reader, What};
 use crate::plugin::{Plugins, Problem};
 use crate::supervision::{EndGuard, Ended, Who, post};
 use actix::{Actor, Recipient};
@@ -25,7 +25,7 @@ pub(crate) type ApplyGuard = OwnedRwLockReadGuard<usize>;
 /// A function needs no configuration, so any actor of its provider serves it. If there is none, one
 /// is started, and the next instance that needs an actor configures that one.
 pub(crate) struct Providers {
-    estate: CurrentEstate,
+    graph: CurrentGraph,
     plugins: Arc<dyn Plugins>,
     events: Sender<Event>,
     supervisor: Recipient<Ended>,
@@ -45,13 +45,13 @@ struct Running {
 
 impl Providers {
     pub(crate) fn new(
-        estate: CurrentEstate,
+        graph: CurrentGraph,
         plugins: Arc<dyn Plugins>,
         events: Sender<Event>,
         supervisor: Recipient<Ended>,
     ) -> Self {
         Self {
-            estate,
+            graph,
             plugins,
             events,
             supervisor,
@@ -77,9 +77,9 @@ impl Providers {
         if let Some(one) = running.iter().find(is_equal) {
             return one.provider.clone();
         }
-        let transients = &self.estate.transients;
-        let is_ephemeral = |at: &usize| matches!(transients.list[*at].what, What::Ephemeral(..));
-        let read = transients.of(Reader::Instance(&now.key));
+        let ephemerals = &self.graph.ephemerals;
+        let is_ephemeral = |at: &usize| matches!(ephemerals.list[*at].what, What::Ephemeral(..));
+        let read = ephemerals.of(Reader::Instance(&now.key));
         let one = self.unconfigured(&mut running, source);
         one.is_temporary = !now.is_known() || read.iter().any(is_ephemeral);
         one.provider.instance = Some(Instance {
@@ -96,7 +96,7 @@ impl Providers {
             let guard = EndGuard::new(Who::Provider(source.to_owned()), self.supervisor.clone());
             let (plugins, events) = (Arc::clone(&self.plugins), self.events.clone());
             let addr =
-                Provider::new(source, self.estate.version(source), plugins, events, guard).start();
+                Provider::new(source, self.graph.version(source), plugins, events, guard).start();
             running.push(Running {
                 source: source.to_owned(),
                 provider: ProviderRef {

@@ -1,6 +1,6 @@
 //! Tests for masking.
 
-use super::{Secrets, is_place};
+use super::{Secrets, is_position};
 use crate::testing::estate::attribute;
 use pravo_state::{AttributeKind, Block, Data, Nesting};
 
@@ -72,6 +72,6 @@ fn only_a_file_with_line_and_column_is_a_place() {
         ("parsing 12:3", false),
         ("secret.cue:a:3", false),
     ] {
-        assert_eq!(is_place(line), is, "{line}");
+        assert_eq!(is_position(line), is, "{line}");
     }
 }

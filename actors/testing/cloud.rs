@@ -11,7 +11,7 @@ use pravo_provider::{
 use pravo_state::{
     AttributePath, Attributes, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type,
 };
-use pravo_store::MemoryObjects;
+use pravo_store::MemoryStore;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -147,11 +147,11 @@ pub(crate) fn schema() -> ProviderSchema {
 pub(crate) struct CloudPlugins {
     cloud: Arc<Cloud>,
     life: Arc<Life>,
-    objects: Arc<MemoryObjects>,
+    objects: Arc<MemoryStore>,
 }
 
 impl CloudPlugins {
-    pub(crate) fn new(cloud: Arc<Cloud>, life: Arc<Life>, objects: Arc<MemoryObjects>) -> Self {
+    pub(crate) fn new(cloud: Arc<Cloud>, life: Arc<Life>, objects: Arc<MemoryStore>) -> Self {
         Self {
             cloud,
             life,
@@ -179,7 +179,7 @@ impl Plugins for CloudPlugins {
 struct CloudPlugin {
     cloud: Arc<Cloud>,
     life: Arc<Life>,
-    objects: Arc<MemoryObjects>,
+    objects: Arc<MemoryStore>,
     endpoint: OnceLock<Data>,
     ended: AtomicBool,
 }
@@ -321,9 +321,10 @@ impl Inner {
         }
         let id = id.unwrap_or_else(|| {
             self.serial += 1;
-            match self.named_ids {
-                true => format!("id-{}", name_of(&request.planned)),
-                false => format!("id-{}", self.serial),
+            if self.named_ids {
+                format!("id-{}", name_of(&request.planned))
+            } else {
+                format!("id-{}", self.serial)
             }
         });
         let thing = with(
@@ -366,12 +367,12 @@ impl Plugin for CloudPlugin {
 
     fn upgrade<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         version: i64,
         raw: &'a Attributes,
     ) -> Answer<'a, Upgraded> {
         Box::pin(async move {
-            let of: Type = schema().resources[kind].block.implied_type();
+            let of: Type = schema().resources[type_name].block.implied_type();
             let state = raw.data(&of).unwrap();
             Ok(Upgraded {
                 state,
@@ -383,7 +384,7 @@ impl Plugin for CloudPlugin {
 
     fn import<'a>(
         &'a self,
-        kind: &'a str,
+        type_name: &'a str,
         key: &'a pravo_provider::ImportKey,
     ) -> Answer<'a, Imported> {
         Box::pin(async move {
@@ -392,7 +393,7 @@ impl Plugin for CloudPlugin {
             let about = with(&Data::Map(Entries::new()), &[("name", id.into())]);
             let _work = self.begin("import", &about).await?;
             Ok(Imported {
-                kind: kind.to_owned(),
+                type_name: type_name.to_owned(),
                 state: with(&about, &[("id", id.into())]),
                 private: b"i".to_vec(),
                 identity: None,
@@ -429,9 +430,10 @@ impl Plugin for CloudPlugin {
             };
             let _work = self.begin("plan", about).await?;
             let mishap = self.mishap(about);
-            let planned = match request.proposed.is_null() {
-                true => Data::Null,
-                false => self.cloud.lock().planned(request, mishap),
+            let planned = if request.proposed.is_null() {
+                Data::Null
+            } else {
+                self.cloud.lock().planned(request, mishap)
             };
             Ok(Planned {
                 planned,

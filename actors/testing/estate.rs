@@ -3,10 +3,10 @@
 
 use super::SOURCE;
 use crate::Specified;
-use pravo_spec::saved::{Configured, Proof, Subject};
+use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_spec::{
-    Age, Answer, AttributeReads, Lifecycle, LoadOptions, NodeDecl, NodeExtras, Offered,
-    OpenContainer, OutputDecl, OutputValue, PlainEvaluation, ProviderDecl, Recorded, Settings,
+    Age, Answer, AttributeReads, Lifecycle, LoadOptions, NodeDecl, NodeExtras, OpenContainer,
+    OutputDecl, OutputValue, PlainEvaluation, ProviderDecl, Recorded, ResourceType, Settings,
     SpecErrors,
 };
 use pravo_state::{Address, AttributeKind, Block, Data, Mode, Schema, Type};
@@ -74,7 +74,7 @@ pub(crate) struct Sketch {
 /// The evaluation cache, and a count of the evaluations.
 #[derive(Debug, Default)]
 struct Memory {
-    proofs: HashMap<String, Proof>,
+    digests: HashMap<String, InputDigest>,
     providers: HashMap<String, Configured>,
     asked: usize,
 }
@@ -196,7 +196,7 @@ impl Sketch {
     }
 
     /// Remembers what is proved, from one run to the next.
-    pub(crate) fn remembering(mut self) -> Self {
+    pub(crate) fn caching(mut self) -> Self {
         self.memory = Some(Arc::default());
         self
     }
@@ -264,7 +264,7 @@ fn nodes_of<'a>(pieces: impl IntoIterator<Item = &'a Piece>) -> BTreeSet<Address
 }
 
 impl Specified for Sketch {
-    fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
+    fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
         for index in 0..self.maybe.len() {
             let on = address(self.maybe[index].on.0);
             self.filled
@@ -361,8 +361,8 @@ impl Specified for Sketch {
             .map(|node| NodeDecl {
                 address: address(&node.name),
                 mode: node.mode,
-                offered: Arc::new(Offered {
-                    kind: node.kind.into(),
+                resource_type: Arc::new(ResourceType {
+                    type_name: node.kind.into(),
                     source: SOURCE.into(),
                     provider_key: node.instance.into(),
                 }),
@@ -438,15 +438,15 @@ impl Specified for Sketch {
         reads
     }
 
-    fn proof(&self, subject: Subject<'_>) -> Option<Proof> {
+    fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
         let memory = self.memory.as_ref()?.lock().unwrap();
-        memory.proofs.get(&format!("{subject:?}")).copied()
+        memory.digests.get(&format!("{subject:?}")).copied()
     }
 
-    fn prove(&mut self, subject: Subject<'_>, proof: Proof) {
+    fn cache_digest(&mut self, subject: Subject<'_>, digest: InputDigest) {
         if let Some(memory) = &self.memory {
             let mut memory = memory.lock().unwrap();
-            memory.proofs.insert(format!("{subject:?}"), proof);
+            memory.digests.insert(format!("{subject:?}"), digest);
         }
     }
 
@@ -462,7 +462,7 @@ impl Specified for Sketch {
         }
     }
 
-    fn desired(&mut self, of: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
+    fn evaluate_config(&mut self, of: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
         if let Some(memory) = &self.memory {
             memory.lock().unwrap().asked += 1;
         }

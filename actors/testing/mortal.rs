@@ -1,7 +1,7 @@
 //! A process that dies at a chosen step. After that, none of its requests reach the store or the
 //! provider.
 
-use pravo_store::{Answer, Error, Lasting, MemoryObjects, Object, Objects, Version, Written};
+use pravo_store::{Answer, Durability, Error, MemoryStore, Object, ObjectStore, Version, Written};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -61,18 +61,14 @@ impl Life {
 
 /// The state as a mortal process reaches it.
 pub(crate) struct Mortal {
-    objects: Arc<MemoryObjects>,
+    objects: Arc<MemoryStore>,
     life: Arc<Life>,
     /// The prefix of the keys that can't be written.
     refuses: Option<String>,
 }
 
 impl Mortal {
-    pub(crate) fn new(
-        objects: Arc<MemoryObjects>,
-        life: Arc<Life>,
-        refuses: Option<String>,
-    ) -> Self {
+    pub(crate) fn new(objects: Arc<MemoryStore>, life: Arc<Life>, refuses: Option<String>) -> Self {
         Self {
             objects,
             life,
@@ -95,10 +91,12 @@ impl Mortal {
     }
 
     fn breathe(&self, key: &str) -> Result<(), Error> {
-        let why = match self.life.step() {
-            false => "the process is dead",
-            true if self.life.fails(key) => "the state did not answer",
-            true => return Ok(()),
+        let why = if !self.life.step() {
+            "the process is dead"
+        } else if self.life.fails(key) {
+            "the state did not answer"
+        } else {
+            return Ok(());
         };
         Err(Error::Io {
             what: "go on".to_owned(),
@@ -107,9 +105,9 @@ impl Mortal {
     }
 }
 
-impl Objects for Mortal {
-    fn place(&self) -> &str {
-        self.objects.place()
+impl ObjectStore for Mortal {
+    fn location(&self) -> &str {
+        self.objects.location()
     }
 
     fn prepare(&self) -> Answer<'_, ()> {
@@ -126,10 +124,15 @@ impl Objects for Mortal {
         })
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written> {
+    fn create<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        durability: Durability,
+    ) -> Answer<'a, Written> {
         Box::pin(async move {
             self.write(key)?;
-            self.objects.create(key, bytes, lasting).await
+            self.objects.create(key, bytes, durability).await
         })
     }
 
@@ -138,11 +141,11 @@ impl Objects for Mortal {
         key: &'a str,
         bytes: Vec<u8>,
         version: &'a Version,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Answer<'a, Written> {
         Box::pin(async move {
             self.write(key)?;
-            self.objects.replace(key, bytes, version, lasting).await
+            self.objects.replace(key, bytes, version, durability).await
         })
     }
 

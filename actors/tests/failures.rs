@@ -1,7 +1,7 @@
 //! Providers that fail, locks that are held, plans that no longer hold.
 
 use super::{actions, chain, texts};
-use crate::Class;
+use crate::ErrorKind;
 use crate::provider::{MAX_GROWTH, NODES_PER_CHECK};
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
@@ -159,7 +159,7 @@ fn a_provider_that_plans_otherwise_in_the_apply_stops_it() {
     world.cloud.calls();
     let applied = world.apply(&sketch("two")).unwrap();
     let error = applied.error.unwrap();
-    assert_eq!(error.class, Class::Stale);
+    assert_eq!(error.error_kind, ErrorKind::Stale);
     assert!(error.to_string().starts_with(
         "Error: the plan changed while it waited; run \"pravo apply\" again:\n  - a: "
     ));
@@ -174,7 +174,7 @@ fn a_record_that_another_command_wrote_makes_the_plan_stale() {
     let plan = waiting.session.plan().unwrap();
     world.apply(&chain()).unwrap();
     let error = waiting.session.apply(plan).unwrap_err();
-    assert_eq!(error.class, Class::Stale);
+    assert_eq!(error.error_kind, ErrorKind::Stale);
     assert_eq!(
         error.to_string(),
         "Error: the plan changed while it waited; run \"pravo apply\" again:\n\
@@ -204,7 +204,7 @@ fn a_reservation_of_another_actor_stands_against_a_plan_of_its_node() {
     let mut changed = chain();
     changed.nodes[1].attributes.insert("force", text("x"));
     let error = world.plan(&changed).unwrap_err();
-    assert_eq!(error.class, Class::Locked);
+    assert_eq!(error.error_kind, ErrorKind::Locked);
     assert_eq!(
         error.to_string(),
         "Error: plan rejected: b is reserved by alice (pravo plan --reserve 10m until \
@@ -225,7 +225,7 @@ fn a_live_lock_rejects_the_apply_and_that_is_recorded() {
         lock.replace("SINCE", "2023-11-14T22:13:20Z"),
     );
     let error = running.session.apply(plan).unwrap_err();
-    assert_eq!(error.class, Class::Locked);
+    assert_eq!(error.error_kind, ErrorKind::Locked);
     assert!(
         error
             .to_string()
@@ -319,7 +319,7 @@ fn a_lost_lock_ends_the_whole_apply_and_what_is_done_is_recorded() {
     world.cloud.mishap("a", Mishap::LocksTaken);
     let applied = world.apply(&chain()).unwrap();
     let error = applied.error.clone().unwrap();
-    assert_eq!(error.class, Class::Locked);
+    assert_eq!(error.error_kind, ErrorKind::Locked);
     assert!(
         error
             .to_string()
@@ -343,10 +343,10 @@ fn a_record_that_the_state_does_not_take_goes_to_a_file() {
     world.refuses = Some("resources/b.json".to_owned());
     let applied = world.apply(&chain()).unwrap();
     let error = applied.error.clone().unwrap();
-    assert_eq!(error.class, Class::Failed);
+    assert_eq!(error.error_kind, ErrorKind::Failed);
     let text = error.to_string();
     assert!(
-        text.starts_with("Error: the state did not take a record: "),
+        text.starts_with("Error: failed to write the resource to the state: "),
         "{text}"
     );
     assert!(
@@ -385,11 +385,11 @@ fn a_create_over_a_gone_object_starts_without_its_private_data() {
     world.cloud.lock().things.clear();
     let running = world.start(&sketch, None).unwrap();
     let plan = running.session.plan().unwrap();
-    let frozen = &plan.frozen[&address("a")];
-    assert!(frozen.private.is_empty() && frozen.prior.is_null());
+    let planned_states = &plan.planned_states[&address("a")];
+    assert!(planned_states.private.is_empty() && planned_states.prior.is_null());
     // The mark stays until the apply, which then needs no read.
     let plan = world.plan(&sketch).unwrap();
-    assert!(plan.frozen[&address("a")].private.is_empty());
+    assert!(plan.planned_states[&address("a")].private.is_empty());
     assert_eq!(plan.changes[0].action, pravo_plan::Action::Create);
 }
 
@@ -497,7 +497,7 @@ fn a_provider_that_stores_another_value_than_the_configured_one_is_told_of() {
 #[test]
 fn a_stop_ends_an_apply_that_waits_for_locks() {
     let mut world = World::new();
-    world.patience = std::time::Duration::from_secs(3600);
+    world.timeout = std::time::Duration::from_secs(3600);
     let running = world.start(&chain(), None).unwrap();
     let plan = running.session.plan().unwrap();
     let lock = r#"{"addr":"b","pid":1,"host":"elsewhere","user":"u","command":"pravo apply",
@@ -516,7 +516,7 @@ fn a_stop_ends_an_apply_that_waits_for_locks() {
         });
         session.apply(plan).unwrap_err()
     });
-    assert_eq!(error.class, Class::Failed);
+    assert_eq!(error.error_kind, ErrorKind::Failed);
     assert_eq!(world.locks(), ["b"]);
     assert!(world.cloud.names().is_empty());
 }
@@ -531,7 +531,7 @@ fn a_record_that_another_command_wrote_under_the_lock_means_that_the_lock_is_los
     world.cloud.mishap("a", Mishap::RecordTaken);
     let error = world.apply(&sketch("two")).unwrap().error.unwrap();
     std::fs::remove_dir_all(&world.root).unwrap();
-    assert_eq!(error.class, Class::Locked);
+    assert_eq!(error.error_kind, ErrorKind::Locked);
     assert!(
         error.to_string().starts_with("Error: lock lost: "),
         "{error}"

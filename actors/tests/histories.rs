@@ -7,7 +7,7 @@ use super::{actions, crash, waves::tamper};
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
-use crate::{Applied, Class, RunError};
+use crate::{Applied, ErrorKind, RunError};
 use pravo_plan::saved::{Inputs, Saved, Selection, Unselectable};
 use pravo_plan::{Action, Plan, Refresh, Shown, document};
 use proptest::prelude::*;
@@ -179,7 +179,7 @@ proptest! {
     #[test]
     fn reach_finds_what_a_full_plan_finds(nodes in nodes(), order: u16, anew: Index) {
         let mut world = standing(&nodes, order);
-        let sketch = sketch(&nodes, true).remembering();
+        let sketch = sketch(&nodes, true).caching();
         for round in 0..3 {
             world.full = false;
             let reached = outcome(&world.plan(&sketch).unwrap());
@@ -216,14 +216,14 @@ proptest! {
         nodes in nodes(), drifts in drifts(), failures in drifts(), order: u16,
     ) {
         let mut world = standing(&nodes, order);
-        let sketch = sketch(&nodes, true).remembering();
+        let sketch = sketch(&nodes, true).caching();
         drift(&world, nodes.len(), &drifts);
         for (at, is_half) in failures {
             let mishap = if is_half { Mishap::HalfDone } else { Mishap::Refused };
             world.cloud.mishap(&name(at.index(nodes.len())), mishap);
         }
         let error = world.apply(&sketch).unwrap().error;
-        prop_assert!(error.as_ref().is_none_or(|e| e.class == Class::Failed), "{:?}", error);
+        prop_assert!(error.as_ref().is_none_or(|e| e.error_kind == ErrorKind::Failed), "{:?}", error);
         world.cloud.heal();
         world.refresh = Refresh::All;
         prop_assert_eq!(world.apply(&sketch).unwrap().error, None);
@@ -282,7 +282,7 @@ proptest! {
         match apply_part(&world, &edited, &saved, &Selection::All) {
             Ok(applied) => prop_assert_eq!((applied.error, is_written), (None, false)),
             Err(error) => {
-                prop_assert_eq!((error.class, is_written), (Class::Stale, true));
+                prop_assert_eq!((error.error_kind, is_written), (ErrorKind::Stale, true));
                 prop_assert_eq!(deeds(&world), Vec::<String>::new());
             }
         }

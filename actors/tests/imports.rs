@@ -1,7 +1,7 @@
 //! Tests for importing existing objects.
 
 use super::actions;
-use crate::run::Class;
+use crate::run::ErrorKind;
 use crate::testing::World;
 use crate::testing::estate::{Piece, Sketch, Sketched, address, of, text};
 use pravo_state::{Data, TransactionKind};
@@ -74,8 +74,7 @@ fn an_id_can_come_from_a_data_source_and_from_nothing_that_an_apply_makes() {
     late.nodes[1].name = "b".to_owned();
     assert_eq!(
         refused(&world, &late),
-        "b.$import: the ID has to be known before an apply; write it down or take it from a data \
-         source"
+        "b.$import: the ID has to be known before an apply; use a literal or a data source"
     );
 }
 
@@ -109,6 +108,6 @@ fn a_node_that_another_command_holds_is_not_imported() {
         "renewed_at":"2023-11-14T22:13:20Z"}"#;
     world.objects.plant("locks/a.lock", lock);
     let error = world.plan(&sketch(text("x"), "1")).unwrap_err();
-    assert_eq!(error.class, Class::Locked);
+    assert_eq!(error.error_kind, ErrorKind::Locked);
     assert!(world.records().is_empty());
 }

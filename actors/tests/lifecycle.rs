@@ -474,14 +474,14 @@ fn what_goes_is_deleted_where_it_is_while_its_provider_is_to_point_elsewhere() {
     let world = World::new();
     world.apply(&behind("1", "one")).unwrap();
     let record = world.records()[&address("a")].value.clone();
-    let place = record.attributes.value()["id"].as_str().unwrap().to_owned();
+    let location = record.attributes.value()["id"].as_str().unwrap().to_owned();
     let mut without = behind("2", "one");
     without.nodes.pop();
     let plan = world.plan(&without).unwrap();
     assert_eq!(actions(&plan), ["replace a", "delete b"]);
     assert_eq!(world.apply(&without).unwrap().error, None);
     assert_eq!(world.cloud.names(), ["a"]);
-    assert_eq!(world.cloud.lock().deleted_at["b"], place.into());
+    assert_eq!(world.cloud.lock().deleted_at["b"], location.into());
 }
 
 #[test]
@@ -493,8 +493,7 @@ fn a_provider_that_refuses_an_unknown_configuration_is_done_without_for_what_is_
     assert_eq!(
         plan.warnings,
         [
-            "provider west can't be configured before other changes are applied; what is new \
-             there is planned without asking it"
+            "provider west can't be configured before other changes are applied; its new resources are planned without it"
         ]
     );
     let applied = world.apply(&behind("1", "one")).unwrap();
@@ -516,7 +515,7 @@ fn an_error_of_the_specification_is_of_its_class_and_others_are_shown_too() {
         Sketched::thing("c").with("input", of("a", "id")),
     ]);
     let error = world.plan(&sketch).unwrap_err();
-    assert_eq!(error.class, crate::Class::Specification);
+    assert_eq!(error.error_kind, crate::ErrorKind::Specification);
     assert_eq!(
         error.to_string(),
         "Error: a.wrong: field not allowed\nError: b.wrong: field not allowed"

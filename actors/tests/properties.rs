@@ -18,9 +18,10 @@ fn estate(nodes: &[Plan]) -> Sketch {
             let attribute = if nodes[up].2 { "value" } else { "echo" };
             value.extend(of(name(up), attribute));
         }
-        all.push(match data {
-            true => Sketched::lookup(name(at), value),
-            false => Sketched::thing(name(at)).with("input", value),
+        all.push(if *data {
+            Sketched::lookup(name(at), value)
+        } else {
+            Sketched::thing(name(at)).with("input", value)
         });
     }
     Sketch::new(all)
@@ -90,7 +91,7 @@ proptest! {
     ) {
         let world = World::new();
         let plain = estate(&nodes);
-        let remembering = estate(&nodes).remembering();
+        let caching = estate(&nodes).caching();
         world.apply(&plain).unwrap();
         let plan = |sketch: &Sketch| {
             let plan = world.plan(sketch).unwrap();
@@ -98,14 +99,14 @@ proptest! {
             let changes = changes.map(|c| format!("{} {:?} {:?} {:?}", c.address, c.action, c.reasons, c.after));
             (changes.collect::<Vec<String>>(), plan.outputs.len(), plan.summary)
         };
-        prop_assert_eq!(plan(&remembering), plan(&plain));
-        prop_assert_eq!(remembering.asked(), nodes.len());
-        prop_assert_eq!(plan(&remembering), plan(&plain));
-        prop_assert_eq!(remembering.asked(), 0);
+        prop_assert_eq!(plan(&caching), plan(&plain));
+        prop_assert_eq!(caching.asked(), nodes.len());
+        prop_assert_eq!(plan(&caching), plan(&plain));
+        prop_assert_eq!(caching.asked(), 0);
         let mut changed = nodes.clone();
         changed[which % nodes.len()].1 += 1;
         world.apply(&estate(&changed)).unwrap();
-        prop_assert_eq!(plan(&remembering), plan(&plain));
+        prop_assert_eq!(plan(&caching), plan(&plain));
     }
 
     #[test]

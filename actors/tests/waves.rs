@@ -45,7 +45,7 @@ fn fan(input: &str) -> Sketch {
 fn a_change_starts_actors_only_for_those_who_read_it() {
     let world = World::new();
     world.apply(&fan("one")).unwrap();
-    let edited = fan("two").remembering();
+    let edited = fan("two").caching();
     let (plan, actors) = plan(&world, &edited);
     assert_eq!(actions(&plan), ["update net", "update board"]);
     assert_eq!(actors, 2);
@@ -54,7 +54,7 @@ fn a_change_starts_actors_only_for_those_who_read_it() {
 
 #[test]
 fn with_a_saved_evaluation_nobody_else_is_evaluated() {
-    let (world, sketch) = (World::new(), fan("one").remembering());
+    let (world, sketch) = (World::new(), fan("one").caching());
     world.apply(&sketch).unwrap();
     world.plan(&sketch).unwrap();
     sketch.asked();

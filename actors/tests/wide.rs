@@ -30,7 +30,7 @@ fn sketch(layers: &[Vec<Node>], round: usize) -> Sketch {
             all.push(node);
         }
     }
-    Sketch::new(all).remembering()
+    Sketch::new(all).caching()
 }
 
 proptest! {

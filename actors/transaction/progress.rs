@@ -61,7 +61,7 @@ impl Transaction {
             open.append(touched);
         }
         self.progress.copy_to(&mut open);
-        let now = self.outside.now();
+        let now = self.clock.now();
         let renew = async move {
             if let Err(error) = open.renew(now).await {
                 tracing::warn!(%error, "the transaction could not be renewed");

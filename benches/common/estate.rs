@@ -14,8 +14,8 @@ use std::path::Path;
 /// What the file system said.
 pub fn write(dir: &Path, count: usize) -> std::io::Result<()> {
     let zones = count / 10;
-    for folder in ["pravo/cue.mod", "tf"] {
-        fs::create_dir_all(dir.join(folder))?;
+    for directory in ["pravo/cue.mod", "tf"] {
+        fs::create_dir_all(dir.join(directory))?;
     }
     let module = "module: \"estate.example/estate\"\nlanguage: version: \"v0.17.0\"\n";
     fs::write(dir.join("pravo/cue.mod/module.cue"), module)?;

@@ -34,7 +34,7 @@ pub fn questions(text: &str, count: usize) -> Result<(), String> {
         ("  the same, 1,000 times", 1000),
     ] {
         asked(title, &mut ev, |ev| {
-            (0..times).all(|round| fill(ev, &mut units, (package, zone), round))
+            (0..times).all(|round| fill(ev, &mut units, package, zone, round))
         })?;
     }
     Ok(())
@@ -60,7 +60,8 @@ fn load(text: &str) -> Result<(Evaluator, PackageId), String> {
 fn fill(
     ev: &mut Evaluator,
     units: &mut Units,
-    (package, zone): (PackageId, usize),
+    package: PackageId,
+    zone: usize,
     round: usize,
 ) -> bool {
     let root = ev.root(package);

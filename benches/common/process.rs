@@ -85,7 +85,7 @@ pub fn ran_one() -> bool {
 /// The median of several runs, by time and by memory; `before` prepares each.
 ///
 /// # Errors
-/// As [`once`].
+/// Like [`once`].
 pub fn median(
     runs: usize,
     mut before: impl FnMut() -> Result<(), String>,
@@ -146,9 +146,10 @@ pub fn sizes(otherwise: &[usize]) -> Vec<usize> {
         .skip(1)
         .filter_map(|word| word.parse().ok())
         .collect();
-    match sizes.is_empty() {
-        true => otherwise.to_vec(),
-        false => sizes,
+    if sizes.is_empty() {
+        otherwise.to_vec()
+    } else {
+        sizes
     }
 }
 

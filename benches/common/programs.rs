@@ -1,4 +1,4 @@
-//! Programs for the language alone, each a folder of files: estates in two styles, and what is
+//! Programs for the language alone, each a directory of files: estates in two styles, and what is
 //! hard for an evaluator.
 
 use std::fmt::Write;

@@ -51,12 +51,13 @@ pub fn applies(root: &Path, command: impl Fn(&str) -> Command) -> Result<(), Box
 /// # Errors
 /// Its exit status and its standard error.
 pub fn succeeded(output: &Output) -> Result<(), String> {
-    match output.status.success() {
-        true => Ok(()),
-        false => Err(format!(
+    if output.status.success() {
+        Ok(())
+    } else {
+        Err(format!(
             "{}: {}",
             output.status,
             String::from_utf8_lossy(&output.stderr)
-        )),
+        ))
     }
 }

@@ -3,13 +3,13 @@
 use crate::provider::{KIND, object, schema};
 use pravo_actors::Specified;
 use pravo_plan::order::Graph;
-use pravo_spec::saved::{Configured, Proof, Subject};
+use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_spec::{
-    Age, AttributeReads, NodeDecl, Offered, OpenContainer, OutputDecl, OutputValue, ProviderDecl,
-    Recorded, Settings, SpecErrors,
+    Age, AttributeReads, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl, Recorded,
+    ResourceType, Settings, SpecErrors,
 };
 use pravo_state::{Address, Attributes, Data, Mode, Origin, Record, Schema, Time, hash};
-use pravo_store::{Kept, Records, Version};
+use pravo_store::{Records, Version, Versioned};
 use std::sync::{Arc, OnceLock};
 
 /// The source of the provider.
@@ -44,7 +44,7 @@ pub struct Estate {
     pub graph: Arc<Graph>,
     pub reads: Arc<AttributeReads>,
     unknown: Vec<bool>,
-    proofs: Arc<[OnceLock<Proof>]>,
+    digests: Arc<[OnceLock<InputDigest>]>,
     configured: Arc<OnceLock<Configured>>,
 }
 
@@ -65,7 +65,7 @@ impl Estate {
             graph: Arc::new(graph),
             reads: Arc::new(reads),
             unknown: vec![false; size],
-            proofs: vec![OnceLock::new(); size].into(),
+            digests: vec![OnceLock::new(); size].into(),
             configured: Arc::default(),
         }
     }
@@ -83,12 +83,12 @@ impl Estate {
         let hash = hash::config_hash(&object(Data::Null, "made".into()), block, &[]).unwrap();
         // Has the shape of what a directory gives: a shared origin, and versions of 22 characters.
         let origin = Arc::new(Origin {
-            kind: KIND.into(),
+            type_name: KIND.into(),
             provider: SOURCE.into(),
             provider_key: KEY.into(),
             provider_version: VERSION.into(),
         });
-        let record = |address: &Address| Kept {
+        let record = |address: &Address| Versioned {
             version: Version::new(&hash[..22]),
             value: Record {
                 origin: Arc::clone(&origin),
@@ -109,12 +109,12 @@ impl Estate {
     }
 
     fn upstream(&self, address: &Address) -> &[usize] {
-        place(address).map_or(&[], |at| self.graph.upstream(at))
+        index_of(address).map_or(&[], |at| self.graph.upstream(at))
     }
 }
 
 /// The place of a node, which its name tells.
-fn place(address: &Address) -> Option<usize> {
+fn index_of(address: &Address) -> Option<usize> {
     address.as_str().strip_prefix('n')?.parse().ok()
 }
 
@@ -137,15 +137,15 @@ impl Specified for Estate {
     }
 
     fn nodes(&self) -> Vec<Arc<NodeDecl>> {
-        let offered = Arc::new(Offered {
-            kind: KIND.into(),
+        let resource_type = Arc::new(ResourceType {
+            type_name: KIND.into(),
             source: SOURCE.into(),
             provider_key: KEY.into(),
         });
         let node = |address: &Address| NodeDecl {
             address: address.clone(),
             mode: Mode::Managed,
-            offered: Arc::clone(&offered),
+            resource_type: Arc::clone(&resource_type),
             imports: false,
             position: None,
             extras: Default::default(),
@@ -170,7 +170,7 @@ impl Specified for Estate {
         AttributeReads::clone(&self.reads)
     }
 
-    fn desired(&mut self, address: &Address, _: &Schema) -> Result<Data, SpecErrors> {
+    fn evaluate_config(&mut self, address: &Address, _: &Schema) -> Result<Data, SpecErrors> {
         let waits = self.upstream(address).iter().any(|up| self.unknown[*up]);
         Ok(object(
             Data::Null,
@@ -179,7 +179,7 @@ impl Specified for Estate {
     }
 
     fn fill(&mut self, address: &Address, _: &Schema, data: &Data) -> Result<(), SpecErrors> {
-        self.unknown[place(address).unwrap()] = !data.is_wholly_known();
+        self.unknown[index_of(address).unwrap()] = !data.is_wholly_known();
         Ok(())
     }
 
@@ -187,16 +187,16 @@ impl Specified for Estate {
         Ok(Data::Map([].into()))
     }
 
-    fn proof(&self, subject: Subject<'_>) -> Option<Proof> {
+    fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
         let Subject::Node(at) = subject else {
             return None;
         };
-        self.proofs[at].get().copied()
+        self.digests[at].get().copied()
     }
 
-    fn prove(&mut self, subject: Subject<'_>, proof: Proof) {
+    fn cache_digest(&mut self, subject: Subject<'_>, digest: InputDigest) {
         if let Subject::Node(at) = subject {
-            self.proofs[at].get_or_init(|| proof);
+            self.digests[at].get_or_init(|| digest);
         }
     }
 
@@ -208,7 +208,7 @@ impl Specified for Estate {
         self.configured.get_or_init(|| configured);
     }
 
-    fn settle(&mut self, _: &mut Recorded<'_>) -> Result<(), SpecErrors> {
+    fn resolve_containers(&mut self, _: &mut Recorded<'_>) -> Result<(), SpecErrors> {
         Ok(())
     }
 

@@ -16,8 +16,8 @@ mod provider;
 use estate::{Estate, SHAPES, SOURCE};
 use pravo_actors::{Installed, Job, Loaded, Options, Session};
 use pravo_plan::propagation::{DirtyReason, Outcome, Propagation};
-use pravo_state::{Event, Holder, Host, Outside, Time};
-use pravo_store::{Locker, MemoryObjects, State, SystemProcesses, block_on};
+use pravo_state::{ClockAndRng, Event, Holder, Host, Time};
+use pravo_store::{Locker, MemoryStore, State, SystemProcesses, block_on};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -110,7 +110,7 @@ fn plan(estate: &Estate, reach: usize) -> (Duration, u64) {
         },
         plugins: Arc::new(provider::Instant),
         installed: [(SOURCE.to_owned(), installed)].into(),
-        outside: Arc::new(Still),
+        clock: Arc::new(Still),
         root: std::env::temp_dir(),
         events,
         options: Options {
@@ -131,7 +131,7 @@ fn plan(estate: &Estate, reach: usize) -> (Duration, u64) {
 }
 
 fn locker() -> Locker {
-    let state = block_on(State::open_write(Arc::new(MemoryObjects::new()), &Still));
+    let state = block_on(State::open_write(Arc::new(MemoryStore::new()), &Still));
     let holder = Holder {
         user: "bench".to_owned(),
         host: Host::default(),
@@ -154,7 +154,7 @@ fn locker() -> Locker {
 /// A clock that stands.
 struct Still;
 
-impl Outside for Still {
+impl ClockAndRng for Still {
     fn now(&self) -> Time {
         Time::EPOCH
     }

@@ -47,7 +47,7 @@ const SHARED: [(&str, &str); 31] = [
     ("CallFunction", "CallFunction"),
 ];
 
-/// As [`SHARED`], for the messages that have one name in both.
+/// Like [`SHARED`], for the messages that have one name in both.
 const SHARED_MORE: [&str; 7] = [
     "ValidateEphemeralResourceConfig",
     "GetFunctions",
@@ -85,7 +85,7 @@ fn generate(into: &Path) {
 
 fn scratch() -> PathBuf {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("generated");
-    fs::create_dir_all(&path).expect("the target folder is writable");
+    fs::create_dir_all(&path).expect("the target directory is writable");
     path
 }
 

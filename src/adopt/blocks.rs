@@ -118,7 +118,12 @@ impl Scope<'_> {
             *bodies.entry(stem(name)).or_default() += &text;
         }
         self.root_values(&mut bodies);
-        *bodies.entry("files".to_owned()).or_default() += &self.embedded();
+        let name = if self.embeds.is_empty() {
+            "missing"
+        } else {
+            "files"
+        };
+        *bodies.entry(name.to_owned()).or_default() += &self.embedded();
         bodies
     }
 

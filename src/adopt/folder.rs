@@ -265,7 +265,7 @@ impl Module {
         clean(&format!("{}/{name}", self.path))
     }
 
-    fn block_at(&self, (file, at): (usize, usize)) -> Option<&Block> {
+    fn block_at(&self, file: usize, at: usize) -> Option<&Block> {
         match &self.files[file].1.items[at] {
             Item::Block(block) => Some(block),
             Item::Attribute(_) => None,
@@ -274,13 +274,14 @@ impl Module {
 
     /// Returns a block by its type and labels, such as `resource.aws_vpc.main`.
     pub(crate) fn block(&self, key: &str) -> Option<&Block> {
-        self.block_at(*self.blocks.get(key)?)
+        let (file, at) = *self.blocks.get(key)?;
+        self.block_at(file, at)
     }
 
     /// Returns the value of a local.
     pub(crate) fn local(&self, name: &str) -> Option<&Expr> {
         let (file, at, inner) = *self.locals.get(name)?;
-        match &self.block_at((file, at))?.body.items[inner] {
+        match &self.block_at(file, at)?.body.items[inner] {
             Item::Attribute(Attribute { value, .. }) => Some(value),
             Item::Block(_) => None,
         }

@@ -6,7 +6,7 @@
 use crate::requests::Listed;
 use crate::{Store, lock};
 use pravo_store::cache::{Key, write_file};
-use pravo_store::{Error, Folder, META, Object, RECORDS, Version};
+use pravo_store::{Directory, Error, META, Object, RECORDS, Version};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fs;
 use std::io::{self, Write};
@@ -62,14 +62,14 @@ impl LocalCopy {
     }
 
     /// Keeps the entries that a listing confirms. Returns them, and the keys that have to be read.
-    fn confirm(&mut self, listing: Vec<Listed>) -> (Folder, Vec<String>) {
+    fn confirm(&mut self, listing: Vec<Listed>) -> (Directory, Vec<String>) {
         let mut old = self
             .entries
             .take()
             .or_else(|| self.read())
             .unwrap_or_default();
         let entries = self.entries.insert(Entries::new());
-        let (mut known, mut unknown) = (Folder::new(), Vec::new());
+        let (mut known, mut unknown) = (Directory::new(), Vec::new());
         for Listed { key, tag, .. } in listing {
             match old.remove(&key).zip(tag) {
                 Some(((kept, text), tag)) if kept == tag.as_str() => {
@@ -109,7 +109,7 @@ impl LocalCopy {
 
 impl Store {
     /// Returns all records: from the copy where the listing confirms it, else from the bucket.
-    pub(crate) async fn records(&self) -> Result<Folder, Error> {
+    pub(crate) async fn records(&self) -> Result<Directory, Error> {
         self.records_where(|_| true).await
     }
 
@@ -129,7 +129,7 @@ impl Store {
         Ok(keys.iter().map(|key| found.get(key).cloned()).collect())
     }
 
-    async fn records_where(&self, is_wanted: impl Fn(&str) -> bool) -> Result<Folder, Error> {
+    async fn records_where(&self, is_wanted: impl Fn(&str) -> bool) -> Result<Directory, Error> {
         let listing = self.list(RECORDS).await?;
         let (mut all, mut unknown) = lock(&self.copy).confirm(listing);
         all.retain(|(key, _)| is_wanted(key));

@@ -5,14 +5,14 @@
 use crate::requests::Tag;
 use std::collections::HashMap;
 
-/// The folder of the locks.
+/// The directory of the locks.
 pub(crate) const LOCKS: &str = "locks/";
 
 /// The tags of the freed locks, by key.
 #[derive(Default)]
 pub(crate) struct FreedLocks {
     tags: HashMap<String, Tag>,
-    /// True once the folder was listed, so that a lock without a tag here is most likely absent.
+    /// True once the directory was listed, so that a lock without a tag here is most likely absent.
     is_complete: bool,
 }
 

@@ -17,9 +17,9 @@ pub use probe::Support;
 use copy::LocalCopy;
 use freed::FreedLocks;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_state::{BucketLocation, Outside, Time};
+use pravo_state::{BucketLocation, ClockAndRng, Time};
 use pravo_store::{
-    Answer, Error, Folder, Lasting, META, Object, Objects, RECORDS, Version, Written,
+    Answer, Directory, Durability, Error, META, Object, ObjectStore, RECORDS, Version, Written,
 };
 use requests::{Requests, Tag};
 use std::io;
@@ -33,14 +33,14 @@ const AT_ONCE: usize = 32;
 
 /// The settings of the machine that uses a bucket.
 pub struct Options {
-    /// The folder for the local copy and the result of the probe.
+    /// The directory for the local copy and the result of the probe.
     pub cache: Option<PathBuf>,
     /// The maximum number of attempts for a request.
     pub attempts: Option<u32>,
     /// True if the environment names a proxy for requests without TLS. That proxy may have TLS.
     pub has_proxy: bool,
     /// The clock and randomness.
-    pub outside: Arc<dyn Outside>,
+    pub clock: Arc<dyn ClockAndRng>,
 }
 
 /// A prefix in a bucket.
@@ -74,7 +74,7 @@ impl Bucket {
         let file = options
             .cache
             .as_ref()
-            .map(|folder| folder.join(requests.cache_name(true)));
+            .map(|directory| directory.join(requests.cache_name(true)));
         let store = Store {
             requests,
             options,
@@ -101,7 +101,7 @@ impl Bucket {
     /// Saves the local copy of the records, if it changed.
     ///
     /// # Errors
-    /// Fails if the cache folder can't be written.
+    /// Fails if the cache directory can't be written.
     pub fn save_copy(&self) -> io::Result<()> {
         lock(&self.store.copy).save()
     }
@@ -121,12 +121,12 @@ impl Bucket {
         .await
     }
 
-    /// Deletes all objects of a folder that nobody else uses.
+    /// Deletes all objects of a directory that nobody else uses.
     ///
     /// # Errors
     /// Fails if the store does not answer or refuses.
-    pub async fn clear(&self, folder: &str) -> Result<(), Error> {
-        let prefix = format!("{folder}/");
+    pub async fn clear(&self, directory: &str) -> Result<(), Error> {
+        let prefix = format!("{directory}/");
         self.run(async move |store| {
             for listed in store.requests.list(&prefix).await? {
                 store.requests.delete(&listed.key, None).await?;
@@ -182,9 +182,9 @@ impl Drop for Bucket {
     }
 }
 
-impl Objects for Bucket {
-    fn place(&self) -> &str {
-        &self.store.requests.place
+impl ObjectStore for Bucket {
+    fn location(&self) -> &str {
+        &self.store.requests.backend
     }
 
     fn prepare(&self) -> Answer<'_, ()> {
@@ -201,7 +201,7 @@ impl Objects for Bucket {
         self.run(async move |store| store.get(key).await)
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, _: Lasting) -> Answer<'a, Written> {
+    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, _: Durability) -> Answer<'a, Written> {
         self.write(key, bytes, None)
     }
 
@@ -210,7 +210,7 @@ impl Objects for Bucket {
         key: &'a str,
         bytes: Vec<u8>,
         version: &'a Version,
-        _: Lasting,
+        _: Durability,
     ) -> Answer<'a, Written> {
         match Tag::new(version.as_str()) {
             Some(tag) => self.write(key, bytes, Some(tag)),
@@ -248,8 +248,8 @@ impl Objects for Bucket {
         self.run(async move |store| store.listed_records(keys).await)
     }
 
-    fn get_folder<'a>(&'a self, folder: &'a str) -> Answer<'a, Option<Folder>> {
-        match folder {
+    fn get_directory<'a>(&'a self, directory: &'a str) -> Answer<'a, Option<Directory>> {
+        match directory {
             RECORDS => self.run(async |store| store.records().await.map(Some)),
             _ => Box::pin(async { Ok(None) }),
         }

@@ -47,7 +47,7 @@ impl Store {
     fn cached_support(&self) -> Option<Support> {
         let bytes = std::fs::read(self.support_file()?).ok()?;
         let (at, support): (i64, Option<Support>) = postcard::from_bytes(&bytes).ok()?;
-        support.filter(|_| self.options.outside.now().unix_ms().abs_diff(at) < GOOD_FOR)
+        support.filter(|_| self.options.clock.now().unix_ms().abs_diff(at) < GOOD_FOR)
     }
 
     pub(crate) async fn probe(&self) -> Result<Support, Error> {
@@ -55,7 +55,7 @@ impl Store {
         let found = self.try_conditions(&key).await;
         let cleared = self.requests.delete(&key, None).await;
         let found = found.and_then(|support| cleared.map(|_| support));
-        let result = (self.options.outside.now().unix_ms(), found.as_ref().ok());
+        let result = (self.options.clock.now().unix_ms(), found.as_ref().ok());
         if let (Some(file), Ok(bytes)) = (self.support_file(), postcard::to_allocvec(&result))
             && let Err(error) = write_file(&file, |file| file.write_all(&bytes))
         {
@@ -116,7 +116,7 @@ impl Store {
 
     fn unfit(&self, fault: &str) -> Error {
         Error::Unfit {
-            place: self.requests.place.clone(),
+            backend: self.requests.backend.clone(),
             problem: format!(
                 "cannot be locked: its store {fault}; use a store with conditional writes"
             ),

@@ -7,7 +7,7 @@ use crate::{Options, lock};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::error::ProvideErrorMetadata;
 use failure::{Cause, Failure, status};
-use pravo_state::{BucketLocation, Outside, hash};
+use pravo_state::{BucketLocation, ClockAndRng, hash};
 use pravo_store::{Error, Version};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -38,7 +38,7 @@ impl Tag {
 
     fn answered(text: Option<&str>) -> Result<Self, Failure> {
         text.and_then(Self::new)
-            .ok_or_else(|| Failure::lasting("the store answered without an ETag"))
+            .ok_or_else(|| Failure::durability("the store's response has no ETag"))
     }
 
     pub(crate) fn as_str(&self) -> &str {
@@ -90,14 +90,14 @@ pub(crate) enum Deleted {
 }
 
 pub(crate) struct Requests {
-    pub(crate) place: String,
+    pub(crate) backend: String,
     pub(crate) meter: Meter,
     location: BucketLocation,
     endpoint: Option<String>,
     /// The client, or what is wrong with the configuration of AWS.
     client: Mutex<Result<Client, String>>,
     secrets: Secrets,
-    outside: Arc<dyn Outside>,
+    clock: Arc<dyn ClockAndRng>,
     attempts: u32,
     has_proxy: bool,
     has_given_up: AtomicBool,
@@ -108,13 +108,13 @@ impl Requests {
         let (meter, secrets) = (Meter::default(), Secrets::default());
         let (client, endpoint) = connect(&location, options.has_proxy, &meter, &secrets).await;
         Self {
-            place: location.to_string(),
+            backend: location.to_string(),
             meter,
             location,
             endpoint,
             client: Mutex::new(client),
             secrets,
-            outside: Arc::clone(&options.outside),
+            clock: Arc::clone(&options.clock),
             attempts: options.attempts.unwrap_or(ATTEMPTS),
             has_proxy: options.has_proxy,
             has_given_up: AtomicBool::new(false),
@@ -124,7 +124,7 @@ impl Requests {
     /// Returns a file name for what is cached of the state, or of its whole bucket.
     pub(crate) fn cache_name(&self, of_state: bool) -> String {
         let what = if of_state {
-            &self.place
+            &self.backend
         } else {
             &self.location.bucket
         };
@@ -210,7 +210,7 @@ impl Requests {
         .await
     }
 
-    /// Lists the objects that start with a text and lie in no folder below it, sorted.
+    /// Lists the objects that start with a text and lie in no directory below it, sorted.
     pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Listed>, Error> {
         let (mut all, mut token) = (Vec::new(), None::<String>);
         loop {
@@ -276,7 +276,7 @@ impl Requests {
             tracing::debug!(verb, key, attempt, text, "a request failed");
             if !self.tries_again(cause, attempt, renewals) {
                 self.has_given_up
-                    .fetch_or(cause != Cause::Lasting, Ordering::Relaxed);
+                    .fetch_or(cause != Cause::Durability, Ordering::Relaxed);
                 return Err(self.failed(verb, key, text));
             }
             if cause == Cause::Expired {
@@ -299,7 +299,7 @@ impl Requests {
     /// Returns true if a failed request should be retried, given the attempts and renewals so far.
     fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32) -> bool {
         let can_pass = match cause {
-            Cause::Lasting => false,
+            Cause::Durability => false,
             Cause::Expired => renewals < RENEWALS,
             Cause::Passing => true,
         };
@@ -309,7 +309,7 @@ impl Requests {
 
     /// Waits twice as long after each attempt, with jitter so that commands fall out of step.
     pub(crate) async fn pause(&self, attempt: u32) {
-        let [byte, ..] = self.outside.random();
+        let [byte, ..] = self.clock.random();
         let pause = Duration::from_millis(10 << attempt.min(9));
         tokio::time::sleep(pause.mul_f64(0.5 + f64::from(byte) / 255.0)).await;
     }
@@ -324,7 +324,7 @@ impl Requests {
             .as_ref()
             .map(|endpoint| format!(" at {endpoint}"));
         Error::Io {
-            what: format!("{verb} {}/{key}{}", self.place, at.unwrap_or_default()),
+            what: format!("{verb} {}/{key}{}", self.backend, at.unwrap_or_default()),
             source: std::io::Error::other(why.into()),
         }
     }
@@ -344,6 +344,6 @@ async fn in_time<T>(bytes: usize, work: impl Future<Output = T>) -> Result<T, Fa
     let done = tokio::time::timeout(Duration::from_secs(limit), work).await;
     done.map_err(|_| Failure {
         cause: Cause::Passing,
-        text: format!("no answer within {limit} seconds"),
+        text: format!("no response within {limit} seconds"),
     })
 }

@@ -7,7 +7,7 @@ use pravo_state::{Data, Entries};
 pub(crate) fn keepers_field(name: &'static str) -> Field {
     Field::text_map(name, Presence::Optional)
         .modifier(Modifier::ReplaceIf(asks_for_replacement))
-        .about("Any texts. A change of them makes a new object.")
+        .about("Arbitrary strings. Changing them replaces the resource.")
 }
 
 /// Returns true if the configured map differs from the prior one by more than entries of null: an

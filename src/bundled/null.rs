@@ -39,7 +39,7 @@ struct NullDataSource;
 
 fn data_shape() -> Shape {
     Shape::new(
-        "A data source that answers its inputs.",
+        "A data source that returns its inputs.",
         vec![
             Field::text_map("inputs", Presence::Optional).about("Copied to the outputs."),
             Field::text_map("outputs", Presence::Computed).about("The inputs."),
@@ -52,7 +52,7 @@ fn data_shape() -> Shape {
                 .about("Always `static`."),
         ],
     )
-    .deprecated("Use a plain field of the configuration in its place.")
+    .deprecated("Use a plain field of the configuration instead.")
 }
 
 impl DataSource for NullDataSource {

@@ -82,7 +82,7 @@ fn fill(bytes: &mut [u8]) -> Result<(), Fault> {
     getrandom::fill(bytes).map_err(|error| {
         Fault::error(
             "The system gives no random bytes",
-            format!("Its secure source answered: {error}."),
+            format!("Its secure random source returned: {error}."),
         )
     })
 }

@@ -32,7 +32,7 @@ pub(crate) fn plugin() -> Plugin {
 fn triggers() -> Field {
     Field::text_map("triggers", Presence::Optional)
         .replace()
-        .about("Any texts. A change of them makes a new object.")
+        .about("Arbitrary strings. Changing them replaces the resource.")
 }
 
 /// Builds the error for an invalid import id.

@@ -14,7 +14,7 @@ pub(crate) use plans::{
     Apply, Destroy, Drift, Format, Formatting, Plan, Policy, Show, Stored, View, Why,
 };
 use pravo_engine::catalog::Category;
-pub(crate) use refusal::Refusal;
+pub(crate) use refusal::EarlyExit;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};
 use std::path::PathBuf;
@@ -94,10 +94,10 @@ pub(crate) struct Import {
     pub(crate) generate: Option<PathBuf>,
 }
 
-/// Arguments of `adopt`. Its files are relative to the folder, as with `terraform -chdir`.
+/// Arguments of `adopt`. Its files are relative to the directory, as with `terraform -chdir`.
 #[derive(Debug, Args)]
 pub(crate) struct Adopt {
-    /// The folder with the .tf files; other paths start from it [default: .]
+    /// The directory with the .tf files; other paths start from it [default: .]
     pub(crate) dir: Option<PathBuf>,
     /// The state file, as "terraform state pull" prints it [default: terraform.tfstate]
     #[arg(long, value_name = "FILE")]
@@ -180,7 +180,7 @@ pub(crate) enum Command {
     /// Find the providers of the specification and generate their CUE packages
     #[command(after_help = "Example:\n  pravo -C network init")]
     Init(Init),
-    /// Translate a folder of Terraform into CUE, take over its state, and check both by a plan
+    /// Translate a directory of Terraform into CUE, take over its state, and check both by a plan
     #[command(after_help = "Example:\n  pravo adopt infra -var-file prod.tfvars")]
     Adopt(Adopt),
     /// Evaluate the specification and find its resources, without the state
@@ -338,7 +338,7 @@ pub(crate) fn whole_grammar() -> clap::Command {
 ///
 /// # Errors
 /// Returns the help text if that was requested, or the usage error.
-pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, Refusal> {
+pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, EarlyExit> {
     let mut grammar = Cli::command();
     grammar.build();
     let line = spelling::read(&grammar, arguments);

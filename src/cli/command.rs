@@ -63,7 +63,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::State(command) => state::run(context, command),
         Command::Version => {
             let version = env!("CARGO_PKG_VERSION");
-            context.screen.result(&if context.global.json {
+            context.ui.result(&if context.global.json {
                 json::pretty(&serde_json::json!({ "version": version }))
             } else {
                 format!("pravo {version}\n")
@@ -81,9 +81,9 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
 
 /// Warns of files in the root that look like CUE but are not loaded.
 fn warn_of_names(context: &Context) {
-    // A folder that cannot be read is an error of whatever loads it.
+    // A directory that cannot be read is an error of whatever loads it.
     for name in pravo_spec::misnamed(context.project.root()).unwrap_or_default() {
-        context.screen.warn(&format!(
+        context.ui.warn(&format!(
             "{name} is not read, because its name does not end in .cue; rename it if it belongs to \
              the specification"
         ));

@@ -3,11 +3,11 @@
 use crate::args::{Global, When};
 use crate::exit::Failure;
 use crate::interrupt::Interrupts;
-use crate::outside;
 use crate::printer::Printer;
 use crate::render::named;
 use crate::render::paint::Paint;
-use crate::screen::Screen;
+use crate::system;
+use crate::ui::Ui;
 use pravo_engine::{CancelToken, LogMask, Project, ProjectOptions};
 use pravo_state::{Diagnostic, Event};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ const BUSY_INTERVAL: Duration = Duration::from_secs(3);
 pub(crate) struct Context {
     /// The flags of every command.
     pub(crate) global: Global,
-    pub(crate) screen: Screen,
+    pub(crate) ui: Ui,
     pub(crate) project: Project,
     /// The first Ctrl-C cancels it.
     pub(crate) cancel: CancelToken,
@@ -33,7 +33,7 @@ impl Context {
     pub(crate) fn enter(
         global: Global,
         recorded: String,
-        screen: Screen,
+        ui: Ui,
         log_mask: Option<LogMask>,
     ) -> Result<Self, Failure> {
         named::remember(&global);
@@ -41,41 +41,38 @@ impl Context {
             _ if global.no_color => false,
             When::Always => true,
             When::Never => false,
-            When::Auto => terminal && outside::variable("NO_COLOR").is_none(),
+            When::Auto => terminal && system::variable("NO_COLOR").is_none(),
         };
-        let screen = Screen {
+        let ui = Ui {
             paint: Paint {
-                on: colour(outside::stdout_is_terminal()),
+                on: colour(system::stdout_is_terminal()),
             },
             error_paint: Paint {
-                on: colour(outside::stderr_is_terminal()),
+                on: colour(system::stderr_is_terminal()),
             },
-            quiet: screen.quiet || global.quiet,
+            quiet: ui.quiet || global.quiet,
             verbose: global.verbose > 0,
-            ..screen
+            ..ui
         };
         let cancel = CancelToken::default();
-        let (printer, interrupts) = (
-            Printer::new(screen),
-            Interrupts::new(screen, cancel.clone()),
-        );
+        let (printer, interrupts) = (Printer::new(ui), Interrupts::new(ui, cancel.clone()));
         let listeners = (printer.clone(), Arc::clone(&interrupts));
         let mut options = ProjectOptions::default();
         options.listener = Some(Arc::new(move |event: &Event| {
             listeners.1.follow(event);
             listeners.0.show(event);
         }));
-        options.environment = outside::variables();
+        options.environment = system::variables();
         options.tags = global.tags.clone();
         options.inject_vars = global.inject_vars;
         options.actor = global.actor.clone();
         options.reason = global.reason.clone();
         options.command = recorded;
         options.parallelism = usize::try_from(global.parallelism).unwrap_or(usize::MAX);
-        options.provider_host = Some(outside::program()?);
-        options.providers_may_prompt = outside::holds_terminal();
+        options.provider_host = Some(system::program()?);
+        options.providers_may_prompt = system::holds_terminal();
         options.busy_interval =
-            (!screen.quiet && outside::stderr_is_terminal()).then_some(BUSY_INTERVAL);
+            (!ui.quiet && system::stderr_is_terminal()).then_some(BUSY_INTERVAL);
         options.log_mask = log_mask;
         let project = Project::open(&global.root, options)?;
         // The project does not need this. The AWS SDK and credential helpers do: with `-C`, their
@@ -84,7 +81,7 @@ impl Context {
             .map_err(|error| format!("cannot run in {}: {error}", global.root.display()))?;
         Ok(Self {
             global,
-            screen,
+            ui,
             project,
             cancel,
             interrupts,
@@ -100,15 +97,15 @@ impl Context {
     /// Prints a result: as text, or as a document where JSON is wanted.
     pub(crate) fn report(&self, text: &str, document: &serde_json::Value) {
         if self.global.json {
-            self.screen.result(&pravo_state::json::pretty(document));
+            self.ui.result(&pravo_state::json::pretty(document));
         } else {
-            self.screen.result(text);
+            self.ui.result(text);
         }
     }
 
     /// Warns of errors that do not end the command.
-    pub(crate) fn tell_broken(&self, summary: &str, reasons: &[Diagnostic]) {
-        self.screen
-            .tell(&Diagnostic::warning(summary).with_causes(reasons));
+    pub(crate) fn report_broken(&self, summary: &str, reasons: &[Diagnostic]) {
+        self.ui
+            .report(&Diagnostic::warning(summary).with_causes(reasons));
     }
 }

@@ -3,8 +3,8 @@
 //! once.
 
 use crate::exit::Code;
-use crate::outside;
-use crate::screen::{self, Screen};
+use crate::system;
+use crate::ui::{self, Ui};
 use crossbeam_channel::{Sender, bounded, select};
 use pravo_engine::CancelToken;
 use pravo_state::{Address, Event};
@@ -25,20 +25,20 @@ impl Question {
 
     /// Prints a question and waits for a line. Returns `None` at the end of input, or on an
     /// interrupt.
-    pub(crate) fn ask(&self, screen: Screen, text: &str) -> Option<String> {
+    pub(crate) fn ask(&self, ui: Ui, text: &str) -> Option<String> {
         let (stop, stopped) = bounded(1);
         *self.open() = Some(stop);
-        screen.result(text);
+        ui.result(text);
         let (send, answered) = bounded(1);
         // A read from the terminal can't be cancelled, so its thread ends with the process.
-        std::thread::spawn(move || send.send(screen::line()));
+        std::thread::spawn(move || send.send(ui::line()));
         let answer = select! {
             recv(answered) -> answer => answer.ok().flatten(),
             recv(stopped) -> _ => None,
         };
         *self.open() = None;
         if answer.is_none() {
-            screen.result("\n");
+            ui.result("\n");
         }
         // The interrupt may have come while the answer was read.
         answer.filter(|_| stopped.try_recv().is_err())
@@ -54,7 +54,7 @@ impl Question {
 /// Handles signals, from the start of the first run on.
 pub(crate) struct Interrupts {
     pub(crate) question: Question,
-    screen: Screen,
+    ui: Ui,
     cancel: CancelToken,
     watching: Once,
     /// The nodes whose calls are running, or `None` outside of a run.
@@ -62,10 +62,10 @@ pub(crate) struct Interrupts {
 }
 
 impl Interrupts {
-    pub(crate) fn new(screen: Screen, cancel: CancelToken) -> Arc<Self> {
+    pub(crate) fn new(ui: Ui, cancel: CancelToken) -> Arc<Self> {
         Arc::new(Self {
             question: Question::default(),
-            screen,
+            ui,
             cancel,
             watching: Once::new(),
             running: Mutex::default(),
@@ -81,7 +81,7 @@ impl Interrupts {
                 self.watching.call_once(|| {
                     if let Err(error) = Arc::clone(self).watch() {
                         let text = "so Ctrl-C will not wait for running operations";
-                        self.screen
+                        self.ui
                             .warn(&format!("signals cannot be caught, {text}: {error}"));
                     }
                 });
@@ -100,7 +100,7 @@ impl Interrupts {
     /// Listens for signals for as long as the process lives.
     fn watch(self: Arc<Self>) -> io::Result<()> {
         let mut caught = vec![SIGINT, SIGTERM];
-        if !outside::ignores_hangup() {
+        if !system::ignores_hangup() {
             caught.push(SIGHUP);
         }
         let mut signals = Signals::new(caught)?;
@@ -116,7 +116,7 @@ impl Interrupts {
                 match &*self.running() {
                     Some(_) if !stopping => self.cancel.cancel(),
                     Some(_) if requests < 2 => {}
-                    Some(calls) => leave(self.screen, calls),
+                    Some(calls) => leave(self.ui, calls),
                     None => std::process::exit(i32::from(Code::Error as u8)),
                 }
                 stopping = true;
@@ -131,14 +131,14 @@ impl Interrupts {
 }
 
 /// Ends the process without waiting for the calls that run.
-fn leave(screen: Screen, running: &BTreeSet<Address>) {
+fn leave(ui: Ui, running: &BTreeSet<Address>) {
     let names: Vec<&str> = running.iter().map(Address::as_str).collect();
     if !names.is_empty() {
-        screen.note(&format!(
+        ui.note(&format!(
             "Left without waiting: the result of {} is not known; the next plan reads them.",
             names.join(", ")
         ));
     }
-    screen.emit([crate::render::events::end(Code::Error)]);
+    ui.emit([crate::render::events::end(Code::Error)]);
     std::process::exit(i32::from(Code::Error as u8));
 }

@@ -6,34 +6,34 @@ mod command;
 mod context;
 mod exit;
 mod interrupt;
-mod outside;
 mod printer;
 mod render;
-mod screen;
+mod system;
+mod ui;
 
-use args::{Command, Global, Parsed, Plugin, Refusal};
+use args::{Command, EarlyExit, Global, Parsed, Plugin};
 use context::Context;
 use exit::{Code, Failure};
 use pravo_engine::LogMask;
-use screen::Screen;
 use tracing::field::Field;
 use tracing_subscriber::fmt::format::{Writer, debug_fn};
 use tracing_subscriber::prelude::*;
+use ui::Ui;
 
 /// Runs the command line of this process and returns its exit code.
 pub fn main() -> u8 {
     let log_mask = trace();
-    let screen = Screen::default();
-    let code = match outside::arguments() {
-        Ok(arguments) => dispatch(screen, &arguments, log_mask),
-        Err(bad) => fail(screen, &Failure::new(bad)) as u8,
+    let ui = Ui::default();
+    let code = match system::arguments() {
+        Ok(arguments) => dispatch(ui, &arguments, log_mask),
+        Err(bad) => fail(ui, &Failure::new(bad)) as u8,
     };
-    screen.end(code)
+    ui.end(code)
 }
 
 /// Sends log lines to standard error if `PRAVO_LOG` is set.
 fn trace() -> Option<LogMask> {
-    let filter = outside::variable("PRAVO_LOG")?;
+    let filter = system::variable("PRAVO_LOG")?;
     let mask = LogMask::default();
     let shared = mask.clone();
     // The SDK of AWS logs credentials and whole objects.
@@ -49,7 +49,7 @@ fn trace() -> Option<LogMask> {
                 .delimited(" "),
         )
         .with_writer(std::io::stderr)
-        .with_ansi(outside::stderr_is_terminal() && outside::variable("NO_COLOR").is_none())
+        .with_ansi(system::stderr_is_terminal() && system::variable("NO_COLOR").is_none())
         .finish()
         .with(without_sdk)
         .init();
@@ -70,7 +70,7 @@ fn write_field(
     }
 }
 
-fn dispatch(screen: Screen, arguments: &[String], log_mask: Option<LogMask>) -> u8 {
+fn dispatch(ui: Ui, arguments: &[String], log_mask: Option<LogMask>) -> u8 {
     let (program, words) = match arguments.split_first() {
         Some((program, words)) => (program.as_str(), words),
         None => ("", arguments),
@@ -81,34 +81,34 @@ fn dispatch(screen: Screen, arguments: &[String], log_mask: Option<LogMask>) -> 
         return command::plugin::serve(plugin);
     }
     if let Some(words) = words_of_cue(words) {
-        return cue(screen, words);
+        return cue(ui, words);
     }
     let Parsed { cli, recorded } = match args::parse(words) {
         Ok(parsed) => parsed,
-        Err(Refusal::Help(text)) => {
-            screen.result(&text);
+        Err(EarlyExit::Help(text)) => {
+            ui.result(&text);
             return Code::Done as u8;
         }
-        Err(Refusal::Usage(text)) => {
+        Err(EarlyExit::Usage(text)) => {
             let json = words.iter().any(|w| w == "--json" || w == "-json");
-            return fail(Screen { json, ..screen }, &Failure::new(text)) as u8;
+            return fail(Ui { json, ..ui }, &Failure::new(text)) as u8;
         }
     };
     match cli.command {
         Command::Plugin(Plugin::Serve { name }) => command::plugin::serve(&name),
         Command::Completions { shell } => {
-            screen.result(&command::shell::completions(shell));
+            ui.result(&command::shell::completions(shell));
             Code::Done as u8
         }
         Command::Manual { folder } => match command::shell::manual(&folder) {
             Ok(()) => Code::Done as u8,
-            Err(failure) => fail(screen, &failure) as u8,
+            Err(failure) => fail(ui, &failure) as u8,
         },
         Command::Cue(inner) => match in_front_of_cue(&cli.global) {
-            Ok(place) => cue(screen, &[place, inner.arguments].concat()),
-            Err(failure) => fail(screen, &failure) as u8,
+            Ok(location) => cue(ui, &[location, inner.arguments].concat()),
+            Err(failure) => fail(ui, &failure) as u8,
         },
-        command => in_root(screen, cli.global, recorded, command, log_mask) as u8,
+        command => in_root(ui, cli.global, recorded, command, log_mask) as u8,
     }
 }
 
@@ -125,7 +125,7 @@ fn words_of_cue(words: &[String]) -> Option<&[String]> {
 /// Fails on tags, which belong after `cue`.
 fn in_front_of_cue(global: &Global) -> Result<Vec<String>, Failure> {
     if !global.tags.is_empty() || global.inject_vars {
-        let text = "tags for \"pravo cue\" stand behind its command: pravo cue eval -t NAME=VALUE";
+        let text = "tags for \"pravo cue\" go after its subcommand: pravo cue eval -t NAME=VALUE";
         return Err(Failure::new(text));
     }
     let root = global.root.display().to_string();
@@ -137,22 +137,22 @@ fn in_front_of_cue(global: &Global) -> Result<Vec<String>, Failure> {
 }
 
 /// Runs a `cue` command, which ignores roots and settings.
-fn cue(screen: Screen, arguments: &[String]) -> u8 {
-    let dir = match outside::current_dir() {
+fn cue(ui: Ui, arguments: &[String]) -> u8 {
+    let dir = match system::current_dir() {
         Ok(dir) => dir,
-        Err(bad) => return fail(screen, &Failure::new(bad)) as u8,
+        Err(bad) => return fail(ui, &Failure::new(bad)) as u8,
     };
-    let (mut out, mut err) = (screen::Output::new(), std::io::stderr());
-    let language = outside::variable("LC_ALL").or_else(|| outside::variable("LANG"));
+    let (mut out, mut err) = (ui::Output::new(), std::io::stderr());
+    let language = system::variable("LC_ALL").or_else(|| system::variable("LANG"));
     command::cue::run(
         arguments,
-        &mut command::cue::World {
+        &mut command::cue::CueContext {
             dir,
             variables: || {
-                outside::platform().system_variables(&outside::current_dir().unwrap_or_default())
+                system::platform().system_variables(&system::current_dir().unwrap_or_default())
             },
             language: language.unwrap_or_default(),
-            stdin: screen::stdin,
+            stdin: ui::stdin,
             out: &mut out,
             err: &mut err,
         },
@@ -160,7 +160,7 @@ fn cue(screen: Screen, arguments: &[String]) -> u8 {
 }
 
 fn in_root(
-    screen: Screen,
+    ui: Ui,
     mut global: Global,
     recorded: String,
     command: Command,
@@ -171,31 +171,31 @@ fn in_root(
     }
     let json = global.json;
     let events = json && matches!(command, Command::Apply(_) | Command::Destroy(_));
-    let screen = Screen {
+    let ui = Ui {
         json,
         events,
         is_reserved: command.reserves_output(),
         quiet: matches!(command, Command::Why(_)),
-        ..screen
+        ..ui
     };
-    screen.emit([render::events::version()]);
-    let code = match Context::enter(global, recorded, screen, log_mask) {
+    ui.emit([render::events::version()]);
+    let code = match Context::enter(global, recorded, ui, log_mask) {
         Ok(context) => {
-            command::run(&context, command).unwrap_or_else(|failure| fail(context.screen, &failure))
+            command::run(&context, command).unwrap_or_else(|failure| fail(context.ui, &failure))
         }
-        Err(failure) => fail(screen, &failure),
+        Err(failure) => fail(ui, &failure),
     };
-    screen.emit([render::events::end(code)]);
+    ui.emit([render::events::end(code)]);
     code
 }
 
 /// Prints a failure, and also its JSON document if JSON was requested.
-fn fail(screen: Screen, failure: &Failure) -> Code {
-    if screen.json && !screen.events {
-        screen.result(&exit::document(failure));
+fn fail(ui: Ui, failure: &Failure) -> Code {
+    if ui.json && !ui.events {
+        ui.result(&exit::document(failure));
     }
     for error in &failure.errors {
-        screen.tell(error);
+        ui.report(error);
     }
     failure.code
 }

@@ -1,10 +1,10 @@
 //! Prints the events of a project.
 
-use crate::outside;
 use crate::render::download::Progress;
 use crate::render::live::{self, Live};
 use crate::render::{events, progress};
-use crate::screen::Screen;
+use crate::system;
+use crate::ui::Ui;
 use pravo_state::Event;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ const FRAME: Duration = Duration::from_millis(200);
 pub(crate) struct Printer(Arc<Mutex<Terminal>>);
 
 struct Terminal {
-    screen: Screen,
+    ui: Ui,
     downloads: Progress,
     /// True if a line of progress was printed since the last empty line.
     printed: bool,
@@ -28,10 +28,10 @@ struct Terminal {
 }
 
 impl Printer {
-    pub(crate) fn new(screen: Screen) -> Self {
+    pub(crate) fn new(ui: Ui) -> Self {
         Self(Arc::new(Mutex::new(Terminal {
-            screen,
-            downloads: Progress::new(screen),
+            ui,
+            downloads: Progress::new(ui),
             printed: false,
             live: None,
             drawn: false,
@@ -41,11 +41,9 @@ impl Printer {
     /// Prints an event, and keeps the live view below it.
     pub(crate) fn show(&self, event: &Event) {
         let mut terminal = self.terminal();
-        let screen = terminal.screen;
+        let ui = terminal.ui;
         match event {
-            Event::RunStarted
-                if !screen.quiet && screen.is_for_people() && outside::window().is_some() =>
-            {
+            Event::RunStarted if !ui.quiet && ui.is_for_people() && system::window().is_some() => {
                 terminal.live = Some(Live::default());
                 let printer = self.clone();
                 std::thread::spawn(move || printer.draw_frames());
@@ -65,7 +63,7 @@ impl Printer {
         let mut terminal = self.terminal();
         terminal.erase();
         if std::mem::take(&mut terminal.printed) {
-            terminal.screen.progress("");
+            terminal.ui.progress("");
         }
     }
 
@@ -89,53 +87,53 @@ impl Terminal {
             return;
         }
         self.erase();
-        if self.screen.verbose
+        if self.ui.verbose
             && let Some(line) = progress::verbose(event)
         {
-            self.screen.note(&line);
+            self.ui.note(&line);
         }
         match event {
-            Event::Diagnosed { diagnostic, .. } => self.screen.tell(diagnostic),
+            Event::Diagnosed { diagnostic, .. } => self.ui.report(diagnostic),
             Event::StopRequested { running } => {
                 // A second signal ends the process, which would leave the view standing.
                 self.live = None;
-                self.screen.note(&progress::stopping(*running));
+                self.ui.note(&progress::stopping(*running));
             }
             Event::Busy { doing, elapsed } => {
                 let seconds = elapsed.as_secs();
-                self.screen
+                self.ui
                     .note(&format!("Still {doing}... [{seconds}s elapsed]"));
             }
-            Event::PoliciesChecked { satisfied, refused } => self.screen.say(&match refused {
+            Event::PoliciesChecked { satisfied, refused } => self.ui.say(&match refused {
                 0 => format!("Policies: {satisfied} satisfied.\n"),
                 _ => format!("Policies: {satisfied} satisfied, {refused} refused.\n"),
             }),
             _ => self.downloads.show(event),
         }
-        if self.screen.events {
-            self.screen.emit(events::of_run(event));
+        if self.ui.events {
+            self.ui.emit(events::of_run(event));
         } else if let Some(line) = progress::line(event) {
-            self.screen.progress(&line);
+            self.ui.progress(&line);
             self.printed = true;
         }
     }
 
     fn draw(&mut self) {
-        let view = self.live.as_ref().zip(outside::window());
-        let lines = view.map_or_else(Vec::new, |(live, window)| {
-            live.lines(window, Instant::now())
+        let view = self.live.as_ref().zip(system::window());
+        let lines = view.map_or_else(Vec::new, |(live, (columns, rows))| {
+            live.lines(columns, rows, Instant::now())
         });
         if lines.is_empty() {
             self.erase();
         } else {
-            self.screen.raw(&live::below_cursor(&lines));
+            self.ui.raw(&live::below_cursor(&lines));
             self.drawn = true;
         }
     }
 
     fn erase(&mut self) {
         if std::mem::take(&mut self.drawn) {
-            self.screen.raw(live::ERASE);
+            self.ui.raw(live::ERASE);
         }
     }
 }

@@ -72,10 +72,8 @@ struct Recorded {
 /// Fails if the HCL is wrong, or if the translation does not evaluate or would change something
 /// that Terraform would not. The translation is then left in `adopt.rejected`.
 pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Error> {
-    let (context, only_looks) = (
-        &Context::begin(project),
-        options.dry_run || options.out.is_some(),
-    );
+    let context = &Context::begin(project);
+    let only_looks = options.dry_run || options.out.is_some();
     let wrong = |text: String| Error::Specification(vec![Diagnostic::error(text)]);
     let folder = Folder::read(&context.root).map_err(wrong)?;
     let inputs = Inputs::read(
@@ -84,16 +82,8 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
         &options.var_files,
     )
     .map_err(wrong)?;
-    if let (missing @ [_, ..], false) = (&inputs.missing(&folder)[..], only_looks) {
-        let names = pravo_plan::some_of(missing);
-        return Err(Error::failed(format!(
-            "no value is given for {names}; use -var-file, or set TF_VAR_NAME"
-        )));
-    }
-    if let Some(name) = folder.missing_module().filter(|_| !only_looks) {
-        return Err(Error::failed(format!(
-            "the module {name} is not installed; run \"terraform init\""
-        )));
+    if !only_looks {
+        check_complete(&folder, &inputs)?;
     }
     let mut recorded = match state_path(&context.root, &folder, options) {
         Err(_) if only_looks && options.state.is_none() => Recorded::default(),
@@ -148,6 +138,22 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
     Ok(adoption)
 }
 
+/// Checks that all variables have values and all modules are installed.
+fn check_complete(folder: &Folder, inputs: &Inputs) -> Result<(), Error> {
+    if let missing @ [_, ..] = &inputs.missing(folder)[..] {
+        let names = pravo_plan::some_of(missing);
+        return Err(Error::failed(format!(
+            "no value is given for {names}; use -var-file, or set TF_VAR_NAME"
+        )));
+    }
+    if let Some(name) = folder.missing_module() {
+        return Err(Error::failed(format!(
+            "the module {name} is not installed; run \"terraform init\""
+        )));
+    }
+    Ok(())
+}
+
 /// Returns the reason why a translation can't be evaluated to the end, if there is one.
 fn lacks(job: &Job<'_>, has_schemas: bool) -> Option<String> {
     let variables = job.inputs.missing(job.folder);
@@ -184,12 +190,14 @@ fn reject(
     remarks
         .iter()
         .for_each(|remark| context.warn(&remark.to_string()));
-    let place = options
+    let location = options
         .out
         .as_deref()
         .or((!options.dry_run).then_some(Path::new(draft::REJECTED)));
-    let summary = match place.map(|place| (place.display(), draft.keep_as(place))) {
-        Some((place, Ok(()))) => format!("nothing was adopted; the translation is in {place}"),
+    let summary = match location.map(|location| (location.display(), draft.keep_as(location))) {
+        Some((location, Ok(()))) => {
+            format!("nothing was adopted; the translation is in {location}")
+        }
         Some((_, Err(error))) => {
             format!("nothing was adopted, and the translation is lost: {error}")
         }

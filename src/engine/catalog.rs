@@ -3,7 +3,7 @@
 use crate::error::Error;
 use crate::project::Project;
 use pravo_spec::generate::{StoredTypes, generated_sources, schema_path};
-use pravo_spec::module_folder;
+use pravo_spec::module_directory;
 use pravo_state::{Attribute, AttributeKind, Block, Type};
 use serde::Serialize;
 
@@ -113,7 +113,7 @@ fn entry(name: &str, category: Category, source: &str, types: &StoredTypes) -> E
 }
 
 fn read_schemas(project: &Project) -> Result<Vec<(String, StoredTypes)>, Error> {
-    let (module, mut providers) = (module_folder(project.root()), Vec::new());
+    let (module, mut providers) = (module_directory(project.root()), Vec::new());
     for source in generated_sources(&module) {
         let path = schema_path(&source)?;
         let bytes = std::fs::read(module.join(&path)).map_err(|error| error.to_string());

@@ -12,11 +12,11 @@ use crate::project::{Project, ProjectOptions};
 use pravo_plan::saved::{Inputs, Saved};
 use pravo_spec::settings::Part;
 use pravo_spec::{
-    Cache, Environment, ExternalValues, LoadOptions, Remembered, Settings, Specification,
+    Cache, CachedConfig, Environment, ExternalValues, LoadOptions, Settings, Specification,
     root_package,
 };
 use pravo_state::transaction::Commit;
-use pravo_state::{Diagnostic, Event, Holder, Host, Outside, Time};
+use pravo_state::{ClockAndRng, Diagnostic, Event, Holder, Host, Time};
 use pravo_store::{Locker, State, SystemProcesses};
 use std::collections::BTreeSet;
 use std::ops::Deref;
@@ -102,7 +102,7 @@ impl Context {
     }
 
     /// Returns the values that the specification read from this machine, for a saved plan.
-    pub(crate) fn inputs(&self, specification: &Remembered) -> Inputs {
+    pub(crate) fn inputs(&self, specification: &CachedConfig) -> Inputs {
         let names = specification.variables().into_iter();
         let values = names.map(|name| (name.clone(), self.variable(&name).ok()));
         Inputs {
@@ -132,7 +132,7 @@ impl Context {
     }
 
     /// Returns the clock and randomness.
-    pub(crate) fn outside(&self) -> Arc<dyn Outside> {
+    pub(crate) fn clock(&self) -> Arc<dyn ClockAndRng> {
         self.machine.clone()
     }
 
@@ -168,13 +168,15 @@ impl Context {
     ///
     /// # Errors
     /// Fails if it is wrong.
-    pub(crate) fn remembered(&self) -> Result<Remembered, Error> {
+    pub(crate) fn cached_config(&self) -> Result<CachedConfig, Error> {
         let cache = self.platform.cache_dir().zip(platform::stamp());
         let cache = cache.map(|(dir, stamp)| {
-            let folder = dir.join("evaluations");
-            Cache::new(folder, stamp)
+            let directory = dir.join("evaluations");
+            Cache::new(directory, stamp)
         });
-        Ok(self.while_busy(EVALUATING, || Remembered::load(self.load_options(), cache))?)
+        Ok(self.while_busy(EVALUATING, || {
+            CachedConfig::load(self.load_options(), cache)
+        })?)
     }
 
     /// Loads `$settings`, even if the rest of the specification is wrong.
@@ -187,7 +189,7 @@ impl Context {
 
     /// Like [`Context::settings`], and also returns the error of the rest of the specification.
     pub(crate) fn settings_and_error(&self) -> Result<(Settings, Option<Error>), Error> {
-        match self.remembered() {
+        match self.cached_config() {
             Ok(specification) => Ok((specification.settings().clone(), None)),
             Err(broken) => {
                 let part = self.part(Part::Settings, broken.clone())?;
@@ -201,8 +203,8 @@ impl Context {
     ///
     /// # Errors
     /// Fails if these or something that they read is wrong.
-    pub(crate) fn for_destroy(&self) -> Result<Remembered, Error> {
-        match self.remembered() {
+    pub(crate) fn for_destroy(&self) -> Result<CachedConfig, Error> {
+        match self.cached_config() {
             Ok(specification) => Ok(specification),
             Err(broken) => {
                 let reasons = broken.diagnostics().to_vec();
@@ -212,7 +214,7 @@ impl Context {
                      providers that it declares",
                     &reasons,
                 );
-                Ok(Remembered::of(self.load_options(), part))
+                Ok(CachedConfig::of(self.load_options(), part))
             }
         }
     }
@@ -317,7 +319,7 @@ impl Context {
         Locker::new(
             state,
             Arc::new(SystemProcesses::new()),
-            self.outside(),
+            self.clock(),
             self.holder(),
         )
     }

@@ -1,11 +1,11 @@
 //! The error of every operation.
 
 use crate::api::Applied;
-use pravo_actors::{Class, RunError};
+use pravo_actors::{ErrorKind, RunError};
 use pravo_install::InstallError;
 use pravo_spec::SpecErrors;
 use pravo_state::Diagnostic;
-use pravo_store::Refusal;
+use pravo_store::LockError;
 
 /// The reason why an operation failed. Each variant has at least one diagnostic, and none of them
 /// holds a sensitive value.
@@ -56,15 +56,15 @@ impl Error {
 
     /// Returns the exit code that the command line gives for this error.
     pub fn exit_code(&self) -> u8 {
-        let class = match self {
-            Self::Specification(_) => Class::Specification,
-            Self::Stale(_) => Class::Stale,
-            Self::Locked(_) => Class::Locked,
-            Self::Refused(_) | Self::MissingApprovals(_) => Class::Refused,
-            Self::Failed(_) => Class::Failed,
+        let error_kind = match self {
+            Self::Specification(_) => ErrorKind::Specification,
+            Self::Stale(_) => ErrorKind::Stale,
+            Self::Locked(_) => ErrorKind::Locked,
+            Self::Refused(_) | Self::MissingApprovals(_) => ErrorKind::Refused,
+            Self::Failed(_) => ErrorKind::Failed,
             Self::Incomplete { cause, .. } => return cause.exit_code(),
         };
-        class.code()
+        error_kind.code()
     }
 
     pub(crate) fn failed(summary: impl Into<String>) -> Self {
@@ -101,13 +101,18 @@ fn lines(diagnostics: &[Diagnostic]) -> String {
 
 #[doc(hidden)]
 impl From<RunError> for Error {
-    fn from(RunError { class, diagnostics }: RunError) -> Self {
-        match class {
-            Class::Failed => Self::Failed(diagnostics),
-            Class::Stale => Self::Stale(diagnostics),
-            Class::Locked => Self::Locked(diagnostics),
-            Class::Refused => Self::Refused(diagnostics),
-            Class::Specification => Self::Specification(diagnostics),
+    fn from(
+        RunError {
+            error_kind,
+            diagnostics,
+        }: RunError,
+    ) -> Self {
+        match error_kind {
+            ErrorKind::Failed => Self::Failed(diagnostics),
+            ErrorKind::Stale => Self::Stale(diagnostics),
+            ErrorKind::Locked => Self::Locked(diagnostics),
+            ErrorKind::Refused => Self::Refused(diagnostics),
+            ErrorKind::Specification => Self::Specification(diagnostics),
         }
     }
 }
@@ -134,8 +139,8 @@ impl From<pravo_store::Error> for Error {
 }
 
 #[doc(hidden)]
-impl From<Refusal> for Error {
-    fn from(refusal: Refusal) -> Self {
+impl From<LockError> for Error {
+    fn from(refusal: LockError) -> Self {
         RunError::rejected("edit", &refusal).into()
     }
 }

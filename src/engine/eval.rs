@@ -55,7 +55,11 @@ pub(crate) fn fill(
     let mut secrets = Secrets::default();
     let filled = specification.fill_all(&mut |address| {
         let record = &records.get(address)?.value;
-        let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind)?;
+        let schema = schemas.of(
+            &record.origin.provider,
+            record.mode,
+            &record.origin.type_name,
+        )?;
         let data = recorded(record, declared.get(address).map(Arc::as_ref), schema)?;
         secrets.take(&schema.block, &data);
         secrets.take_recorded(record, &data);
@@ -68,7 +72,11 @@ pub(crate) fn fill(
     });
     let mut filled = filled.map_err(|errors| secrets.mask_errors(errors))?;
     for node in filled.nodes().to_vec() {
-        if let Some(schema) = schemas.of(&node.offered.source, node.mode, &node.offered.kind) {
+        if let Some(schema) = schemas.of(
+            &node.resource_type.source,
+            node.mode,
+            &node.resource_type.type_name,
+        ) {
             filled.know(&node.address, schema);
         }
     }
@@ -78,9 +86,9 @@ pub(crate) fn fill(
 /// Returns the recorded attributes, or `None` if the record has another type or schema version.
 fn recorded(record: &Record, node: Option<&NodeDecl>, schema: &Schema) -> Option<Data> {
     let is_its = |node: &NodeDecl| {
-        record.origin.kind == node.offered.kind
+        record.origin.type_name == node.resource_type.type_name
             && record.mode == node.mode
-            && record.origin.provider == node.offered.source
+            && record.origin.provider == node.resource_type.source
     };
     if !node.is_none_or(is_its) || record.schema_version != schema.version {
         return None;

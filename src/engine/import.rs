@@ -6,11 +6,11 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::run::{Run, StartMode};
 use pravo_actors::Options;
-use pravo_spec::{Remembered, Specification};
+use pravo_spec::{CachedConfig, Specification};
 use pravo_state::{Address, Step};
 use std::path::Path;
 
-pub use pravo_actors::Adopted;
+pub use pravo_actors::Imported;
 
 /// Imports the object with this ID. With a `file` it also returns the object's configuration, which
 /// the caller is going to write there.
@@ -23,7 +23,7 @@ pub fn import(
     id: &str,
     file: Option<&Path>,
     cancel: &CancelToken,
-) -> Result<Adopted, Error> {
+) -> Result<Imported, Error> {
     let context = &Context::begin(project);
     if id.trim().is_empty() {
         return Err(Error::failed("the ID of the object is empty"));
@@ -34,7 +34,7 @@ pub fn import(
             check(context, file, address)?;
             let mut options = context.load_options();
             options.unfinished = true;
-            let mut specification = Remembered::load(options, None)?;
+            let mut specification = CachedConfig::load(options, None)?;
             check_unwritten(specification.specification()?, address)?;
 
             Run::with(
@@ -60,11 +60,11 @@ fn check(context: &Context, file: &Path, address: &Address) -> Result<(), Error>
     if context.root.join(file).symlink_metadata().is_ok() {
         return Err(Error::failed(taken(file)));
     }
-    let folder = file
+    let directory = file
         .parent()
-        .filter(|folder| !folder.as_os_str().is_empty());
-    if folder.is_some_and(|folder| !context.root.join(folder).is_dir()) {
-        return Err(Error::failed(format!("{name}: there is no such folder")));
+        .filter(|directory| !directory.as_os_str().is_empty());
+    if directory.is_some_and(|directory| !context.root.join(directory).is_dir()) {
+        return Err(Error::failed(format!("{name}: there is no such directory")));
     }
     if address.steps().iter().any(|s| matches!(s, Step::Index(_))) {
         return Err(Error::failed(format!(

@@ -7,7 +7,7 @@ pub use packages::MODULE;
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
-use crate::providers::{constraints, places, warn_of_missing_configuration};
+use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use packages::Module;
 use pravo_actors::Found;
 use pravo_install::{Installer, Options, Taken};
@@ -135,7 +135,7 @@ fn emit(context: &Context, event: pravo_install::Event<'_>) {
 }
 
 fn options(context: &Context, arguments: &InitOptions) -> Options {
-    let plugins = places(context, BTreeMap::new()).options;
+    let plugins = installer_for(context, BTreeMap::new()).options;
     let mut options = Options::new(plugins, context.platform.public_variables());
     options.cache = context.platform.path("TF_PLUGIN_CACHE_DIR");
     options.upgrade = arguments.upgrade;
@@ -160,8 +160,8 @@ fn look(context: &Context) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::failed(
-        "the folder holds no .cue file, so there is nothing to initialise; write one that begins \
-         with \"package NAME\", or name the folder of the specification with -C DIR",
+        "the directory has no .cue file, so there is nothing to initialise; write one that begins \
+         with \"package NAME\", or name the directory of the specification with -C DIR",
     ))
 }
 
@@ -172,7 +172,7 @@ struct Work<'a> {
     /// The plugins that answered, and where each was taken from.
     done: BTreeMap<String, (Found, String)>,
     module: Module,
-    /// The folders of the packages that were written.
+    /// The directories of the packages that were written.
     wrote: Vec<String>,
 }
 
@@ -183,7 +183,7 @@ impl Work<'_> {
         sources: impl Iterator<Item = String>,
         constraints: BTreeMap<String, String>,
     ) -> Result<(), Error> {
-        let plugins = places(self.context, constraints);
+        let plugins = installer_for(self.context, constraints);
         for source in sources {
             let constraint = plugins.constraints.get(&source).map_or("", String::as_str);
             let taken = self.installer.install(&source, constraint)?;
@@ -191,9 +191,9 @@ impl Work<'_> {
             let version =
                 Some(found.located.version.as_str()).filter(|version| !version.is_empty());
             let files = generate(&source, version, &found.installed.schema)?;
-            for folder in self.module.write_package(&files)? {
-                if !self.wrote.contains(&folder) {
-                    self.wrote.push(folder);
+            for directory in self.module.write_package(&files)? {
+                if !self.wrote.contains(&directory) {
+                    self.wrote.push(directory);
                 }
             }
             let origin = match taken {
@@ -216,21 +216,22 @@ impl Work<'_> {
             .filter(|source| constraints.contains_key(source) || !self.done.contains_key(source))
             .collect();
         self.install(sources.into_iter(), constraints.clone())?;
-        self.settle(specification, constraints)
+        self.sync_recorded(specification, constraints)
     }
 
     /// Installs the providers that only recorded resources need, so that these can be destroyed,
     /// and removes all others from the lock file.
-    fn settle(
+    fn sync_recorded(
         &mut self,
         specification: &Specification,
         mut constraints: BTreeMap<String, String>,
     ) -> Result<(), Error> {
         // A bucket needs credentials and a network, and `init` has to work without both.
-        let place @ pravo_state::StateLocation::Local(_) = &specification.settings().state else {
+        let location @ pravo_state::StateLocation::Local(_) = &specification.settings().state
+        else {
             return Ok(());
         };
-        let objects = self.context.objects(place)?;
+        let objects = self.context.objects(location)?;
         let records = self
             .context
             .wait(async { State::open_read(objects).await?.records().await });

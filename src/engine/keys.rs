@@ -34,7 +34,7 @@ pub fn new_identity(project: &Project, name: Option<String>) -> Result<(Member, 
 /// A change of the seal that is prepared, so that the user can be asked.
 pub struct Protection {
     /// The location of the state.
-    pub place: StateLocation,
+    pub location: StateLocation,
     /// A description of the result, such as `in the clear`.
     pub description: String,
     /// The members who gain access.
@@ -52,20 +52,23 @@ impl Protection {
     /// Fails if the identity or the readers file is missing or wrong.
     pub fn prepare(project: &Project, work: Work, allow_local: bool) -> Result<Self, Error> {
         let context = Context::begin(project);
-        let place = context.settings()?.state;
-        if work == Work::Init && !allow_local && matches!(place, StateLocation::Local(_)) {
+        let location = context.settings()?.state;
+        if work == Work::Init && !allow_local && matches!(location, StateLocation::Local(_)) {
             return Err(Error::failed(format!(
-                "{place} is a directory on the machine that holds your identity, so a seal \
+                "{location} is a directory on the machine that holds your identity, so a seal \
                  protects only its copies; add --allow-local to seal it"
             )));
         }
-        let (access, stored) = (context.access(&place)?, context.open_as_stored(&place)?);
+        let (access, stored) = (
+            context.access(&location)?,
+            context.open_as_stored(&location)?,
+        );
         let description = match work {
             Work::Off => "in the clear".to_owned(),
             _ => format!("sealed for {}", listed(&access.readers.0)),
         };
         let mut prepared = Self {
-            place,
+            location,
             description,
             admitted: Admissions::default(),
             work,
@@ -97,7 +100,7 @@ impl Protection {
     /// # Errors
     /// Fails if the caller is no admin, or if objects are left to do.
     pub fn run(&self) -> Result<(Outcome, Vec<String>), Error> {
-        let (context, place, work) = (&self.context, &self.place, self.work);
+        let (context, location, work) = (&self.context, &self.location, self.work);
         if self.admissions()? != self.admitted {
             return Err(Error::failed(
                 "the readers of the state changed in the meantime; update the checkout and run \
@@ -108,15 +111,15 @@ impl Protection {
         if work != Work::Init {
             stored = Context::existing(stored)?;
         } else if !stored.is_sealed() {
-            context.forget_seen(place);
+            context.forget_seen(location);
         }
         let locker = context.writer_for_protect(stored)?;
         let outcome = context.wait(protect::run(&locker, &self.access, work))?;
         refuse_unfinished(&outcome)?;
         if work == Work::Off {
-            context.forget_seen(place);
+            context.forget_seen(location);
         }
-        let state = context.open(place)?;
+        let state = context.open(location)?;
         log(context, &state, &self.description)?;
         let exposed = if outcome.removed.is_empty() {
             Vec::new()
@@ -157,7 +160,7 @@ fn refuse_unfinished(
 fn log(context: &Context, state: &State, summary: &str) -> Result<(), Error> {
     let (locker, id, now) = (
         context.writer_for_protect(state.clone())?,
-        TransactionId::make(context.outside().as_ref()),
+        TransactionId::make(context.clock().as_ref()),
         context.now(),
     );
     let mut edit = Transaction::new(id, TransactionKind::Edit, locker.holder().clone(), now);
@@ -171,7 +174,11 @@ fn with_secrets(context: &Context, state: &State) -> Result<Vec<String>, Error> 
     let mut schemas = Schemas::new(&context.root);
     let mut is_plain = |record: &Record| {
         let block = &schemas
-            .of(&record.origin.provider, record.mode, &record.origin.kind)?
+            .of(
+                &record.origin.provider,
+                record.mode,
+                &record.origin.type_name,
+            )?
             .block;
         let object = record.attributes.data(&block.implied_type()).ok()?;
         let is_null =

@@ -88,7 +88,7 @@ pub enum Purpose {
 
 /// The options for keeping a plan for a later apply.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Keep<'a> {
+pub struct SaveOptions<'a> {
     /// The file to save it to.
     pub file: Option<&'a Path>,
     /// If true, it is stored in the state, unless it has nothing to apply or approve.
@@ -101,7 +101,7 @@ pub struct Keep<'a> {
 
 /// A completed step of [`Pending::keep`].
 #[derive(Debug)]
-pub enum Kept<'a> {
+pub enum SaveStep<'a> {
     /// The nodes were reserved.
     Reserved(Reservation),
     /// The file was written. This command applies it.
@@ -121,7 +121,7 @@ pub fn check_file(project: &Project, path: &Path) -> Result<(), Error> {
 /// Makes a plan that lists every node with its reasons. It can't be applied.
 ///
 /// # Errors
-/// As for [`Pending::new`].
+/// See [`Pending::new`].
 pub fn explain(project: &Project, options: &PlanOptions) -> Result<Plan, Error> {
     let context = Context::begin(project);
     let session = Options {
@@ -220,7 +220,7 @@ impl Pending {
     /// Returns [`Error::Refused`] if a policy refuses it.
     pub fn check(&mut self) -> Result<Option<Demand>, Error> {
         if self.checked.is_none() {
-            let (_, demand) = self.run.judge(&self.context, self.plan(), &self.rules)?;
+            let (_, demand) = self.run.check(&self.context, self.plan(), &self.rules)?;
             self.checked = Some(demand);
         }
         Ok(self.checked.clone().flatten())
@@ -230,12 +230,12 @@ impl Pending {
     ///
     /// # Errors
     /// Returns [`Error::Refused`] or [`Error::MissingApprovals`] if it may not.
-    pub fn admit(&mut self) -> Result<(), Error> {
+    pub fn enforce(&mut self) -> Result<(), Error> {
         self.admitted = None;
         let (context, plan) = (&self.context, self.plan());
         self.admitted = Some(
             self.run
-                .admit(context, plan, &self.rules, Approved::Unstored)?,
+                .enforce(context, plan, &self.rules, Approved::Unstored)?,
         );
         Ok(())
     }
@@ -262,8 +262,8 @@ impl Pending {
     /// Fails if a policy refuses the plan, or if it can't be written.
     pub fn keep(
         &mut self,
-        keep: &Keep<'_>,
-        mut report: impl FnMut(Kept<'_>),
+        keep: &SaveOptions<'_>,
+        mut report: impl FnMut(SaveStep<'_>),
     ) -> Result<Option<String>, Error> {
         match self.purpose {
             Purpose::Save if keep.store => Err(Error::failed("a read-only plan cannot be stored")),
@@ -290,16 +290,16 @@ impl Pending {
             let reservation = self
                 .run
                 .reserve(context, &saved.plan, span, id.as_deref())?;
-            report(Kept::Reserved(reservation));
+            report(SaveStep::Reserved(reservation));
         }
         let mut write = || -> Result<(), Error> {
             if let Some((file, path)) = file.as_ref().zip(keep.file) {
                 file.write(store.state(), saved)?;
-                report(Kept::Saved(path, &file.command()));
+                report(SaveStep::Saved(path, &file.command()));
             }
             if let Some(draft) = &draft {
                 store.store(context, draft)?;
-                report(Kept::Stored(&draft.summary, draft.ttl));
+                report(SaveStep::Stored(&draft.summary, draft.ttl));
             }
             Ok(())
         };
@@ -325,7 +325,7 @@ impl Pending {
             Some(options) if !has_new_policies => options,
             _ => self
                 .run
-                .admit(&self.context, self.plan(), &self.rules, Approved::Unstored)?,
+                .enforce(&self.context, self.plan(), &self.rules, Approved::Unstored)?,
         };
         starting(self.plan());
         let plan = self.saved.plan;

@@ -44,10 +44,10 @@ impl PlanFile {
         if fs::symlink_metadata(&file.absolute).is_ok_and(|found| !found.is_file()) {
             return Err(file.unwritten("it is not a regular file"));
         }
-        match NamedTempFile::new_in(file.folder()) {
+        match NamedTempFile::new_in(file.directory()) {
             Ok(_) => Ok(file),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                Err(file.unwritten("its folder does not exist"))
+                Err(file.unwritten("its directory does not exist"))
             }
             Err(error) => Err(file.unwritten(error.kind())),
         }
@@ -79,7 +79,7 @@ impl PlanFile {
     /// Fails if it can't be written. The old file is then unchanged.
     pub(crate) fn write(&self, state: &State, saved: &Saved) -> Result<(), Error> {
         let write = || -> io::Result<()> {
-            let mut file = NamedTempFile::new_in(self.folder())?;
+            let mut file = NamedTempFile::new_in(self.directory())?;
             file.write_all(&state.objects().protect(saved.to_bytes()?)?)?;
             file.as_file().sync_all()?;
             file.persist(&self.absolute)?;
@@ -131,7 +131,7 @@ impl PlanFile {
         format!("pravo apply {}", shell_word(&self.to_string()))
     }
 
-    fn folder(&self) -> &Path {
+    fn directory(&self) -> &Path {
         self.absolute.parent().unwrap_or(&self.absolute)
     }
 

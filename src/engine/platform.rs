@@ -7,7 +7,7 @@
 
 pub(crate) mod git;
 
-use pravo_state::{Outside, Time};
+use pravo_state::{ClockAndRng, Time};
 use std::collections::BTreeMap;
 use std::env::VarError;
 use std::ffi::{OsStr, OsString};
@@ -148,7 +148,7 @@ impl Machine {
     }
 }
 
-impl Outside for Machine {
+impl ClockAndRng for Machine {
     fn now(&self) -> Time {
         let since = SystemTime::now()
             .duration_since(UNIX_EPOCH)

@@ -2,8 +2,8 @@
 
 use crate::context::Context;
 use pravo_actors::Installer;
-use pravo_actors::plugins::{Bundled, ConfigPlaces, LaunchOptions, Options as Places};
-use pravo_spec::{ProviderDecl, Remembered};
+use pravo_actors::plugins::{Bundled, ConfigLocations, LaunchOptions, Options as Places};
+use pravo_spec::{CachedConfig, ProviderDecl};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// are optional.
 pub(crate) fn sources(
     context: &Context,
-    specification: &Remembered,
+    specification: &CachedConfig,
     records: &Records,
 ) -> BTreeMap<String, bool> {
     let mut recorded = BTreeSet::new();
@@ -36,19 +36,22 @@ pub(crate) fn sources(
 
 /// Returns the declared and recorded types, or `None` if undecided parts may bring others.
 pub(crate) fn used_types(
-    specification: &Remembered,
+    specification: &CachedConfig,
     records: &Records,
 ) -> Option<BTreeSet<String>> {
-    let declared = specification.nodes().iter().map(|node| &*node.offered.kind);
-    let recorded = records.values().map(|record| &*record.origin.kind);
+    let declared = specification
+        .nodes()
+        .iter()
+        .map(|node| &*node.resource_type.type_name);
+    let recorded = records.values().map(|record| &*record.origin.type_name);
     let all: BTreeSet<&str> = declared.chain(recorded).collect();
     (!specification.waits()).then(|| all.into_iter().map(str::to_owned).collect())
 }
 
 /// Returns what finds and starts the plugins of a specification.
-pub(crate) fn installer(context: &Context, specification: &Remembered) -> Installer {
+pub(crate) fn installer(context: &Context, specification: &CachedConfig) -> Installer {
     warn_of_missing_configuration(context);
-    places(context, constraints(specification.providers()))
+    installer_for(context, constraints(specification.providers()))
 }
 
 /// Returns the `$version` constraints by source. The instances of a provider share a plugin, so all
@@ -79,9 +82,9 @@ pub(crate) fn warn_of_missing_configuration(context: &Context) {
 }
 
 /// Returns the possible locations of the CLI configuration.
-fn configuration(context: &Context) -> ConfigPlaces {
+fn configuration(context: &Context) -> ConfigLocations {
     let path = |name: &str| context.platform.path(name);
-    ConfigPlaces {
+    ConfigLocations {
         root: context.provider_dir.clone(),
         named: path("TF_CLI_CONFIG_FILE"),
         home: path("HOME"),
@@ -90,7 +93,7 @@ fn configuration(context: &Context) -> ConfigPlaces {
 }
 
 /// Returns the installer for providers with these version constraints.
-pub(crate) fn places(context: &Context, constraints: BTreeMap<String, String>) -> Installer {
+pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, String>) -> Installer {
     let (platform, host) = (&context.platform, &context.options.provider_host);
     let names = pravo_bundled::names()
         .into_iter()

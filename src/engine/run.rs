@@ -16,7 +16,7 @@ use pravo_actors::{Installer, Job, Loaded, Options, RunError, Session, Writes};
 use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
 use pravo_seal::Sealed;
-use pravo_spec::Remembered;
+use pravo_spec::CachedConfig;
 use pravo_state::policy::{Policies, Role};
 use pravo_state::{Address, Event, Time};
 use pravo_store::{Locker, State};
@@ -93,12 +93,12 @@ impl Run {
     /// Fails if the state can't be opened, or a provider is missing.
     pub(crate) fn with(
         context: &Context,
-        mut specification: Remembered,
+        mut specification: CachedConfig,
         mut options: Options,
         mode: StartMode<'_>,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        let outside = context.outside();
+        let clock = context.clock();
         let (found, seal) = context.open_with_seal(&specification.settings().state)?;
         let will_plan = !matches!(mode, StartMode::Saved(_));
         let loaded = context.wait(Loaded::read(&found, will_plan))?;
@@ -136,7 +136,7 @@ impl Run {
             loaded,
             plugins: Arc::new(plugins),
             installed,
-            outside,
+            clock,
             root: context.root.clone(),
             events,
             options: Options {
@@ -271,9 +271,10 @@ fn locker(
 ///
 /// # Errors
 /// Fails if that part is wrong.
-pub(crate) fn load(context: &Context, destroy: bool) -> Result<Remembered, Error> {
-    match destroy {
-        true => context.for_destroy(),
-        false => validate::load(context),
+pub(crate) fn load(context: &Context, destroy: bool) -> Result<CachedConfig, Error> {
+    if destroy {
+        context.for_destroy()
+    } else {
+        validate::load(context)
     }
 }

@@ -10,7 +10,7 @@ use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::run::policies::{self, Named};
 use crate::run::{self, Run, StartMode};
-use pravo_actors::{Applied, Class, Options};
+use pravo_actors::{Applied, ErrorKind, Options};
 use pravo_plan::saved::{Part, Saved, Selection, Unselectable};
 use pravo_plan::{Header, Plan};
 use pravo_state::diagnostic::shell_word;
@@ -205,7 +205,7 @@ fn run(
     )?;
     (request.report)(Stage::Current(&saved.plan));
     let rest = &saved.rest().plan;
-    let mut options = run.admit(context, rest, &request.rules, source.approved())?;
+    let mut options = run.enforce(context, rest, &request.rules, source.approved())?;
     source.add_to(&mut options);
     (request.report)(Stage::Starting {
         name,
@@ -249,7 +249,7 @@ fn mark(
     if applied
         .error
         .as_ref()
-        .is_some_and(|error| matches!(error.class, Class::Stale | Class::Refused))
+        .is_some_and(|error| matches!(error.error_kind, ErrorKind::Stale | ErrorKind::Refused))
     {
         return None;
     }

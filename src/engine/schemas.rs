@@ -1,8 +1,8 @@
 //! The schemas that `pravo init` wrote beside the generated packages.
 
-use pravo_spec::Transient;
+use pravo_spec::Ephemeral;
 use pravo_spec::generate::{StoredTypes, schema_path};
-use pravo_spec::module_folder;
+use pravo_spec::module_directory;
 use pravo_state::{Mode, Schema};
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -40,19 +40,19 @@ impl Schemas {
 
     /// Returns the schema of an ephemeral resource or a function, or `None` if `pravo init` has not
     /// written it.
-    pub(crate) fn of_transient(&mut self, what: &Transient) -> Option<Schema> {
-        let (Transient::Ephemeral(offered) | Transient::Call(offered)) = what else {
+    pub(crate) fn of_ephemeral(&mut self, what: &Ephemeral) -> Option<Schema> {
+        let (Ephemeral::Ephemeral(resource_type) | Ephemeral::Call(resource_type)) = what else {
             return None;
         };
-        let file = self.files.entry(offered.source.to_string());
+        let file = self.files.entry(resource_type.source.to_string());
         let file = file
-            .or_insert_with(|| read(&self.root, &offered.source))
+            .or_insert_with(|| read(&self.root, &resource_type.source))
             .as_ref();
-        file.and_then(|types| types.transient(what).ok()?)
+        file.and_then(|types| types.ephemeral(what).ok()?)
     }
 }
 
 pub(crate) fn read(root: &Path, source: &str) -> Option<StoredTypes> {
-    let bytes = std::fs::read(module_folder(root).join(schema_path(source).ok()?)).ok()?;
+    let bytes = std::fs::read(module_directory(root).join(schema_path(source).ok()?)).ok()?;
     StoredTypes::read(&bytes).ok()
 }

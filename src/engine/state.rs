@@ -8,7 +8,7 @@ pub mod lock;
 mod query;
 pub mod tfstate;
 
-pub use pravo_store::{Finding, Kept, Listing, Records, Verified};
+pub use pravo_store::{Finding, Listing, Records, Verified, Versioned};
 
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
@@ -95,8 +95,8 @@ impl Reader {
     }
 
     /// Returns the location of the state, as messages name it.
-    pub fn place(&self) -> &str {
-        self.state.place()
+    pub fn location(&self) -> &str {
+        self.state.location()
     }
 
     /// Returns the time by the clock of the state.
@@ -187,7 +187,7 @@ impl Reader {
         let mut schemas = self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
         let origin = &record.origin;
         schemas
-            .of(&origin.provider, record.mode, &origin.kind)
+            .of(&origin.provider, record.mode, &origin.type_name)
             .is_some()
     }
 
@@ -262,7 +262,7 @@ impl Reader {
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub fn list_locks(&self) -> Result<Listing<Kept<Lock>>, Error> {
+    pub fn list_locks(&self) -> Result<Listing<Versioned<Lock>>, Error> {
         self.context.wait(self.state.list_locks())
     }
 
@@ -272,7 +272,7 @@ impl Reader {
     }
 
     /// Returns true if a transaction is recorded as running and its process is gone.
-    pub fn is_interrupted(&self, transaction: &Transaction, locks: &[Kept<Lock>]) -> bool {
+    pub fn is_interrupted(&self, transaction: &Transaction, locks: &[Versioned<Lock>]) -> bool {
         self.locker().is_interrupted(transaction, locks)
     }
 

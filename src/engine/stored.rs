@@ -19,7 +19,7 @@ use pravo_state::policy::Role;
 use pravo_state::text::one_line;
 use pravo_state::{Address, Time};
 use pravo_store::Locker;
-use pravo_store::plans::{ClaimKind, Collection, Unclaimed};
+use pravo_store::plans::{ClaimKind, PlanGc, Unclaimed};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -73,7 +73,7 @@ impl StoredPlans {
     pub fn read(&self, summary: &Summary) -> Result<Plan, Error> {
         let (context, store) = (&self.context, &self.store);
         store.author(summary)?;
-        let stored = context.wait(store.locker.judge_plan(summary))?;
+        let stored = context.wait(store.locker.plan_status(summary))?;
         Ok(store.read(context, summary, &stored.progress)?.plan)
     }
 
@@ -174,9 +174,9 @@ impl StoredPlans {
         } else {
             store.for_writing(context)?.locker
         };
-        let collection = Collection {
+        let collection = PlanGc {
             dry_run,
-            ..Collection::default()
+            ..PlanGc::default()
         };
         let (removed, troubles) = context.wait(collection.run(&locker))?;
         for trouble in troubles {
@@ -224,9 +224,10 @@ pub(crate) fn tag_flags(tags: &[String], system: bool) -> BTreeSet<String> {
 
 /// Lists such flags in a sentence.
 pub(crate) fn listed_tags(flags: &BTreeSet<String>) -> String {
-    match flags.is_empty() {
-        true => "no tags".to_owned(),
-        false => Vec::from_iter(flags.iter().cloned()).join(" "),
+    if flags.is_empty() {
+        "no tags".to_owned()
+    } else {
+        Vec::from_iter(flags.iter().cloned()).join(" ")
     }
 }
 

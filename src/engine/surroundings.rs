@@ -63,7 +63,7 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
     if state.lineage() != Some(&plan.header.lineage) && !is_first_plan {
         return Err(Error::stale(format!(
             "the plan was not made for {}",
-            state.place()
+            state.location()
         )));
     }
     let changes = plan.changes.iter();
@@ -83,7 +83,11 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
 }
 
 fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String> {
-    let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind);
+    let schema = schemas.of(
+        &record.origin.provider,
+        record.mode,
+        &record.origin.type_name,
+    );
     let typed = schema.and_then(|schema| {
         let value = record.attributes.data(&schema.block.implied_type()).ok()?;
         let mut paths = sensitive(&schema.block, &value);

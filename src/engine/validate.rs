@@ -3,10 +3,10 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
-use crate::providers::{constraints, places, warn_of_missing_configuration};
+use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use crate::run::policies::doubts;
 use crate::schemas::Schemas;
-use pravo_spec::{Counts, Remembered, SpecErrors, Specification};
+use pravo_spec::{CachedConfig, Counts, SpecErrors, Specification};
 use pravo_state::{Diagnostic, Event, Severity};
 use std::time::Instant;
 
@@ -38,7 +38,7 @@ pub fn validate(
     let mut errors = Vec::new();
     if ask_providers {
         warn_of_missing_configuration(context);
-        let installer = places(context, constraints(specification.providers()));
+        let installer = installer_for(context, constraints(specification.providers()));
         for diagnostic in installer.validate(&context.root, &mut specification)? {
             match diagnostic.severity {
                 Severity::Error => errors.push(diagnostic),
@@ -93,9 +93,9 @@ fn loaded(counts: &Counts, start: Instant) -> Event {
 ///
 /// # Errors
 /// Fails if it is wrong.
-pub(crate) fn load(context: &Context) -> Result<Remembered, Error> {
+pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
     let start = Instant::now();
-    let specification = context.remembered()?;
+    let specification = context.cached_config()?;
     context.emit(&loaded(&specification.counts(), start));
     Ok(specification)
 }
@@ -113,19 +113,23 @@ pub(crate) fn check(
     let mut errors = SpecErrors::default();
     let mut warnings = Vec::new();
     for node in specification.nodes().to_vec() {
-        let Some(schema) = schemas.of(&node.offered.source, node.mode, &node.offered.kind) else {
+        let Some(schema) = schemas.of(
+            &node.resource_type.source,
+            node.mode,
+            &node.resource_type.type_name,
+        ) else {
             continue;
         };
-        match specification.desired(&node.address, schema) {
+        match specification.evaluate_config(&node.address, schema) {
             Ok(config) => {
                 warnings.extend(specification.foreign_references(&node.address, &config));
             }
             Err(wrong) => errors.append(wrong),
         }
     }
-    for transient in specification.transients().to_vec() {
-        if let Some(schema) = schemas.of_transient(&transient.what)
-            && let Err(wrong) = specification.desired(&transient.address, &schema)
+    for ephemeral in specification.ephemerals().to_vec() {
+        if let Some(schema) = schemas.of_ephemeral(&ephemeral.what)
+            && let Err(wrong) = specification.evaluate_config(&ephemeral.address, &schema)
         {
             errors.append(wrong);
         }

@@ -155,7 +155,8 @@ fn text_width(text: &str) -> f64 {
 }
 
 /// Adds a slot to each column between the ends of an edge. Returns all slots of the edge.
-fn route(slots: &mut Vec<Slot>, (from, to): (usize, usize)) -> Vec<usize> {
+fn route(slots: &mut Vec<Slot>, edge: (usize, usize)) -> Vec<usize> {
+    let (from, to) = edge;
     let (start, end) = (slots[from].column, slots[to].column);
     let mut route = vec![from];
     for step in 1..start.abs_diff(end) {

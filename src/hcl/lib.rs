@@ -55,7 +55,7 @@ pub fn parse(text: &str) -> Result<Body, Error> {
 /// Parses one expression, such as the value of `TF_VAR_tags`.
 ///
 /// # Errors
-/// As for [`parse`].
+/// See [`parse`].
 pub fn parse_expression(text: &str) -> Result<Expr, Error> {
     let mut parser = Parser::new(text)?;
     let value = parser.bracketed(Parser::expression)?;
@@ -69,7 +69,7 @@ pub fn parse_expression(text: &str) -> Result<Expr, Error> {
 /// Parses a file for `templatefile`.
 ///
 /// # Errors
-/// As for [`parse`].
+/// See [`parse`].
 pub fn parse_template(text: &str) -> Result<Expr, Error> {
     Parser::new(text)?.template(template::Form::File)
 }

@@ -1,4 +1,4 @@
-//! Unpacks the archive of a package into a folder of its own.
+//! Unpacks the archive of a package into a directory of its own.
 
 use pravo_provider::package::{checksum_of, executable, hex, sha256};
 use std::fs::{self, File, Permissions};
@@ -17,20 +17,20 @@ pub(crate) fn checksum(file: &mut File) -> io::Result<String> {
 }
 
 /// The checksums over the files of a package, each with its scheme `h1:`. They differ where an
-/// archive names folders, or writes `./` before its names.
+/// archive names directories, or writes `./` before its names.
 pub(crate) struct Sums {
-    /// As the files lie in a folder.
+    /// As the files lie in a directory.
     pub(crate) unpacked: String,
     /// As other programs compute it over an archive.
     pub(crate) packed: String,
 }
 
-/// Unpacks an archive into an empty folder and looks for the executable of a provider in it.
+/// Unpacks an archive into an empty directory and looks for the executable of a provider in it.
 ///
 /// # Errors
 /// Fails if the archive is invalid, escapes the directory, is too large, or has no executable.
-pub(crate) fn unpack(file: &mut File, folder: &Path, kind: &str) -> Result<Sums, String> {
-    let broken = |error: zip::result::ZipError| format!("it is no usable archive: {error}");
+pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Sums, String> {
+    let broken = |error: zip::result::ZipError| format!("it is not a usable archive: {error}");
     let mut archive = ZipArchive::new(file).map_err(broken)?;
     if archive.len() > LIMITS.0 {
         return Err(format!("it holds more than {} files", LIMITS.0));
@@ -42,12 +42,12 @@ pub(crate) fn unpack(file: &mut File, folder: &Path, kind: &str) -> Result<Sums,
         let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
         if !Path::new(&name).components().all(inside) || name.contains(['\\', '\0']) {
             return Err(format!(
-                "its entry {name:?} leaves the folder of the package"
+                "its entry {name:?} leaves the directory of the package"
             ));
         }
         let parts = name.split('/').filter(|part| !matches!(*part, "" | "."));
         let plain = Vec::from_iter(parts).join("/");
-        let path = folder.join(&plain);
+        let path = directory.join(&plain);
         if entry.is_dir() {
             fs::create_dir_all(&path).map_err(|error| format!("{name}: {error}"))?;
             let nothing = sha256(io::empty()).map_err(|error| error.to_string())?;
@@ -62,7 +62,7 @@ pub(crate) fn unpack(file: &mut File, folder: &Path, kind: &str) -> Result<Sums,
             return Err(format!("its entry {name:?} is a link"));
         }
     }
-    let program = executable(folder, kind)
+    let program = executable(directory, kind)
         .ok_or_else(|| format!("it holds no executable terraform-provider-{kind}"))?;
     fs::set_permissions(&program, Permissions::from_mode(0o755))
         .map_err(|error| format!("{}: {error}", program.display()))?;

@@ -1,19 +1,19 @@
 //! Finds the versions that the configured sources have, and the source of a package.
 
 use crate::Offer;
-use crate::error::Refusal;
-use crate::folder::{self, Package};
+use crate::directory::{self, Package};
+use crate::error::SourceError;
 use crate::installer::{Installer, Taken};
 use crate::mirror::Mirror;
 use crate::registry::{self, Registry};
-use pravo_provider::find::config::{Method, Place};
+use pravo_provider::find::config::{Method, PluginSource};
 use pravo_provider::package::platform;
 use pravo_provider::{Constraint, Source, Version};
 use std::path::PathBuf;
 
 /// The location of a package.
 pub(crate) enum Found {
-    /// Unpacked in a folder that is searched by every command.
+    /// Unpacked in a directory that is searched by every command.
     Ready(PathBuf),
     /// As an archive on this machine.
     Archive(PathBuf),
@@ -30,13 +30,13 @@ pub(crate) struct Answers {
 }
 
 impl Answers {
-    fn add<T>(&mut self, place: &str, answer: Result<Option<T>, Refusal>) -> Option<T> {
+    fn add<T>(&mut self, location: &str, answer: Result<Option<T>, SourceError>) -> Option<T> {
         match answer {
             Ok(Some(found)) => return Some(found),
-            Ok(None) => self.looked.push(format!("{place}: does not have it")),
+            Ok(None) => self.looked.push(format!("{location}: does not have it")),
             Err(refusal) => {
-                let line = format!("{place}: {refusal}");
-                if matches!(refusal, Refusal::Server(_)) {
+                let line = format!("{location}: {refusal}");
+                if matches!(refusal, SourceError::Server(_)) {
                     self.missed.push(line.clone());
                 }
                 self.looked.push(line);
@@ -57,19 +57,19 @@ impl Installer<'_> {
         let mut best: Option<Version> = None;
         let mut local = false;
         for method in self.methods(source) {
-            // Whoever keeps a provider in such a folder has made it, or wants no other.
-            if self.config.implied && local && method.place == Place::Registry {
+            // Whoever keeps a provider in such a directory has made it, or wants no other.
+            if self.config.implied && local && method.location == PluginSource::Registry {
                 answers.looked.push(format!(
-                    "{}: not asked, since a folder has the provider",
+                    "{}: not asked, since a directory has the provider",
                     name(method, source)
                 ));
                 continue;
             }
-            let place = name(method, source);
-            let Some(versions) = answers.add(&place, self.versions(method, source)) else {
+            let location = name(method, source);
+            let Some(versions) = answers.add(&location, self.versions(method, source)) else {
                 continue;
             };
-            local |= matches!(method.place, Place::Folder(_));
+            local |= matches!(method.location, PluginSource::Directory(_));
             let texts: Vec<String> = versions
                 .iter()
                 .rev()
@@ -81,9 +81,10 @@ impl Installer<'_> {
             } else {
                 ""
             };
-            answers.looked.push(match texts.is_empty() {
-                true => format!("{place}: has no version for {}", platform()),
-                false => format!("{place}: only {}{more}", texts.join(", ")),
+            answers.looked.push(if texts.is_empty() {
+                format!("{location}: has no version for {}", platform())
+            } else {
+                format!("{location}: only {}{more}", texts.join(", "))
             });
             let fitting = versions
                 .into_iter()
@@ -101,13 +102,13 @@ impl Installer<'_> {
         answers: &mut Answers,
     ) -> Option<(String, Taken, Found)> {
         self.methods(source).find_map(|method| {
-            let place = name(method, source);
-            let found = answers.add(&place, self.package_at(method, source, version))?;
-            let taken = match method.place {
-                Place::Registry => Taken::Registry,
+            let location = name(method, source);
+            let found = answers.add(&location, self.package_at(method, source, version))?;
+            let taken = match method.location {
+                PluginSource::Registry => Taken::Registry,
                 _ => Taken::Mirror,
             };
-            Some((place, taken, found))
+            Some((location, taken, found))
         })
     }
 
@@ -117,16 +118,22 @@ impl Installer<'_> {
     }
 
     /// Returns the versions that a source has for this platform, in ascending order.
-    fn versions(&self, method: &Method, source: &Source) -> Result<Option<Vec<Version>>, Refusal> {
-        let versions = match &method.place {
-            Place::Folder(path) => {
-                let packages = folder::packages(path, source).into_iter();
+    fn versions(
+        &self,
+        method: &Method,
+        source: &Source,
+    ) -> Result<Option<Vec<Version>>, SourceError> {
+        let versions = match &method.location {
+            PluginSource::Directory(path) => {
+                let packages = directory::packages(path, source).into_iter();
                 let versions: Vec<Version> = packages.map(|(version, _)| version).collect();
                 (!versions.is_empty()).then_some(versions)
             }
-            Place::Mirror(address) => Mirror::new(self.web()?, address)?.versions(source)?,
-            Place::Registry => self.registry(source)?.versions(source)?,
-            Place::Unsupported(_) => return Err(Refusal::Unasked("is not supported".into())),
+            PluginSource::Mirror(address) => Mirror::new(self.web()?, address)?.versions(source)?,
+            PluginSource::Registry => self.registry(source)?.versions(source)?,
+            PluginSource::Unsupported(_) => {
+                return Err(SourceError::Unasked("is not supported".into()));
+            }
         };
         Ok(versions.map(|mut versions| {
             versions.sort();
@@ -140,29 +147,31 @@ impl Installer<'_> {
         method: &Method,
         source: &Source,
         version: &Version,
-    ) -> Result<Option<Found>, Refusal> {
-        Ok(match &method.place {
-            Place::Folder(path) => {
-                let mut packages = folder::packages(path, source).into_iter();
+    ) -> Result<Option<Found>, SourceError> {
+        Ok(match &method.location {
+            PluginSource::Directory(path) => {
+                let mut packages = directory::packages(path, source).into_iter();
                 let found = packages.find(|(other, _)| other == version);
                 found.map(|(_, package)| match package {
-                    Package::Unpacked(folder) => Found::Ready(folder),
+                    Package::Unpacked(directory) => Found::Ready(directory),
                     Package::Packed(archive) => Found::Archive(archive),
                 })
             }
-            Place::Mirror(address) => {
+            PluginSource::Mirror(address) => {
                 let mirror = Mirror::new(self.web()?, address)?;
                 mirror.package(source, version)?.map(Found::Server)
             }
-            Place::Registry => {
+            PluginSource::Registry => {
                 let registry = self.registry(source)?;
                 registry.package(source, version)?.map(Found::Server)
             }
-            Place::Unsupported(_) => return Err(Refusal::Unasked("is not supported".into())),
+            PluginSource::Unsupported(_) => {
+                return Err(SourceError::Unasked("is not supported".into()));
+            }
         })
     }
 
-    fn registry(&self, source: &Source) -> Result<Registry<'_>, Refusal> {
+    fn registry(&self, source: &Source) -> Result<Registry<'_>, SourceError> {
         let web = self.web()?;
         let known = self.services.borrow().get(&source.host).cloned();
         let base = match known {
@@ -177,8 +186,8 @@ impl Installer<'_> {
 
 /// Returns the name of a source for messages.
 fn name(method: &Method, source: &Source) -> String {
-    match &method.place {
-        Place::Registry => format!("registry {}", source.host),
+    match &method.location {
+        PluginSource::Registry => format!("registry {}", source.host),
         other => other.to_string(),
     }
 }

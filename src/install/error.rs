@@ -25,13 +25,18 @@ impl InstallError {
     }
 
     /// The package of a version cannot be used.
-    pub(crate) fn package(source: &Source, version: &Version, place: &str, problem: &str) -> Self {
+    pub(crate) fn package(
+        source: &Source,
+        version: &Version,
+        location: &str,
+        problem: &str,
+    ) -> Self {
         Self(format!(
-            "the provider {source} {version} was not installed\n  - {place}: {problem}"
+            "the provider {source} {version} was not installed\n  - {location}: {problem}"
         ))
     }
 
-    /// A file or folder of this machine cannot be used.
+    /// A file or directory of this machine cannot be used.
     pub(crate) fn file(path: &Path, problem: impl fmt::Display) -> Self {
         Self(format!("{}: {problem}", path.display()))
     }
@@ -53,20 +58,20 @@ impl From<FindError> for InstallError {
 
 /// The reason why a source gave no result.
 #[derive(Debug)]
-pub(crate) enum Refusal {
+pub(crate) enum SourceError {
     /// A request to a server failed.
     Server(Fault),
     /// The source was not queried, for this reason.
     Unasked(String),
 }
 
-impl From<Fault> for Refusal {
+impl From<Fault> for SourceError {
     fn from(fault: Fault) -> Self {
         Self::Server(fault)
     }
 }
 
-impl fmt::Display for Refusal {
+impl fmt::Display for SourceError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(fault) => fault.fmt(f),

@@ -38,8 +38,8 @@ impl Installer<'_> {
         locked: &BTreeSet<String>,
     ) -> Result<BTreeSet<String>, String> {
         let (mut archive, offer) = match found {
-            Found::Ready(folder) => {
-                let sums = BTreeSet::from([self.checksum(&folder).map_err(text)?]);
+            Found::Ready(directory) => {
+                let sums = BTreeSet::from([self.checksum(&directory).map_err(text)?]);
                 return unchanged(locked, &sums).map(|()| sums);
             }
             Found::Archive(path) => {
@@ -53,13 +53,13 @@ impl Installer<'_> {
             && stated != size
         {
             return Err(format!(
-                "the archive has {size} bytes, but the registry says {stated}; tell whoever runs it"
+                "the archive has {size} bytes, but the registry says {stated}; report this to its operator"
             ));
         }
-        let shelf = self.shelf().map_err(text)?;
+        let plugin_dir = self.plugin_dir().map_err(text)?;
         let shared = self.shared().map_err(text)?;
-        let desk = shelf.desk(shared.as_deref()).map_err(text)?;
-        let package = archive::unpack(&mut archive.file, desk.path(), &source.kind)?;
+        let staging = plugin_dir.staging(shared.as_deref()).map_err(text)?;
+        let package = archive::unpack(&mut archive.file, staging.path(), &source.kind)?;
         let mine = [archive.sum, package.unpacked];
         let sums: BTreeSet<String> = mine.iter().cloned().chain([package.packed]).collect();
         if let Some(offer) = &offer
@@ -69,7 +69,7 @@ impl Installer<'_> {
             return Err(altered(offer));
         }
         unchanged(locked, &sums)?;
-        let put = shelf.put(&desk, &mine[1], shared.as_deref(), source, version);
+        let put = plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version);
         put.map_err(text)?;
         if let Some(path) = archive.left {
             fs::remove_file(path).map_err(text)?;
@@ -85,11 +85,11 @@ impl Installer<'_> {
         version: &Version,
         offer: &Offer,
     ) -> Result<Archive, String> {
-        let shelf = self.shelf().map_err(text)?;
+        let plugin_dir = self.plugin_dir().map_err(text)?;
         let web = self.web().map_err(text)?;
         let read = |file: &mut File| {
             let mut progress = |done, total| {
-                self.tell(Event::Download {
+                self.emit(Event::Download {
                     source,
                     version,
                     done,
@@ -100,11 +100,11 @@ impl Installer<'_> {
             read.map_err(text)
         };
         let Some(wanted) = offer.wanted.iter().find(|sum| sum.starts_with("zh:")) else {
-            let mut file = shelf.scratch().map_err(text)?;
+            let mut file = plugin_dir.scratch().map_err(text)?;
             read(&mut file)?;
             return Archive::new(file, None).map_err(text);
         };
-        let (path, mut file) = shelf.archive(wanted).map_err(text)?;
+        let (path, mut file) = plugin_dir.archive(wanted).map_err(text)?;
         let is_right = |file: &mut File| archive::checksum(file).map(|sum| sum == *wanted);
         let early = file.metadata().map_err(text)?.len() > 0;
         if !early || !is_right(&mut file).map_err(text)? {
@@ -131,8 +131,8 @@ fn text(error: impl std::fmt::Display) -> String {
 /// Returns the message for an archive with a wrong checksum.
 fn altered(offer: &Offer) -> String {
     format!(
-        "{} does not have the checksum that it should have: it was changed or damaged on its way; \
-         nothing was installed. Try again, or tell whoever runs the server",
+        "{} has the wrong checksum: it was changed or damaged on its way; \
+         nothing was installed. Try again, or report this to the server's operator",
         shown(&offer.address)
     )
 }

@@ -1,9 +1,9 @@
 //! Chooses a version of a provider and installs its package, or leaves what is there as it is.
 
 use crate::choose::Answers;
-use crate::error::Refusal;
+use crate::error::SourceError;
+use crate::plugin_dir::PluginDir;
 use crate::registry::{ENFORCE_EXPIRATION, ENFORCE_SIGNATURES, Enforced};
-use crate::shelf::Shelf;
 use crate::tokens::Tokens;
 use crate::web::Web;
 use crate::{Event, InstallError};
@@ -28,7 +28,7 @@ pub struct Options {
     pub plugins: pravo_provider::Options,
     /// The whole environment of the person: tokens, and what a credentials helper needs.
     pub environment: Vec<(OsString, OsString)>,
-    /// The value of `TF_PLUGIN_CACHE_DIR`, a folder that several roots share their plugins in.
+    /// The value of `TF_PLUGIN_CACHE_DIR`, a directory that several roots share their plugins in.
     pub cache: Option<PathBuf>,
     /// True to choose versions again, whatever the lock file says.
     pub upgrade: bool,
@@ -60,11 +60,11 @@ impl Options {
 pub enum Taken {
     /// It was already installed.
     Found,
-    /// From a mirror, in a folder or on a server.
+    /// From a mirror, in a directory or on a server.
     Mirror,
     /// From the registry of its host.
     Registry,
-    /// From the folder that several roots share.
+    /// From the directory that several roots share.
     Cache,
 }
 
@@ -89,7 +89,7 @@ pub struct Installer<'a> {
     /// The providers that are done, with their origins.
     done: BTreeMap<Source, Taken>,
     web: OnceCell<Web<'a>>,
-    shelf: OnceCell<Shelf>,
+    plugin_dir: OnceCell<PluginDir>,
     /// The addresses of services that hosts have named.
     pub(crate) services: RefCell<BTreeMap<String, Url>>,
     tell: &'a dyn Fn(Event<'_>),
@@ -116,7 +116,7 @@ impl<'a> Installer<'a> {
             before,
             done: BTreeMap::new(),
             web: OnceCell::new(),
-            shelf: OnceCell::new(),
+            plugin_dir: OnceCell::new(),
             services: RefCell::default(),
             tell,
         })
@@ -219,16 +219,16 @@ impl<'a> Installer<'a> {
         if let Some((taken, sum)) = self.at_hand(source, &version, &locked)? {
             return result(taken, [sum].into());
         }
-        let Some((place, taken, found)) = self.package(source, &version, &mut answers) else {
+        let Some((location, taken, found)) = self.package(source, &version, &mut answers) else {
             return Err(nowhere(answers));
         };
         for missed in answers.missed {
-            let instead = format!("{missed}; {source} {version} was taken from {place}");
-            self.tell(Event::Warning(&instead));
+            let instead = format!("{missed}; {source} {version} was taken from {location}");
+            self.emit(Event::Warning(&instead));
         }
         let hashes = self.take(source, &version, found, &locked);
-        let hashes =
-            hashes.map_err(|problem| InstallError::package(source, &version, &place, &problem))?;
+        let hashes = hashes
+            .map_err(|problem| InstallError::package(source, &version, &location, &problem))?;
         result(taken, hashes)
     }
 
@@ -238,35 +238,36 @@ impl<'a> Installer<'a> {
     }
 
     /// Returns the package of a version that is on this machine and has a locked checksum: where
-    /// every command finds it, or in the shared folder.
+    /// every command finds it, or in the shared directory.
     fn at_hand(
         &self,
         source: &Source,
         version: &Version,
         locked: &BTreeSet<String>,
     ) -> Result<Option<(Taken, String)>, InstallError> {
-        let known = |folder: &Path| {
-            let sum = self.checksum(folder).ok()?;
+        let known = |directory: &Path| {
+            let sum = self.checksum(directory).ok()?;
             locked.contains(&sum).then_some(sum)
         };
         let found = find(&source.to_string(), "", &self.options.plugins).ok();
         let found = found.filter(|found| found.version == version.to_string());
         let package = found.and_then(|found| found.package);
-        if let Some(sum) = package.and_then(|package| known(&package.folder)) {
+        if let Some(sum) = package.and_then(|package| known(&package.directory)) {
             return Ok(Some((Taken::Found, sum)));
         }
         let Some(shared) = self.shared()? else {
             return Ok(None);
         };
-        let package = Shelf::place(&shared, source, version);
-        let sum = match self.config.cache_without_lock && locked.is_empty() {
-            true => self.checksum(&package).ok(),
-            false => known(&package),
+        let package = PluginDir::location(&shared, source, version);
+        let sum = if self.config.cache_without_lock && locked.is_empty() {
+            self.checksum(&package).ok()
+        } else {
+            known(&package)
         };
         let Some(sum) = sum else {
             return Ok(None);
         };
-        let link = self.shelf()?.link(&package, source, version);
+        let link = self.plugin_dir()?.link(&package, source, version);
         link.map_err(|error| InstallError::file(&package, error))?;
         Ok(Some((Taken::Cache, sum)))
     }
@@ -296,12 +297,11 @@ impl<'a> Installer<'a> {
             return Ok(());
         }
         let path = self.options.plugins.root.join(LOCK_FILE);
-        let written = match lock.is_empty() {
-            true => fs::remove_file(&path),
-            false => {
-                let new = path.with_extension("hcl.new");
-                fs::write(&new, lock.to_string()).and_then(|()| fs::rename(new, &path))
-            }
+        let written = if lock.is_empty() {
+            fs::remove_file(&path)
+        } else {
+            let new = path.with_extension("hcl.new");
+            fs::write(&new, lock.to_string()).and_then(|()| fs::rename(new, &path))
         };
         written.map_err(|error| InstallError::file(&path, error))?;
         self.lock = lock;
@@ -321,10 +321,10 @@ impl<'a> Installer<'a> {
     }
 
     /// Returns the connection to servers, made when the first is asked.
-    pub(crate) fn web(&self) -> Result<&Web<'a>, Refusal> {
+    pub(crate) fn web(&self) -> Result<&Web<'a>, SourceError> {
         if self.options.offline {
             let reason = "no server is asked, since PRAVO_OFFLINE is set";
-            return Err(Refusal::Unasked(reason.into()));
+            return Err(SourceError::Unasked(reason.into()));
         }
         if let Some(web) = self.web.get() {
             return Ok(web);
@@ -333,14 +333,14 @@ impl<'a> Installer<'a> {
         let helpers: Vec<PathBuf> = home.map(|home| home.join(".terraform.d/plugins")).collect();
         let tokens = Tokens::new(&self.config, &self.options.environment, &helpers);
         let web = Web::new(tokens, self.options.pause, &self.options.roots, self.tell);
-        let web = web.map_err(Refusal::Unasked)?;
+        let web = web.map_err(SourceError::Unasked)?;
         Ok(self.web.get_or_init(|| web))
     }
 
-    /// Returns the folder of installed plugins, opened when the first is installed.
-    pub(crate) fn shelf(&self) -> Result<&Shelf, InstallError> {
-        if let Some(shelf) = self.shelf.get() {
-            return Ok(shelf);
+    /// Returns the directory of installed plugins, opened when the first is installed.
+    pub(crate) fn plugin_dir(&self) -> Result<&PluginDir, InstallError> {
+        if let Some(plugin_dir) = self.plugin_dir.get() {
+            return Ok(plugin_dir);
         }
         let busy = || {
             (self.tell)(Event::Warning(
@@ -348,30 +348,32 @@ impl<'a> Installer<'a> {
             ))
         };
         let root = &self.options.plugins.root;
-        let shelf = Shelf::open(root, busy);
-        let shelf = shelf.map_err(|error| InstallError::file(&root.join(INSTALLED), error))?;
-        Ok(self.shelf.get_or_init(|| shelf))
+        let plugin_dir = PluginDir::open(root, busy);
+        let plugin_dir =
+            plugin_dir.map_err(|error| InstallError::file(&root.join(INSTALLED), error))?;
+        Ok(self.plugin_dir.get_or_init(|| plugin_dir))
     }
 
-    /// Returns the folder that several roots share, if there is one.
+    /// Returns the directory that several roots share, if there is one.
     pub(crate) fn shared(&self) -> Result<Option<PathBuf>, InstallError> {
         let configured = self.config.cache.as_ref();
         let configured = configured.map(|text| expand(text, &self.options.environment));
-        let configured = configured.map(|folder| self.options.plugins.root.join(folder));
-        let Some(folder) = self.options.cache.clone().or(configured) else {
+        let configured = configured.map(|directory| self.options.plugins.root.join(directory));
+        let Some(directory) = self.options.cache.clone().or(configured) else {
             return Ok(None);
         };
-        match folder.is_dir() {
-            true => Ok(Some(folder)),
-            false => Err(InstallError::file(
-                &folder,
-                "the plugin cache is no folder; make it, or change plugin_cache_dir or \
+        if directory.is_dir() {
+            Ok(Some(directory))
+        } else {
+            Err(InstallError::file(
+                &directory,
+                "the plugin cache is not a directory; make it, or change plugin_cache_dir or \
                  TF_PLUGIN_CACHE_DIR",
-            )),
+            ))
         }
     }
 
-    pub(crate) fn tell(&self, event: Event<'_>) {
+    pub(crate) fn emit(&self, event: Event<'_>) {
         (self.tell)(event);
     }
 }

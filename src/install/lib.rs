@@ -1,19 +1,19 @@
 //! Installs provider plugins from directories, network mirrors and registries, and writes the lock
 //! file. It knows neither the specification nor the state. Start with [`Installer`].
 //!
-//! - `registry`, `mirror` and `folder` list the available versions.
+//! - `registry`, `mirror` and `directory` list the available versions.
 //! - `web` and `tokens` make the requests.
-//! - `fetch`, `archive`, `signature` and `shelf` turn an archive into an installed package.
+//! - `fetch`, `archive`, `signature` and `plugin_dir` turn an archive into an installed package.
 
 mod archive;
 mod choose;
+mod directory;
 mod error;
 mod fetch;
-mod folder;
 mod installer;
 mod mirror;
+mod plugin_dir;
 mod registry;
-mod shelf;
 mod signature;
 mod tokens;
 mod web;

@@ -36,13 +36,14 @@ impl<'a> Mirror<'a> {
     /// The mirror at an address of the CLI configuration.
     pub(crate) fn new(web: &'a Web<'a>, address: &str) -> Result<Self, Fault> {
         let base = Url::parse(&format!("{}/", address.trim_end_matches('/')));
-        let base = base.map_err(|_| Fault::text(address, "is no address"))?;
-        match is_safe(&base) {
-            true => Ok(Self { web, base }),
-            false => Err(Fault::new(
+        let base = base.map_err(|_| Fault::text(address, "is not an address"))?;
+        if is_safe(&base) {
+            Ok(Self { web, base })
+        } else {
+            Err(Fault::new(
                 &base,
                 "is a network_mirror without TLS; want https",
-            )),
+            ))
         }
     }
 

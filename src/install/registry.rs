@@ -93,7 +93,7 @@ pub(crate) fn discover(
     services: &[(String, String, String)],
 ) -> Result<Url, Fault> {
     let address = format!("https://{host}/.well-known/terraform.json");
-    let start = Url::parse(&address).map_err(|_| Fault::text(&address, "is no address"))?;
+    let start = Url::parse(&address).map_err(|_| Fault::text(&address, "is not an address"))?;
     let named = services.iter().find(|(h, s, _)| h == host && s == SERVICE);
     if let Some((_, _, base)) = named {
         return Url::parse(base).ok().filter(is_safe).ok_or_else(|| {
@@ -103,9 +103,12 @@ pub(crate) fn discover(
         });
     }
     let answer = web.json::<BTreeMap<String, serde_json::Value>>(&start);
-    let (from, services) = answer.map_err(|fault| match fault.is_absent() {
-        true => fault.but(format!("is not there: {host} is no registry")),
-        false => fault,
+    let (from, services) = answer.map_err(|fault| {
+        if fault.is_absent() {
+            fault.but(format!("is not there: {host} is not a registry"))
+        } else {
+            fault
+        }
     })?;
     let named = services.get(SERVICE).and_then(serde_json::Value::as_str);
     let named = named.ok_or_else(|| {
@@ -115,12 +118,13 @@ pub(crate) fn discover(
         )
     })?;
     let base = address_in(&from, named)?;
-    match is_safe(&base) {
-        true => Ok(base),
-        false => Err(Fault::new(
+    if is_safe(&base) {
+        Ok(base)
+    } else {
+        Err(Fault::new(
             &from,
             format!("names {named:?} for {SERVICE}, want https"),
-        )),
+        ))
     }
 }
 
@@ -161,7 +165,7 @@ impl<'a> Registry<'a> {
         };
         for warning in answer.warnings.into_iter().flatten() {
             self.web
-                .tell(Event::Warning(&format!("{}: {warning}", source)));
+                .emit(Event::Warning(&format!("{}: {warning}", source)));
         }
         let this = platform();
         let entries = answer.versions.into_iter().flatten();
@@ -237,7 +241,7 @@ impl<'a> Registry<'a> {
                     "{problem}, and {ENFORCE_SIGNATURES} is set"
                 )));
             }
-            self.web.tell(Event::Warning(&format!(
+            self.web.emit(Event::Warning(&format!(
                 "{source}: {problem}, so its signature is not checked, only its checksum; set \
                  {ENFORCE_SIGNATURES}=true to refuse such providers"
             )));
@@ -256,7 +260,7 @@ impl<'a> Registry<'a> {
                     "{problem}, and {ENFORCE_EXPIRATION} is set"
                 )));
             }
-            self.web.tell(Event::Warning(&format!(
+            self.web.emit(Event::Warning(&format!(
                 "{source}: {problem}; set {ENFORCE_EXPIRATION}=true to refuse such providers"
             )));
         }
@@ -325,7 +329,7 @@ pub(crate) fn address_in(document: &Url, named: &str) -> Result<Url, Fault> {
     address.ok_or_else(|| {
         Fault::new(
             document,
-            format!("names {named:?}, which is no address that can be used"),
+            format!("names {named:?}, which is not an address that can be used"),
         )
     })
 }

@@ -1,4 +1,4 @@
-//! Installations from servers and folders on this machine. None asks any other.
+//! Installations from servers and directories on this machine. None asks any other.
 
 mod registry;
 mod server;
@@ -301,21 +301,21 @@ fn a_network_mirror_needs_no_registry_and_says_what_it_lacks() {
 
 /// Puts the archive of a version into the mirror `m` of a root.
 fn packed(root: &Root, version: &str, bytes: &[u8]) {
-    let folder = root.path("m/localhost/acme/thing");
-    fs::create_dir_all(&folder).unwrap();
+    let directory = root.path("m/localhost/acme/thing");
+    fs::create_dir_all(&directory).unwrap();
     let platform = pravo_provider::package::platform();
     fs::write(
-        folder.join(format!("terraform-provider-thing_{version}_{platform}.zip")),
+        directory.join(format!("terraform-provider-thing_{version}_{platform}.zip")),
         bytes,
     )
     .unwrap();
 }
 
-const FOLDER: &str = "provider_installation { filesystem_mirror { path = \"HERE/m\" } }";
+const DIRECTORY: &str = "provider_installation { filesystem_mirror { path = \"HERE/m\" } }";
 
 #[test]
 fn a_packed_mirror_is_unpacked_and_a_bad_archive_is_refused() {
-    let root = Root::new(1, FOLDER);
+    let root = Root::new(1, DIRECTORY);
     packed(&root, "1.0.0", &package("1.0.0"));
     packed(&root, "1.2.0", &package("1.2.0"));
     assert_eq!(root.install("< 1.2"), Ok(Taken::Mirror));
@@ -330,12 +330,12 @@ fn a_packed_mirror_is_unpacked_and_a_bad_archive_is_refused() {
         (
             "above",
             archive(&[(good, ""), ("../x", "")]),
-            "leaves the folder",
+            "leaves the directory",
         ),
         (
             "absolute",
             archive(&[(good, ""), ("/tmp/x", "")]),
-            "leaves the folder",
+            "leaves the directory",
         ),
         (
             "empty",
@@ -345,7 +345,7 @@ fn a_packed_mirror_is_unpacked_and_a_bad_archive_is_refused() {
         ("text", b"no archive".to_vec(), "no usable archive"),
         ("cut", package("1.0.0")[..500].to_vec(), "no usable archive"),
     ] {
-        let root = Root::new(1, FOLDER);
+        let root = Root::new(1, DIRECTORY);
         packed(&root, "1.0.0", &bytes);
         let error = root.install("").expect_err(name).to_string();
         assert!(error.contains(part), "{name}: {error}");
@@ -354,7 +354,7 @@ fn a_packed_mirror_is_unpacked_and_a_bad_archive_is_refused() {
 }
 
 #[test]
-fn a_provider_in_a_usual_folder_is_taken_from_no_registry() {
+fn a_provider_in_a_usual_directory_is_taken_from_no_registry() {
     let server = serve(&[]);
     let root = Root::new(server.port, "");
     let rc = fs::read_to_string(root.path("rc")).unwrap();
@@ -371,9 +371,9 @@ fn a_provider_in_a_usual_folder_is_taken_from_no_registry() {
 }
 
 #[test]
-fn an_archive_that_names_folders_has_two_checksums() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("zip");
+fn an_archive_that_names_directories_has_two_checksums() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("zip");
     let program = "terraform-provider-x_v1.0.0";
     fs::write(
         &path,
@@ -381,7 +381,7 @@ fn an_archive_that_names_folders_has_two_checksums() {
     )
     .unwrap();
     let mut file = fs::File::open(path).unwrap();
-    let sums = crate::archive::unpack(&mut file, &folder.path().join("to"), "x").unwrap();
+    let sums = crate::archive::unpack(&mut file, &directory.path().join("to"), "x").unwrap();
     // Both are what other programs computed.
     let unpacked = "h1:q3/rpiqCRhujDWsZl37xIxX5O3Gm5XdlQUJ1B0Vz0pI=";
     let packed = "h1:S5e+CywWK1U+aThIr/ythAufjNcQlgPNtJfAbLzGYdY=";
@@ -404,7 +404,7 @@ fn an_upgrade_that_fails_leaves_what_was_there() {
 }
 
 #[test]
-fn several_roots_share_a_folder() {
+fn several_roots_share_a_directory() {
     let server = serve(&[]);
     let shared = tempfile::tempdir().unwrap();
     let root = || {
@@ -451,7 +451,7 @@ fn several_roots_share_a_folder() {
 }
 
 #[test]
-fn without_servers_only_folders_are_asked() {
+fn without_servers_only_directories_are_asked() {
     let mut root = Root::new(1, "");
     root.options.offline = true;
     let error = root.install("").unwrap_err().to_string();
@@ -467,9 +467,12 @@ fn a_token_goes_to_its_own_host_alone() {
     let away = format!("http://localhost:{}/v1/acme/thing/versions", other.port);
     let server = Server::start(None, {
         let usual = shop::with(&[]);
-        move |request| match request.path.ends_with("versions") {
-            true => Reply::status(307).with("location", &away),
-            false => usual(request),
+        move |request| {
+            if request.path.ends_with("versions") {
+                Reply::status(307).with("location", &away)
+            } else {
+                usual(request)
+            }
         }
     });
     let root = Root::new(
@@ -521,8 +524,8 @@ fn a_host_says_over_tls_where_its_providers_are() {
 
 #[test]
 fn tokens_come_from_variables_blocks_and_a_program() {
-    let folder = tempfile::tempdir().unwrap();
-    let program = folder.path().join("terraform-credentials-store");
+    let directory = tempfile::tempdir().unwrap();
+    let program = directory.path().join("terraform-credentials-store");
     let text = "#!/bin/sh\n[ $1$2 = -xget ] && [ $3 != none.example.com ] && echo \"{\\\"token\\\": \\\"of $3\\\"}\" || echo {}";
     fs::write(&program, text).unwrap();
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
@@ -531,7 +534,7 @@ fn tokens_come_from_variables_blocks_and_a_program() {
     config.helper = Some(("store".into(), vec!["-x".into()]));
     let variable = ("TF_TOKEN_my__own_example_com".into(), "variable".into());
     let path = ("PATH".into(), "/usr/bin:/bin".into());
-    let tokens = Tokens::new(&config, &[variable, path], &[folder.path().into()]);
+    let tokens = Tokens::new(&config, &[variable, path], &[directory.path().into()]);
     for (address, token) in [
         ("https://my-own.example.com/a", Some("variable")),
         ("https://block.example.com:443/a", Some("block")),

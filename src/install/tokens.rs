@@ -31,12 +31,12 @@ struct Helper {
 }
 
 impl Tokens {
-    /// The tokens of a configuration and an environment. `folders` may hold the helper; else it is
-    /// looked for as any program is.
+    /// The tokens of a configuration and an environment. `directories` may hold the helper; else it
+    /// is looked for as any program is.
     pub(crate) fn new(
         config: &Config,
         environment: &[(OsString, OsString)],
-        folders: &[PathBuf],
+        directories: &[PathBuf],
     ) -> Self {
         let variables = environment.iter().filter_map(|(name, value)| {
             let host = name.to_str()?.strip_prefix(VARIABLE)?.to_lowercase();
@@ -47,7 +47,7 @@ impl Tokens {
         let blocks = blocks.map(|(host, token)| (normal(host), token.clone()));
         let helper = config.helper.as_ref().map(|(name, arguments)| {
             let name = format!("terraform-credentials-{name}");
-            let mut places = folders.iter().map(|folder| folder.join(&name));
+            let mut places = directories.iter().map(|directory| directory.join(&name));
             Helper {
                 program: places.find(|path| path.is_file()).unwrap_or(name.into()),
                 arguments: arguments.clone(),

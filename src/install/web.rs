@@ -136,8 +136,7 @@ impl<'a> Web<'a> {
         roots: &[Vec<u8>],
         tell: &'a dyn Fn(Event<'_>),
     ) -> Result<Self, String> {
-        let wrong =
-            |error: reqwest::Error| format!("no connection can be made: {}", innermost(&error));
+        let wrong = |error: reqwest::Error| format!("could not connect: {}", innermost(&error));
         let mut builder = Client::builder()
             .user_agent(concat!("pravo/", env!("CARGO_PKG_VERSION")))
             .redirect(reqwest::redirect::Policy::none())
@@ -156,7 +155,7 @@ impl<'a> Web<'a> {
     }
 
     /// Emits an event.
-    pub(crate) fn tell(&self, event: Event<'_>) {
+    pub(crate) fn emit(&self, event: Event<'_>) {
         (self.tell)(event);
     }
 
@@ -165,10 +164,7 @@ impl<'a> Web<'a> {
     pub(crate) fn json<T: DeserializeOwned>(&self, url: &Url) -> Result<(Url, T), Fault> {
         let (url, bytes) = self.bytes(url, true)?;
         let document = serde_json::from_slice(&bytes).map_err(|error| {
-            Fault::new(
-                &url,
-                format!("answered something else than expected: {error}"),
-            )
+            Fault::new(&url, format!("returned an unexpected response: {error}"))
         })?;
         Ok((url, document))
     }
@@ -182,15 +178,15 @@ impl<'a> Web<'a> {
             read.map_err(|error| Fault::broken(&url, &error))?;
             if bytes.len() as u64 > DOCUMENT {
                 let limit = DOCUMENT >> 20;
-                return Err(Fault::new(&url, format!("answered more than {limit} MiB")));
+                return Err(Fault::new(&url, format!("returned more than {limit} MiB")));
             }
             Ok((url, bytes))
         };
-        let mut patience = Patience::default();
+        let mut timeout = Patience::default();
         loop {
             match read() {
                 Ok(found) => return Ok(found),
-                Err(fault) => self.wait(&mut patience, fault)?,
+                Err(fault) => self.wait(&mut timeout, fault)?,
             }
         }
     }
@@ -204,7 +200,7 @@ impl<'a> Web<'a> {
         file: &mut File,
         progress: &mut dyn FnMut(u64, Option<u64>),
     ) -> Result<(), Fault> {
-        let mut patience = Patience::default();
+        let mut timeout = Patience::default();
         loop {
             let failed = |error: io::Error| Fault::new(url, format!("can't be stored: {error}"));
             let before = file.seek(SeekFrom::End(0)).map_err(failed)?;
@@ -212,9 +208,9 @@ impl<'a> Web<'a> {
                 return Ok(());
             };
             if file.seek(SeekFrom::End(0)).map_err(failed)? > before {
-                patience = Patience::default();
+                timeout = Patience::default();
             }
-            self.wait(&mut patience, fault)?;
+            self.wait(&mut timeout, fault)?;
         }
     }
 
@@ -273,12 +269,12 @@ impl<'a> Web<'a> {
         let mut url = url.clone();
         for _ in 0..=REDIRECTS {
             let mut request = self.client.get(url.clone()).headers(headers.clone());
-            let known = match token {
-                true => self
-                    .tokens
+            let known = if token {
+                self.tokens
                     .of(&url)
-                    .map_err(|problem| Fault::new(&url, problem))?,
-                false => None,
+                    .map_err(|problem| Fault::new(&url, problem))?
+            } else {
+                None
             };
             if let Some(token) = &known {
                 request = request.bearer_auth(&token.0);
@@ -292,9 +288,10 @@ impl<'a> Web<'a> {
                 .get(LOCATION)
                 .filter(|_| response.status().is_redirection())
             else {
-                return match response.status().is_success() {
-                    true => Ok((url, response)),
-                    false => Err(refused(&url, &response, token, known.is_some())),
+                return if response.status().is_success() {
+                    Ok((url, response))
+                } else {
+                    Err(refused(&url, &response, token, known.is_some()))
                 };
             };
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
@@ -310,8 +307,8 @@ impl<'a> Web<'a> {
     }
 
     /// Waits before the next try, or gives the fault back where there should be none.
-    fn wait(&self, patience: &mut Patience, fault: Fault) -> Result<(), Fault> {
-        let doubled = self.pause * 2u32.pow(patience.tries);
+    fn wait(&self, timeout: &mut Patience, fault: Fault) -> Result<(), Fault> {
+        let doubled = self.pause * 2u32.pow(timeout.tries);
         let (tries, pause) = match fault.again {
             Again::Never => return Err(fault),
             Again::Broken => (TRIES.0, doubled),
@@ -321,11 +318,11 @@ impl<'a> Web<'a> {
             let problem = format!("{} and asks to wait {} s", fault.problem, pause.as_secs());
             return Err(Fault { problem, ..fault });
         }
-        if patience.tries >= tries {
+        if timeout.tries >= tries {
             return Err(fault);
         }
-        patience.tries += 1;
-        self.tell(Event::Waiting {
+        timeout.tries += 1;
+        self.emit(Event::Waiting {
             why: &fault.to_string(),
             pause,
         });

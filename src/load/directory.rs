@@ -134,7 +134,7 @@ impl Set {
             }
             let packages =
                 |n: &str| !n.starts_with(['.', '_']) && n != "cue.mod" && n != "testdata";
-            let names = self.present(&dir, self.disk.folders(&dir), packages);
+            let names = self.present(&dir, self.disk.directories(&dir), packages);
             let names = names.map_err(|problem| vec![problem])?.unwrap_or_default();
             let inner = names.known.iter().rev().filter(|n| packages(n));
             open.extend(inner.map(|name| path::join(&dir, name)));

@@ -18,7 +18,7 @@ pub enum Question {
     /// The names in a directory, without those of directories.
     Files(String),
     /// The names of the directories in a directory.
-    Folders(String),
+    Directories(String),
     /// The type of the entry at a path.
     Kind(String),
 }
@@ -27,7 +27,7 @@ pub enum Question {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A directory.
-    Folder,
+    Directory,
     /// Anything else.
     File,
 }
@@ -37,7 +37,7 @@ pub enum Kind {
 pub struct Names {
     /// The names that are Unicode, sorted.
     pub known: Vec<String>,
-    /// The others, sorted, with `\xE9` for each byte that is no text. No path can name them.
+    /// The others, sorted, with `\xE9` for each byte that is not a string. No path can name them.
     pub odd: Vec<String>,
 }
 
@@ -66,11 +66,11 @@ pub struct Snapshot(Arc<Found>);
 struct Found {
     bytes: HashMap<PathBuf, Vec<u8>>,
     files: HashMap<PathBuf, Names>,
-    folders: HashMap<PathBuf, Names>,
+    directories: HashMap<PathBuf, Names>,
     kinds: HashMap<PathBuf, Kind>,
 }
 
-/// Texts that stand in for all files of the language in some folders: by folder and name.
+/// Texts that stand in for all files of the language in some directories: by directory and name.
 pub(crate) type Given = BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>>;
 
 #[derive(Debug, Default)]
@@ -90,7 +90,7 @@ impl Disk {
         }
     }
 
-    /// A disk on which some folders have these files of the language and no other. It does not
+    /// A disk on which some directories have these files of the language and no other. It does not
     /// watch.
     pub fn with_files(given: Given) -> Self {
         Self {
@@ -111,8 +111,8 @@ impl Disk {
     /// disk itself is asked.
     fn given(&self, path: &Path) -> Option<Option<&Vec<u8>>> {
         let name = path.file_name()?.to_str()?;
-        let folder = self.given.as_ref()?.get(path.parent()?)?;
-        name.ends_with(".cue").then(|| folder.get(name))
+        let directory = self.given.as_ref()?.get(path.parent()?)?;
+        name.ends_with(".cue").then(|| directory.get(name))
     }
 
     /// Returns all accesses with the digests of their results. Returns `None` if the disk does not
@@ -173,14 +173,14 @@ impl Disk {
     ///
     /// # Errors
     /// Fails if it can't be read.
-    pub fn folders(&self, path: impl AsRef<Path>) -> io::Result<Names> {
+    pub fn directories(&self, path: impl AsRef<Path>) -> io::Result<Names> {
         let path = path.as_ref();
         if let Some(Snapshot(found)) = &self.snapshot {
-            return recall(&found.folders, path);
+            return recall(&found.directories, path);
         }
         let names = names(path, true);
-        self.note(path, Question::Folders, || digest_of_names(&names));
-        self.keep(path, names.as_ref().ok(), |found| &mut found.folders);
+        self.note(path, Question::Directories, || digest_of_names(&names));
+        self.keep(path, names.as_ref().ok(), |found| &mut found.directories);
         names
     }
 
@@ -246,12 +246,12 @@ impl Found {
                 keep(&mut self.bytes, path, bytes.ok());
                 digest
             }
-            Question::Files(path) | Question::Folders(path) => {
-                let folders = matches!(question, Question::Folders(_));
-                let names = names(Path::new(path), folders);
+            Question::Files(path) | Question::Directories(path) => {
+                let directories = matches!(question, Question::Directories(_));
+                let names = names(Path::new(path), directories);
                 let digest = digest_of_names(&names);
-                let table = if folders {
-                    &mut self.folders
+                let table = if directories {
+                    &mut self.directories
                 } else {
                     &mut self.files
                 };
@@ -275,19 +275,19 @@ fn recall<T: Clone>(table: &HashMap<PathBuf, T>, path: &Path) -> io::Result<T> {
 fn kind(path: &Path) -> Option<Kind> {
     let found = std::fs::metadata(path).ok()?;
     Some(if found.is_dir() {
-        Kind::Folder
+        Kind::Directory
     } else {
         Kind::File
     })
 }
 
-fn names(path: &Path, folders: bool) -> io::Result<Names> {
+fn names(path: &Path, directories: bool) -> io::Result<Names> {
     let mut names = Names::default();
     for entry in std::fs::read_dir(path)? {
         let entry = entry?;
         let kind = entry.file_type()?;
-        let is_folder = kind.is_dir() || kind.is_symlink() && entry.path().is_dir();
-        if is_folder != folders {
+        let is_directory = kind.is_dir() || kind.is_symlink() && entry.path().is_dir();
+        if is_directory != directories {
             continue;
         }
         match entry.file_name().into_string() {
@@ -332,7 +332,7 @@ fn digest_of_names(names: &io::Result<Names>) -> Answer {
 fn digest_of_kind(kind: Option<Kind>) -> Answer {
     let first = match kind {
         None => 0,
-        Some(Kind::Folder) => 1,
+        Some(Kind::Directory) => 1,
         Some(Kind::File) => 2,
     };
     let mut answer = [0; 32];
@@ -347,16 +347,16 @@ mod tests {
     use super::{Disk, Kind, Names, Snapshot};
 
     #[test]
-    fn given_files_stand_in_for_those_of_their_folder() {
-        let folder = tempfile::tempdir().unwrap();
-        let at = |name: &str| folder.path().join(name);
+    fn given_files_stand_in_for_those_of_their_directory() {
+        let directory = tempfile::tempdir().unwrap();
+        let at = |name: &str| directory.path().join(name);
         for name in ["a.cue", "b.cue", "c.json"] {
             std::fs::write(at(name), "disk").unwrap();
         }
         let given = [("a.cue".to_owned(), b"given".to_vec())].into();
-        let disk = Disk::with_files([(folder.path().to_owned(), given)].into());
+        let disk = Disk::with_files([(directory.path().to_owned(), given)].into());
         assert_eq!(
-            disk.files(folder.path()).unwrap().known,
+            disk.files(directory.path()).unwrap().known,
             ["a.cue", "c.json"]
         );
         assert_eq!(disk.bytes(at("a.cue")).unwrap(), b"given");
@@ -368,15 +368,18 @@ mod tests {
 
     #[test]
     fn a_question_is_answered_alike_until_something_changes() {
-        let folder = tempfile::tempdir().unwrap();
-        let at = |name: &str| folder.path().join(name);
+        let directory = tempfile::tempdir().unwrap();
+        let at = |name: &str| directory.path().join(name);
         std::fs::write(at("a"), "1").unwrap();
         let disk = Disk::watching();
         assert_eq!(disk.bytes(at("a")).unwrap(), b"1");
         assert!(disk.bytes(at("b")).is_err());
-        assert_eq!(disk.files(folder.path()).unwrap().known, ["a"]);
-        assert_eq!(disk.folders(folder.path()).unwrap(), Names::default());
-        assert_eq!(disk.kind(folder.path()), Some(Kind::Folder));
+        assert_eq!(disk.files(directory.path()).unwrap().known, ["a"]);
+        assert_eq!(
+            disk.directories(directory.path()).unwrap(),
+            Names::default()
+        );
+        assert_eq!(disk.kind(directory.path()), Some(Kind::Directory));
         assert_eq!(disk.kind(at("c")), None);
         let seen = disk.seen().unwrap();
         let changed = || {
@@ -396,11 +399,14 @@ mod tests {
         assert_eq!(changed(), 5);
         assert_eq!(then.bytes(at("a")).unwrap(), b"1");
         assert_eq!(kept.bytes(at("a")).unwrap(), b"1");
-        assert_eq!(kept.files(folder.path()).unwrap().known, ["a"]);
+        assert_eq!(kept.files(directory.path()).unwrap().known, ["a"]);
         assert!(then.bytes(at("b")).is_err());
-        assert_eq!(then.files(folder.path()).unwrap().known, ["a"]);
-        assert_eq!(then.folders(folder.path()).unwrap(), Names::default());
-        assert_eq!(then.kind(folder.path()), Some(Kind::Folder));
+        assert_eq!(then.files(directory.path()).unwrap().known, ["a"]);
+        assert_eq!(
+            then.directories(directory.path()).unwrap(),
+            Names::default()
+        );
+        assert_eq!(then.kind(directory.path()), Some(Kind::Directory));
         assert_eq!(then.kind(at("c")), None);
         assert!(disk.bytes(at("a")).is_ok());
         assert_eq!(disk.seen(), None);

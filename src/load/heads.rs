@@ -46,7 +46,7 @@ pub fn heads(disk: &Disk, dir: &Path) -> Vec<Head> {
 }
 
 impl Set {
-    /// As [`heads`], without parsing the files again that this set has loaded.
+    /// Like [`heads`], without parsing the files again that this set has loaded.
     pub fn heads(&self, dir: &Path) -> Vec<Head> {
         read_heads(&self.disk, dir, &self.sources)
     }
@@ -81,11 +81,11 @@ fn read_heads(disk: &Disk, dir: &Path, parsed: &HashMap<String, Rc<Source>>) -> 
     names.filter_map(head).collect()
 }
 
-/// Returns the root of the module that a directory belongs to: the nearest folder around it, or
+/// Returns the root of the module that a directory belongs to: the nearest directory around it, or
 /// itself, with a `cue.mod`.
 pub fn module_root(disk: &Disk, dir: &Path) -> Option<PathBuf> {
-    let mut folders = dir.ancestors();
-    let root = folders.find(|folder| disk.kind(folder.join("cue.mod")).is_some());
+    let mut directories = dir.ancestors();
+    let root = directories.find(|directory| disk.kind(directory.join("cue.mod")).is_some());
     root.map(Path::to_owned)
 }
 
@@ -97,23 +97,23 @@ pub fn imports(disk: &Disk, dir: &Path) -> BTreeSet<String> {
     let module = module::find(&mut ev, disk, &start, false).ok().flatten();
     let mut found = BTreeSet::new();
     let mut seen = BTreeSet::new();
-    let mut folders = vec![start];
-    while let Some(folder) = folders.pop() {
-        if !seen.insert(folder.clone()) {
+    let mut directories = vec![start];
+    while let Some(directory) = directories.pop() {
+        if !seen.insert(directory.clone()) {
             continue;
         }
-        for head in heads(disk, Path::new(&folder)) {
+        for head in heads(disk, Path::new(&directory)) {
             let module = module.as_ref();
-            let inner = |path: &String| own_folder(module?, path);
-            folders.extend(head.imports.iter().filter_map(inner));
+            let inner = |path: &String| own_directory(module?, path);
+            directories.extend(head.imports.iter().filter_map(inner));
             found.extend(head.imports);
         }
     }
     found
 }
 
-/// Returns the folder of an imported package, where it belongs to a module itself.
-fn own_folder(module: &Module, import: &str) -> Option<String> {
+/// Returns the directory of an imported package, where it belongs to a module itself.
+fn own_directory(module: &Module, import: &str) -> Option<String> {
     let without_major = |path: &str| path.split('@').next().unwrap_or(path).to_owned();
     let name = without_major(&module.path);
     let import = import.split(':').next().unwrap_or(import);
@@ -129,8 +129,8 @@ const ADDED: [&str; 4] = [".txt", ".text", ".rtf", ".md"];
 ///
 /// # Errors
 /// Fails if the directory can't be read.
-pub fn misnamed(folder: &Path) -> io::Result<Vec<String>> {
-    let mut names = Disk::default().files(folder)?.known;
+pub fn misnamed(directory: &Path) -> io::Result<Vec<String>> {
+    let mut names = Disk::default().files(directory)?.known;
     names.retain(|name| is_misnamed(name));
     Ok(names)
 }

@@ -161,7 +161,7 @@ impl Set {
                 ),
                 Some(_) => format!("_ is not a valid import path qualifier in \"{text}\""),
             })];
-            // A folder is enough here, whatever its packages are called.
+            // A directory is enough here, whatever its packages are called.
             if let Err(more) = self.find_package(ev, &parts, "_")
                 && !more
                     .iter()
@@ -288,15 +288,15 @@ impl Set {
         Ok(found)
     }
 
-    /// Returns the folder of a module that the main one depends on.
+    /// Returns the directory of a module that the main one depends on.
     fn root_of(&self, main: &Module, dep: &Dependency, parts: &Parts) -> Result<String, Problems> {
-        if let Some(folder) = dep.folder() {
-            return Ok(path::join(&main.root, folder));
+        if let Some(directory) = dep.directory() {
+            return Ok(path::join(&main.root, directory));
         }
         let (base, version) = (dep.path.split('@').next().unwrap_or(""), &dep.version);
         let root = self.modules.as_ref().map(|cache| {
-            let folder = format!("mod/extract/{}@{version}", escaped(base));
-            path::join(cache, &folder)
+            let directory = format!("mod/extract/{}@{version}", escaped(base));
+            path::join(cache, &directory)
         });
         match root.filter(|r| self.disk.kind(r).is_some()) {
             Some(root) => Ok(root),
@@ -362,7 +362,7 @@ impl Set {
     }
 }
 
-/// A module path as the name of a folder: capital letters are marked.
+/// A module path as the name of a directory: capital letters are marked.
 fn escaped(path: &str) -> String {
     let mut out = String::with_capacity(path.len());
     for c in path.chars() {
@@ -435,7 +435,7 @@ pub(crate) fn no_files(path: &str, name: &str, excluded: usize) -> String {
     )
 }
 
-/// Names that stand for devices somewhere, and so for no folder.
+/// Names that stand for devices somewhere, and so for no directory.
 const DEVICES: &[&str] = &[
     "CON", "PRN", "AUX", "NUL", "COM1", "COM2", "COM3", "COM4", "COM5", "COM6", "COM7", "COM8",
     "COM9", "LPT1", "LPT2", "LPT3", "LPT4", "LPT5", "LPT6", "LPT7", "LPT8", "LPT9",

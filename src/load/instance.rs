@@ -63,7 +63,7 @@ pub struct Set {
         HashMap<String, Vec<(pravo_cue::syntax::tree::DeclId, pravo_cue::eval::value::Val)>>,
     /// The files that `@embed` includes, by source file.
     pub(crate) embeds: HashMap<String, embed::Embeds>,
-    /// The folder of modules that others depend on.
+    /// The directory of modules that others depend on.
     pub(crate) modules: Option<String>,
     pub(crate) no_registry: bool,
     pub(crate) strict: bool,
@@ -121,7 +121,7 @@ impl Set {
         };
         if request.dir.to_str().is_none() {
             return fail(format!(
-                "{}: the name of this folder is not UTF-8; rename it",
+                "{}: the name of this directory is not UTF-8; rename it",
                 request.dir.display()
             ));
         }
@@ -223,7 +223,7 @@ impl Set {
         }
         let is_source = |file: &Named| file.encoding == Encoding::Cue;
         let alone = !files.iter().any(is_source) && self.instances.is_empty();
-        self.refuse_module_folder(&self.dir)?;
+        self.refuse_module_directory(&self.dir)?;
         if self.instances.len() > 1 {
             let n = self.instances.len();
             return fail(format!(
@@ -329,7 +329,7 @@ impl Set {
     }
 
     /// Refuses a directory that belongs to the description of the module.
-    pub(crate) fn refuse_module_folder(&self, dir: &str) -> Result<(), Problems> {
+    pub(crate) fn refuse_module_directory(&self, dir: &str) -> Result<(), Problems> {
         let Some(rest) = (self.module.as_ref()).and_then(|m| path::below(&m.root, dir)) else {
             return Ok(());
         };
@@ -350,7 +350,7 @@ impl Set {
             return Ok(());
         }
         match self.disk.kind(name) {
-            Some(Kind::Folder) => fail(format!("read {name}: is a directory")),
+            Some(Kind::Directory) => fail(format!("read {name}: is a directory")),
             Some(Kind::File) => Ok(()),
             None => fail(format!("stat {name}: no such file or directory")),
         }

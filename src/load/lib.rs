@@ -90,7 +90,7 @@ pub struct Generated {
 /// Like [`load`], with this handling of generated packages and this disk.
 ///
 /// # Errors
-/// As for [`load`].
+/// See [`load`].
 pub fn load_with(
     ev: &mut Evaluator,
     request: &Request,

@@ -28,7 +28,7 @@ pub struct Module {
     pub language: String,
     /// The modules it depends on.
     pub deps: Vec<Dependency>,
-    /// There is a file that describes it, not only a folder.
+    /// There is a file that describes it, not only a directory.
     pub described: bool,
 }
 
@@ -45,7 +45,7 @@ pub struct Dependency {
 
 impl Dependency {
     /// Returns the directory that replaces it, if any.
-    pub(crate) fn folder(&self) -> Option<&str> {
+    pub(crate) fn directory(&self) -> Option<&str> {
         let replaced = self.replaced.as_deref()?;
         replaced.starts_with(['.', '/']).then_some(replaced)
     }
@@ -309,11 +309,10 @@ fn check_path(name: &str, module: &mut Module) -> Result<(), Problems> {
     };
     if let Some(fault) = path_fault(&base) {
         let path = &module.path;
-        return fail(match path.contains('@') {
-            true => format!("invalid module file {name}: malformed module path {path:?}: {fault}"),
-            false => {
-                format!("invalid module file {name}: module path {path:?} is not valid: {fault}")
-            }
+        return fail(if path.contains('@') {
+            format!("invalid module file {name}: malformed module path {path:?}: {fault}")
+        } else {
+            format!("invalid module file {name}: module path {path:?} is not valid: {fault}")
         });
     }
     let major = version.strip_prefix('v').is_some_and(|n| {

@@ -135,7 +135,7 @@ impl Set {
         }
         let module = self.module.clone();
         let module = module.filter(|m| path::below(&m.root, dir).is_some());
-        self.refuse_module_folder(dir)?;
+        self.refuse_module_directory(dir)?;
         let packages = listing.packages();
         let implied = Parts::of(arg).name();
         let guessed = self.module.is_some() || !arg.starts_with("..");

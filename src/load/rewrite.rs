@@ -21,8 +21,8 @@ pub struct Sources {
     pub files: Vec<String>,
     /// The options for parsing them.
     pub options: Options,
-    /// True if they are all of one folder, so that each package of it stands for itself.
-    pub is_folder: bool,
+    /// True if they are all of one directory, so that each package of it stands for itself.
+    pub is_directory: bool,
     /// The only package that is meant.
     pub package: Option<String>,
 }
@@ -53,7 +53,7 @@ fn find(ev: &mut Evaluator, dir: &Path, args: &[String]) -> Result<Vec<Sources>,
     let mut files = Vec::new();
     for arg in args::classify(args, Encoding::Cue)? {
         match arg {
-            Argument::Package(arg) => out.extend(set.folders(&arg)?),
+            Argument::Package(arg) => out.extend(set.directories(&arg)?),
             Argument::File(Named { name, encoding, .. }) => {
                 let full = if name == "-" {
                     name
@@ -74,7 +74,7 @@ fn find(ev: &mut Evaluator, dir: &Path, args: &[String]) -> Result<Vec<Sources>,
         out.push(Sources {
             files,
             options: set.options(),
-            is_folder: false,
+            is_directory: false,
             package: None,
         });
     }
@@ -87,8 +87,8 @@ impl Set {
         module.map_or_else(module::newest, Module::options)
     }
 
-    /// Returns the folders that a package argument stands for.
-    fn folders(&self, arg: &str) -> Result<Vec<Sources>, Problems> {
+    /// Returns the directories that a package argument stands for.
+    fn directories(&self, arg: &str) -> Result<Vec<Sources>, Problems> {
         let parts = Parts::of(arg);
         refuse_uncanonical(&parts)?;
         let rel = parts.path.strip_suffix("...").unwrap_or(&parts.path);
@@ -98,9 +98,10 @@ impl Set {
             return fail(format!("cue: \"{arg}\" matched no packages"));
         }
         if !local {
-            return match parts.path.split('/').next().unwrap_or("").contains('.') {
-                true => fail(NO_MODULE),
-                false => standard_library(&parts.path),
+            return if parts.path.split('/').next().unwrap_or("").contains('.') {
+                fail(NO_MODULE)
+            } else {
+                standard_library(&parts.path)
             };
         }
         let top = path::join(&self.dir, if rel.is_empty() { "." } else { rel });
@@ -119,7 +120,7 @@ impl Set {
                 out.push(Sources {
                     files,
                     options: self.options(),
-                    is_folder: true,
+                    is_directory: true,
                     package: parts.qualifier.clone().filter(|q| q != "*"),
                 });
             }
@@ -130,7 +131,7 @@ impl Set {
         Ok(out)
     }
 
-    /// Returns the sources of one folder by name, without those that are put aside.
+    /// Returns the sources of one directory by name, without those that are put aside.
     fn sources_of(&self, dir: &str) -> Result<Vec<String>, Problems> {
         let names = self.names(dir)?.unwrap_or_default().known;
         let sources = names

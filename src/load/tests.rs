@@ -1,6 +1,6 @@
 //! Trees of files on disk, loaded and evaluated: values in compact form, or errors.
 //!
-//! Each case of `load.txtar` and `folders.txtar` in `tests/cue` is a folder: its first path
+//! Each case of `load.txtar` and `directorys.txtar` in `tests/cue` is a directory: its first path
 //! element. The section `ARGUMENTS.want` below it holds what loading those arguments gives;
 //! `PRAVO_UPDATE=1` rewrites these sections.
 
@@ -68,7 +68,7 @@ fn packages_load_as_the_reference_loads_them() {
 }
 
 #[test]
-fn folders_around_a_package_count_as_in_the_reference() {
+fn directories_around_a_package_count_as_in_the_reference() {
     check("folders");
 }
 

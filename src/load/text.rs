@@ -152,13 +152,10 @@ const LOOKALIKES: &[(&str, &str)] = &[
     ("\u{2026}", "is one character; write ... instead"),
     (
         "\u{a0}\u{202f}\u{2007}\u{3000}",
-        "is a blank of a word processor; write a plain one instead",
+        "is a typographic space; use a plain space instead",
     ),
     (INVISIBLE, "does not show; delete it"),
-    (
-        "\0",
-        "stands between the letters of UTF-16; save the file as UTF-8",
-    ),
+    ("\0", "suggests UTF-16; save the file as UTF-8"),
 ];
 
 const INVISIBLE: &str = "\u{200b}\u{200c}\u{200d}\u{2060}\u{ad}\u{feff}";

@@ -103,13 +103,13 @@ impl Answer {
 
     /// Returns the JSON text of the part that fits. The fields get at most half of the room.
     pub(crate) fn text(&self, window: &Window) -> String {
-        let room = window.max_bytes - SPARE_BYTES;
+        let budget = window.max_bytes - SPARE_BYTES;
         let mut document = self.fields.clone();
-        shrink(&mut document, room / 2);
-        let (mut left, mut items) = (room.saturating_sub(size(&document)), Vec::new());
+        shrink(&mut document, budget / 2);
+        let (mut left, mut items) = (budget.saturating_sub(size(&document)), Vec::new());
         for item in self.items.iter().skip(window.start) {
             let mut item = item.clone();
-            shrink(&mut item, room / 4);
+            shrink(&mut item, budget / 4);
             let Some(rest) = left.checked_sub(size(&item)) else {
                 break;
             };
@@ -164,13 +164,13 @@ fn shrink(value: &mut Value, limit: usize) {
         return;
     }
     let note = format!("(left out: about {whole} bytes; raise max_bytes)");
-    let room = limit.saturating_sub(note.len() + 12);
+    let budget = limit.saturating_sub(note.len() + 12);
     match value {
         Value::String(text) => {
             let mut used = 0;
             let fits = |c: &char| {
                 used += size(&c.to_string().into()) - size(&"".into());
-                used <= room
+                used <= budget
             };
             *text = String::from_iter(text.chars().take_while(fits)) + "…" + &note;
         }
@@ -178,7 +178,7 @@ fn shrink(value: &mut Value, limit: usize) {
             let mut used = 0;
             items.retain(|item| {
                 used += size(item);
-                used <= room
+                used <= budget
             });
             items.push(note.into());
         }

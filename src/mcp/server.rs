@@ -159,10 +159,10 @@ impl ServerHandler for Server {
         _: Option<PaginatedRequestParams>,
         _: RequestContext<RoleServer>,
     ) -> Result<ListToolsResult, ErrorData> {
-        let offered = tools::all()
+        let resource_type = tools::all()
             .into_iter()
             .filter(|tool| tool.access <= self.access);
-        let described = offered.map(|tool| {
+        let described = resource_type.map(|tool| {
             let annotations = ToolAnnotations::new()
                 .read_only(tool.access == Access::Read)
                 .destructive(tool.access == Access::Apply)

@@ -143,7 +143,8 @@ pub struct ChangeExtras {
     pub imported: Option<String>,
     /// The node that creates an object with the same configuration as the one destroyed here. That
     /// may be the very same object, so the node waits for this destroy.
-    pub heir: Option<Address>,
+    #[serde(rename = "heir")]
+    pub successor: Option<Address>,
     /// For the delete of something undeclared: who created it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created: Option<Authorship>,
@@ -163,7 +164,7 @@ impl Usual for ChangeExtras {
         spared: Vec::new(),
         keeps_deposed: false,
         imported: None,
-        heir: None,
+        successor: None,
         created: None,
         warnings: Vec::new(),
         applied: None,
@@ -212,9 +213,12 @@ impl Change {
             Action::NoOp if converted.is_some() => format!("will be {}", converted.take()?),
             _ => self.what_happens(destroy)?.to_owned(),
         };
-        let first = (self.order == Order::CreateFirst).then(|| match self.extras.keeps_deposed {
-            true => "created first; the old object stays until the next apply".to_owned(),
-            false => "created first".to_owned(),
+        let first = (self.order == Order::CreateFirst).then(|| {
+            if self.extras.keeps_deposed {
+                "created first; the old object stays until the next apply".to_owned()
+            } else {
+                "created first".to_owned()
+            }
         });
         let applied = self
             .extras

@@ -2,7 +2,7 @@
 //! masked only if [`redact`] is called first.
 
 use crate::{
-    Action, Change, LeftAlone, Order, OutputChange, PathStep, Plan, Reason, Summary, UsedTransient,
+    Action, Change, LeftAlone, Order, OutputChange, PathStep, Plan, Reason, Summary, UsedEphemeral,
 };
 use pravo_state::{Address, Data};
 use serde_json::{Map, Value, json};
@@ -138,7 +138,7 @@ fn entries(plan: &Plan, shown: Shown) -> Vec<Value> {
         .iter()
         .filter(|c| !declared.contains(&c.address));
     all.extend(removed.flat_map(with_deposed));
-    all.extend(plan.transients.iter().map(transient));
+    all.extend(plan.ephemerals.iter().map(ephemeral));
     all
 }
 
@@ -154,10 +154,11 @@ fn head(address: &Address, mode: &str, type_name: &str, action: &str) -> Map<Str
     Map::from_iter(fields.map(|(name, text)| (name.into(), text.into())))
 }
 
-fn transient(used: &UsedTransient) -> Value {
-    let (mode, action) = match used.is_call {
-        true => ("call", "call"),
-        false => ("ephemeral", "open"),
+fn ephemeral(used: &UsedEphemeral) -> Value {
+    let (mode, action) = if used.is_call {
+        ("call", "call")
+    } else {
+        ("ephemeral", "open")
     };
     let mut fields = head(&used.address, mode, &used.type_name, action);
     fields.insert("provider".into(), json!(used.provider));

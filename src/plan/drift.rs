@@ -29,7 +29,7 @@ impl Found {
     /// Compares a read with the record. `recorded` and `read` must be in canonical form, and a null
     /// `read` means that the object is gone. Older providers return an empty string, list or map
     /// for values that were null after the apply, which does not count as a difference.
-    pub fn judge(record: &Record, recorded: &Data, read: &Data) -> Self {
+    pub fn classify(record: &Record, recorded: &Data, read: &Data) -> Self {
         match (read.is_null(), record.gone) {
             (true, true) => Self::StillGone,
             (true, false) => Self::Gone,

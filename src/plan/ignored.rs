@@ -10,9 +10,10 @@ use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock};
 /// Returns the configuration with the ignored attributes copied from the prior object, so that the
 /// provider sees no difference in them. Without a prior object it is unchanged.
 pub fn keep_ignored(block: &Block, prior: &Data, config: &Data, ignored: &[Path]) -> Data {
-    match ignored.is_empty() || prior.is_null() {
-        true => config.clone(),
-        false => put_back(block, &configured(block, prior), config, ignored),
+    if ignored.is_empty() || prior.is_null() {
+        config.clone()
+    } else {
+        put_back(block, &configured(block, prior), config, ignored)
     }
 }
 
@@ -56,7 +57,8 @@ pub fn put_back(block: &Block, from: &Data, into: &Data, ignored: &[Path]) -> Da
 /// provider computes. The configuration, if available, helps to tell which those are.
 pub fn differs_only_there(
     block: &Block,
-    (recorded, read): (&Data, &Data),
+    recorded: &Data,
+    read: &Data,
     config: Option<&Data>,
     ignored: &[Path],
 ) -> bool {
@@ -100,14 +102,14 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
             }
         }
         (PathStep::Key(key), into @ (Data::Map(_) | Data::Null)) => {
-            put_entry(into, from, (key, rest));
+            put_entry(into, from, key, rest);
         }
         _ => {}
     }
 }
 
 /// Copies one entry of a map. If `from` has a null map, a map that ends up empty becomes null too.
-fn put_entry(into: &mut Data, from: &Data, (key, rest): (&str, &[PathStep])) {
+fn put_entry(into: &mut Data, from: &Data, key: &str, rest: &[PathStep]) {
     let mut entries = match std::mem::take(into) {
         Data::Map(entries) => entries,
         _ => Default::default(),

@@ -31,7 +31,7 @@ pub use closing::{Summary, some_of};
 pub use document::{Shown, document};
 pub use outputs::{OutputAction, OutputChange, OutputValue};
 pub use plan::{
-    DecidingValue, Frozen, Header, LeftAlone, Plan, PlanMode, PlanProvider, UsedTransient,
+    DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, UsedEphemeral,
 };
 pub use pravo_state::Mode;
 pub use pravo_state::{AttributePath as Path, PathStep};

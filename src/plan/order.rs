@@ -1,11 +1,11 @@
 //! Orders nodes: in dependency order to create them, and in reverse to destroy them.
 
 pub(crate) mod edges;
-mod heirs;
 mod steps;
+mod successors;
 
-pub use heirs::{Heir, Making, Turn, heirs};
-pub use steps::{Fate, Order, Step, Task, apply_order};
+pub use steps::{Order, Step, StepKind, Task, apply_order};
+pub use successors::{Making, ObjectChange, Successor, successors};
 
 use edges::Edges;
 use hashbrown::HashTable;
@@ -20,7 +20,7 @@ use std::hash::BuildHasher;
 pub struct Graph {
     addresses: Vec<Address>,
     /// The indexes, by the hash of their addresses.
-    places: HashTable<u32>,
+    indexes: HashTable<u32>,
     pub(crate) upstream: Edges,
     pub(crate) downstream: Edges,
 }
@@ -33,18 +33,18 @@ impl Graph {
         D: IntoIterator<Item = &'a Address>,
     {
         let (addresses, wanted): (Vec<Address>, Vec<D>) = nodes.into_iter().unzip();
-        let mut places = HashTable::with_capacity(addresses.len());
+        let mut indexes = HashTable::with_capacity(addresses.len());
         for (at, address) in (0_u32..).zip(&addresses) {
-            places.insert_unique(hash(address), at, |at| hash(&addresses[*at as usize]));
+            indexes.insert_unique(hash(address), at, |at| hash(&addresses[*at as usize]));
         }
         let mut graph = Self {
             addresses,
-            places,
+            indexes,
             ..Self::default()
         };
         let mut edges = Vec::new();
         for (at, dependencies) in wanted.into_iter().enumerate() {
-            edges.extend(dependencies.into_iter().filter_map(|d| graph.place(d)));
+            edges.extend(dependencies.into_iter().filter_map(|d| graph.index(d)));
             edges.sort_unstable();
             edges.dedup();
             graph.upstream.push(edges.drain(..).filter(|up| *up != at));
@@ -69,9 +69,9 @@ impl Graph {
     }
 
     /// Returns the index of an address.
-    pub fn place(&self, address: &Address) -> Option<usize> {
+    pub fn index(&self, address: &Address) -> Option<usize> {
         let is_at = |at: &u32| self.addresses[*at as usize] == *address;
-        let found = self.places.find(hash(address), is_at)?;
+        let found = self.indexes.find(hash(address), is_at)?;
         Some(*found as usize)
     }
 

@@ -91,7 +91,7 @@ pub struct LeftAlone {
 /// An ephemeral resource that the plan opened or left for the apply, or a function that it called.
 /// No value is kept.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct UsedTransient {
+pub struct UsedEphemeral {
     /// Its path in the specification.
     pub address: Address,
     /// True for a function call.
@@ -109,7 +109,7 @@ pub struct UsedTransient {
 
 /// The provider's plan for one change. The apply needs it, but it is not shown.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Frozen {
+pub struct PlannedState {
     /// The object that the plan started from; null without one.
     #[serde(skip)]
     pub prior: Arc<Data>,
@@ -157,8 +157,8 @@ pub struct Plan {
     #[serde(skip)]
     pub left_alone: Vec<LeftAlone>,
     /// The ephemeral resources and functions that were used, in the order of the specification.
-    #[serde(default)]
-    pub transients: Vec<UsedTransient>,
+    #[serde(rename = "transients", default)]
+    pub ephemerals: Vec<UsedEphemeral>,
     /// The declared nodes that the plan names anywhere, in the order of the specification.
     pub order: Vec<Address>,
     /// The outputs that change, by name.
@@ -197,7 +197,8 @@ pub struct Plan {
     /// The expected revision of all their transitive dependencies.
     pub reads: BTreeMap<Address, Revision>,
     /// The provider's plan for each change.
-    pub frozen: BTreeMap<Address, Box<Frozen>>,
+    #[serde(rename = "frozen")]
+    pub planned_states: BTreeMap<Address, Box<PlannedState>>,
     /// For each node that is changed or read, the nodes that must be applied in the same part or
     /// earlier. Filled only for a plan that is to be saved.
     pub needs: BTreeMap<Address, Vec<Address>>,
@@ -215,15 +216,15 @@ impl Plan {
     }
 
     /// Returns the recorded rules that apply to the plan, each with its name for messages.
-    pub fn judging_rules(&self, recorded: &Policies) -> Vec<(String, Rule)> {
-        let policies = recorded.values().filter(|_| self.is_judged());
+    pub fn rules_to_check(&self, recorded: &Policies) -> Vec<(String, Rule)> {
+        let policies = recorded.values().filter(|_| self.has_rules_to_check());
         let rules = policies.filter_map(|policy| Some((policy.name(), policy.in_force()?)));
         rules.collect()
     }
 
     /// Returns true if the plan has to pass the policies. A plan that changes only policies does
     /// not, because otherwise a rule that refuses everything could never be corrected.
-    pub fn is_judged(&self) -> bool {
+    pub fn has_rules_to_check(&self) -> bool {
         let is_shown = |change: &Change| change.is_change() || change.heading(false).is_some();
         self.changes.iter().any(is_shown) || !self.outputs.is_empty()
     }

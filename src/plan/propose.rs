@@ -255,7 +255,7 @@ fn derived_block(block: &Block, prior: &Data, config: &Data) -> bool {
         || derived_attributes(&block.attributes, prior, config)
             && block.blocks.iter().all(|nested| {
                 let object = |p: &Data, c: &Data| derived_block(&nested.block, p, c);
-                derived_part(&nested.name, (prior, config), &|p, c| {
+                derived_part(&nested.name, prior, config, &|p, c| {
                     derived_many(nested.nesting, p, c, &object)
                 })
             })
@@ -264,14 +264,14 @@ fn derived_block(block: &Block, prior: &Data, config: &Data) -> bool {
 fn derived_attributes(attributes: &[Attribute], prior: &Data, config: &Data) -> bool {
     prior == config
         || attributes.iter().all(|attribute| {
-            derived_part(&attribute.name, (prior, config), &|p, c| {
+            derived_part(&attribute.name, prior, config, &|p, c| {
                 derived_attribute(attribute, p, c)
             })
         })
 }
 
 /// Compares one attribute or block of two objects, if the prior one has it.
-fn derived_part(name: &str, (prior, config): (&Data, &Data), part: Derived<'_>) -> bool {
+fn derived_part(name: &str, prior: &Data, config: &Data, part: Derived<'_>) -> bool {
     match (prior, config) {
         (Data::Map(_), Data::Map(_) | Data::Unknown) => {
             let (p, c) = (inside(prior, name), inside(config, name));

@@ -7,7 +7,7 @@ pub use refresh::{Refresh, UnknownRefresh};
 use crate::{Path, Reason, Triggers};
 use pravo_state::record::Mode;
 use pravo_state::time::brief_span;
-use pravo_state::{Address, Lock, Name, Promises, Record, Time};
+use pravo_state::{Address, Lock, Name, Record, RecordedLifecycle, Time};
 use std::time::Duration;
 
 /// The refresh age: the maximum age of a record before a plan that uses it reads the object again.
@@ -54,7 +54,7 @@ pub struct Present<'a> {
     /// Resource or data source.
     pub mode: Mode,
     /// The resource type, such as `aws_vpc`.
-    pub kind: &'a str,
+    pub type_name: &'a str,
     /// The source of the provider, with its host.
     pub source: &'a str,
     /// The key of the provider instance.
@@ -70,7 +70,7 @@ pub struct Present<'a> {
     /// The direct dependencies, sorted.
     pub dependencies: &'a [Address],
     /// The settings of `$lifecycle`.
-    pub promises: Promises,
+    pub recorded_lifecycle: RecordedLifecycle,
     /// The parts that `ignore_changes` names.
     pub ignored: &'a [Path],
     /// The values of `replace_triggered_by`, or `None` if they are known to match the record.
@@ -104,8 +104,8 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     if record.tainted && !causes.contains(&Reason::LastApplyUnfinished) {
         causes.push(Reason::LastApplyUnfinished);
     }
-    if (record.mode, record.origin.kind.as_str()) != (now.mode, now.kind) {
-        let (was, is) = was_is(&record.origin.kind, now.kind);
+    if (record.mode, record.origin.type_name.as_str()) != (now.mode, now.type_name) {
+        let (was, is) = was_is(&record.origin.type_name, now.type_name);
         causes.push(Reason::TypeChanged(was, is));
     }
     if record.origin.provider != now.source {
@@ -119,7 +119,7 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
         let (was, is) = was_is(&record.origin.provider_key, now.provider_key);
         causes.push(Reason::InstanceChanged(was, is));
     }
-    if record.schema_version != now.schema_version && record.origin.kind == now.kind {
+    if record.schema_version != now.schema_version && record.origin.type_name == now.type_name {
         let (was, is) = (record.schema_version, now.schema_version);
         causes.push(Reason::SchemaVersion(was, is));
     }
@@ -155,16 +155,20 @@ fn lifecycle_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
     }
     if let Some(triggers) = now.triggers.filter(|triggers| !triggers.are_of(record)) {
         let changed = triggers.changed(record);
-        causes.push(match changed.is_empty() {
-            true => Reason::TriggersDiffer,
-            false => Reason::Triggered(changed),
+        causes.push(if changed.is_empty() {
+            Reason::TriggersDiffer
+        } else {
+            Reason::Triggered(changed)
         });
     }
     if !record.extras.deposed.is_empty() {
         causes.push(Reason::Deposed);
     }
-    if record.promises() != now.promises {
-        causes.push(Reason::LifecycleChanged(record.promises(), now.promises));
+    if record.recorded_lifecycle() != now.recorded_lifecycle {
+        causes.push(Reason::LifecycleChanged(
+            record.recorded_lifecycle(),
+            now.recorded_lifecycle,
+        ));
     }
     causes
 }
@@ -179,7 +183,7 @@ pub fn drift_in(record: &Record) -> Option<Reason> {
 /// unchanged.
 pub fn fits(record: &Record, now: &Present<'_>) -> bool {
     record.mode == now.mode
-        && record.origin.kind == now.kind
+        && record.origin.type_name == now.type_name
         && record.origin.provider == now.source
         && record.schema_version == now.schema_version
 }

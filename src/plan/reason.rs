@@ -1,7 +1,7 @@
 //! The reasons why a node is in a plan, and their messages.
 
 use crate::Path;
-use pravo_state::{Address, Promises};
+use pravo_state::{Address, RecordedLifecycle};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -60,7 +60,7 @@ pub enum Reason {
     /// The edges differ.
     DependenciesChanged,
     /// `$lifecycle` differs from the record: recorded, now.
-    LifecycleChanged(Promises, Promises),
+    LifecycleChanged(RecordedLifecycle, RecordedLifecycle),
     /// The record lacks the current values of `replace_triggered_by`.
     TriggersDiffer,
     /// `ignore_changes` names map keys that the record does not.
@@ -165,15 +165,15 @@ impl fmt::Display for Reason {
             Self::ProviderVersion(now, was) => {
                 write!(f, "the provider is {now}, the record was written by {was}")
             }
-            Self::InstanceChanged(was, now) => changed(f, "provider instance", (was, now)),
-            Self::SchemaVersion(was, now) => changed(f, "schema version", (was, now)),
-            Self::TypeChanged(was, now) => changed(f, "type", (was, now)),
-            Self::SourceChanged(was, now) => changed(f, "provider", (was, now)),
+            Self::InstanceChanged(was, now) => changed(f, "provider instance", was, now),
+            Self::SchemaVersion(was, now) => changed(f, "schema version", was, now),
+            Self::TypeChanged(was, now) => changed(f, "type", was, now),
+            Self::SourceChanged(was, now) => changed(f, "provider", was, now),
             Self::DependenciesChanged => f.write_str("its dependencies changed"),
             Self::LifecycleChanged(was, now) => {
                 write!(f, "$lifecycle changed ({})", was.changes(*now).join(", "))
             }
-            Self::TriggersDiffer => f.write_str("what it is to be replaced for changed"),
+            Self::TriggersDiffer => f.write_str("a value of replace_triggered_by changed"),
             Self::Deposed => f.write_str("an object that was replaced is not destroyed yet"),
             Self::DriftEarlier(since) => write!(f, "a read found drift earlier (since {since})"),
             Self::Drift => {
@@ -238,11 +238,7 @@ fn not_read(f: &mut fmt::Formatter<'_>, age: &str, limit: &str) -> fmt::Result {
     )
 }
 
-fn changed<T: fmt::Display>(
-    f: &mut fmt::Formatter<'_>,
-    what: &str,
-    (was, now): (T, T),
-) -> fmt::Result {
+fn changed<T: fmt::Display>(f: &mut fmt::Formatter<'_>, what: &str, was: T, now: T) -> fmt::Result {
     write!(f, "the {what} changed ({was} -> {now})")
 }
 

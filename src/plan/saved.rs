@@ -138,9 +138,9 @@ impl Saved {
         let plan = &mut saved.plan;
         for change in &mut plan.changes {
             let address = &change.address;
-            let (Some(schema), Some(frozen), true) = (
+            let (Some(schema), Some(planned_states), true) = (
                 schemas.get(&schema_key(change)),
-                plan.frozen.get_mut(address),
+                plan.planned_states.get_mut(address),
                 plan.expects.contains_key(address),
             ) else {
                 return Err(format!(
@@ -148,8 +148,8 @@ impl Saved {
                 ));
             };
             change.schema = Arc::clone(schema);
-            frozen.prior = change.before.clone().unwrap_or_default();
-            frozen.planned = change.after.clone().unwrap_or_default();
+            planned_states.prior = change.before.clone().unwrap_or_default();
+            planned_states.planned = change.after.clone().unwrap_or_default();
         }
         Ok(saved)
     }
@@ -237,19 +237,20 @@ fn check_format(bytes: &[u8]) -> Result<(), String> {
             [] => "is empty",
             [b'P', b'K', ..] => "is an archive, as the plans of OpenTofu and Terraform are",
             [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => "is UTF-16 text; a saved plan is UTF-8",
-            _ => "is no saved plan",
+            _ => "is not a saved plan",
         }
         .to_owned(),
     })
 }
 
 fn damaged(error: &serde_json::Error) -> String {
-    match error.is_eof() {
-        true => "is cut off".to_owned(),
-        false => format!(
+    if error.is_eof() {
+        "is cut off".to_owned()
+    } else {
+        format!(
             "is damaged at line {}, column {}",
             error.line(),
             error.column()
-        ),
+        )
     }
 }

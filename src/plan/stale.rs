@@ -55,15 +55,15 @@ pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) 
     };
     found.extend(plan.expects.iter().filter_map(|(a, e)| judge(a, e, false)));
     found.extend(plan.reads.iter().filter_map(|(a, e)| judge(a, e, true)));
-    let places: HashMap<&Address, usize> = plan
+    let indexes: HashMap<&Address, usize> = plan
         .order
         .iter()
         .enumerate()
         .map(|(at, a)| (a, at))
         .collect();
     found.sort_by(|a, b| {
-        let place = |s: &Stale| places.get(&s.address).copied().unwrap_or(usize::MAX);
-        (place(a), &a.address).cmp(&(place(b), &b.address))
+        let index = |s: &Stale| indexes.get(&s.address).copied().unwrap_or(usize::MAX);
+        (index(a), &a.address).cmp(&(index(b), &b.address))
     });
     found
 }

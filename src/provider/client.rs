@@ -197,7 +197,10 @@ impl Client {
             },
             Code::OutOfRange => CallError::Breach {
                 plugin,
-                problem: format!("gave an answer that can't be read: {}", status.message()),
+                problem: format!(
+                    "returned a response that can't be read: {}",
+                    status.message()
+                ),
             },
             _ => CallError::Refused {
                 plugin,

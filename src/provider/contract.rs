@@ -10,7 +10,7 @@ mod plan;
 mod sets;
 mod values;
 
-pub use applied::{Settled, settle};
+pub use applied::{CheckedResult, check_applied};
 pub use plan::check_plan;
 pub use values::{check_result, clear_write_only, unknowns, write_only};
 

@@ -25,7 +25,7 @@ pub enum CallError {
         /// Its text.
         text: String,
     },
-    /// The plugin does not know the call.
+    /// The plugin does not support the call.
     Unknown {
         /// The provider.
         plugin: String,
@@ -127,7 +127,7 @@ impl fmt::Display for CallError {
             } => write!(f, "the plugin {plugin} {end}"),
             Self::Refused { plugin, text } => write!(f, "the plugin {plugin} failed: {text}"),
             Self::Unknown { plugin, call } => {
-                write!(f, "the plugin {plugin} does not know the call {call}")
+                write!(f, "the plugin {plugin} does not support the call {call}")
             }
             Self::Breach { plugin, problem } => {
                 write!(
@@ -139,7 +139,7 @@ impl fmt::Display for CallError {
             Self::NoType { plugin, word, name } => {
                 write!(f, "the plugin {plugin} has no {word} {name}")
             }
-            Self::Value { what, error } => write!(f, "{what} does not fit the schema: {error}"),
+            Self::Value { what, error } => write!(f, "{what} does not match the schema: {error}"),
             Self::Newer {
                 plugin,
                 what,

@@ -8,14 +8,14 @@ mod reattach;
 mod source;
 mod version;
 
-pub use config::ConfigPlaces;
+pub use config::ConfigLocations;
 pub use reattach::Running;
 pub use source::{DEFAULT_HOST, Source};
 pub use version::{Constraint, Version};
 
 use crate::lock::{LOCK_FILE, Lock, Locked};
 use crate::package::{self, INSTALLED, Package, platform};
-use config::{Config, Method, Place};
+use config::{Config, Method, PluginSource};
 use pravo_state::ProviderSchema;
 use std::ffi::OsString;
 use std::fmt;
@@ -35,7 +35,7 @@ pub struct Bundled {
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// The possible locations of the CLI configuration.
-    pub config: ConfigPlaces,
+    pub config: ConfigLocations,
     /// The pravo binary, which is started as `BINARY plugin serve NAME` for a bundled plugin.
     pub own_binary: PathBuf,
     /// The bundled plugins.
@@ -53,7 +53,7 @@ pub struct Options {
 pub enum Origin {
     /// In the pravo binary.
     Bundled,
-    /// In a folder that the CLI configuration names for this provider.
+    /// In a directory that the CLI configuration names for this provider.
     DevOverrides,
     /// In a filesystem mirror of the CLI configuration.
     Mirror,
@@ -143,12 +143,12 @@ pub enum FindError {
         /// The constraint in the specification.
         constraint: String,
     },
-    /// A folder of `dev_overrides` holds no executable of the provider.
+    /// A directory of `dev_overrides` holds no executable of the provider.
     Override {
         /// The provider.
         source: Source,
-        /// The folder.
-        folder: PathBuf,
+        /// The directory.
+        directory: PathBuf,
     },
     /// The provider was not found anywhere.
     Nowhere {
@@ -183,11 +183,11 @@ impl fmt::Display for FindError {
                 "{LOCK_FILE} holds {version} of the provider {source}, but $version asks for \
                  {constraint:?}; run \"pravo init -upgrade\" to choose another"
             ),
-            Self::Override { source, folder } => write!(
+            Self::Override { source, directory } => write!(
                 f,
                 "{} holds no executable terraform-provider-{}, but dev_overrides names it for \
                  {source}",
-                folder.display(),
+                directory.display(),
                 source.kind
             ),
             Self::Nowhere { source, looked } => {
@@ -240,9 +240,10 @@ pub fn on_machine(
     options: &Options,
     looked: &mut Vec<String>,
 ) -> Option<Located> {
-    let (before, after) = match config.implied {
-        true => (&[][..], &config.methods[..]),
-        false => (&config.methods[..], &[][..]),
+    let (before, after) = if config.implied {
+        (&[][..], &config.methods[..])
+    } else {
+        (&config.methods[..], &[][..])
     };
     if let Some(located) = mirrored(source, wanted, before, looked) {
         return Some(located);
@@ -267,24 +268,24 @@ pub fn given(
     let text = options.reattach.as_deref().filter(|text| !text.is_empty());
     let running = text.map(|text| reattach::running(text, source));
     if let Some(running) = running.transpose().map_err(FindError::Reattach)?.flatten() {
-        let path = running.place.to_string().into();
+        let path = running.location.to_string().into();
         return Ok(Some(Located {
             running: Some(running),
             ..Located::new(source, Origin::Attached, String::new(), path)
         }));
     }
     let mut overrides = config.overrides.iter();
-    let Some((_, folder)) = overrides.find(|(other, _)| other.same(source)) else {
+    let Some((_, directory)) = overrides.find(|(other, _)| other.same(source)) else {
         return Ok(None);
     };
-    match package::executable(folder, &source.kind) {
+    match package::executable(directory, &source.kind) {
         Some(path) => {
             let origin = Origin::DevOverrides;
             Ok(Some(Located::new(source, origin, String::new(), path)))
         }
         None => Err(FindError::Override {
             source: source.clone(),
-            folder: folder.clone(),
+            directory: directory.clone(),
         }),
     }
 }
@@ -301,7 +302,7 @@ fn chosen(
     let installed = options.root.join(INSTALLED);
     let mut seen = package::unpacked(&installed, source).into_iter();
     let mut located = match seen.find(|(seen, _)| seen == version) {
-        Some((_, folder)) => unpacked(source, Origin::Installed, version, &folder),
+        Some((_, directory)) => unpacked(source, Origin::Installed, version, &directory),
         None => {
             looked.push(format!(
                 "{LOCK_FILE} names {version}, which is not in ./{INSTALLED}; run \"pravo init\""
@@ -310,8 +311,8 @@ fn chosen(
             mirrored(source, &wanted, &config.methods, looked)
         }
     }?;
-    let folder = located.path.parent()?.to_owned();
-    let package = Package::new(folder, locked.hashes.clone(), options.checksums.clone());
+    let directory = located.path.parent()?.to_owned();
+    let package = Package::new(directory, locked.hashes.clone(), options.checksums.clone());
     located.package = Some(Arc::new(package));
     Some(located)
 }
@@ -325,35 +326,40 @@ fn mirrored(
 ) -> Option<Located> {
     let mut best: Option<(Version, PathBuf)> = None;
     for method in methods.iter().filter(|method| method.handles(source)) {
-        let place = &method.place;
-        let Place::Folder(mirror) = place else {
-            looked.push(match place {
-                Place::Unsupported(_) => format!("{place}: is not supported"),
-                _ => format!("{place}: \"pravo init\" installs plugins from there"),
+        let location = &method.location;
+        let PluginSource::Directory(mirror) = location else {
+            looked.push(match location {
+                PluginSource::Unsupported(_) => format!("{location}: is not supported"),
+                _ => format!("{location}: \"pravo init\" installs plugins from there"),
             });
             continue;
         };
         let seen = package::unpacked(mirror, source);
         let versions: Vec<String> = seen.iter().map(|(v, _)| v.to_string()).collect();
-        looked.push(match versions.is_empty() {
-            true => format!("{place}: no unpacked plugin for {}", platform()),
-            false => format!("{place}: only {}", versions.join(", ")),
+        looked.push(if versions.is_empty() {
+            format!("{location}: no unpacked plugin for {}", platform())
+        } else {
+            format!("{location}: only {}", versions.join(", "))
         });
         let fitting = seen
             .into_iter()
             .filter(|(version, _)| wanted.allows(version));
-        let newer = |old: (Version, PathBuf), new: (Version, PathBuf)| match new.0 > old.0 {
-            true => new,
-            false => old,
+        let newer = |old: (Version, PathBuf), new: (Version, PathBuf)| {
+            if new.0 > old.0 { new } else { old }
         };
         best = best.into_iter().chain(fitting).reduce(newer);
     }
-    let (version, folder) = best?;
-    unpacked(source, Origin::Mirror, &version, &folder)
+    let (version, directory) = best?;
+    unpacked(source, Origin::Mirror, &version, &directory)
 }
 
-fn unpacked(source: &Source, origin: Origin, version: &Version, folder: &Path) -> Option<Located> {
-    let path = package::executable(folder, &source.kind)?;
+fn unpacked(
+    source: &Source,
+    origin: Origin,
+    version: &Version,
+    directory: &Path,
+) -> Option<Located> {
+    let path = package::executable(directory, &source.kind)?;
     Some(Located::new(source, origin, version.to_string(), path))
 }
 

@@ -34,7 +34,7 @@ const HANDSHAKE: Duration = Duration::from_secs(60);
 
 /// The maximum length in bytes of the socket directory. A socket's path may have 103 on every
 /// system, and plugins add a name of up to 25.
-const SOCKET_FOLDER: usize = 75;
+const SOCKET_DIRECTORY: usize = 75;
 
 /// The options for starting a plugin.
 #[derive(Clone, Debug)]
@@ -158,7 +158,7 @@ pub(crate) async fn launch(
         .map_err(|error| failed(LaunchFailure::Start(error.to_string())))?
         .map_err(|error| failed(LaunchFailure::Start(error)))?;
     let sockets =
-        socket_folder(options).map_err(|e| failed(LaunchFailure::Start(e.to_string())))?;
+        socket_directory(options).map_err(|e| failed(LaunchFailure::Start(e.to_string())))?;
     let kind = &located.source.kind;
     let mut command = Command::new(&located.path);
     command
@@ -172,7 +172,7 @@ pub(crate) async fn launch(
             sockets.path(),
             options.log,
         ));
-    let (process, stdout) = Process::start(command, kind, (options.log, options.terminal))
+    let (process, stdout) = Process::start(command, kind, options.log, options.terminal)
         .await
         .map_err(|e| failed(LaunchFailure::Start(machine::why(&located.path, &e))))?;
     let handshake = shake_hands(&process, stdout, options.handshake)
@@ -183,7 +183,7 @@ pub(crate) async fn launch(
         failed(LaunchFailure::Handshake(problem.into()))
     })?;
     let tls = tls::connector(identity, der).map_err(|e| failed(LaunchFailure::Connect(e)))?;
-    let connection = connect::connect(handshake.place, Some(tls));
+    let connection = connect::connect(handshake.location, Some(tls));
     let connection = match tokio::time::timeout(options.handshake, connection).await {
         Ok(connection) => connection.map_err(|e| failed(LaunchFailure::Connect(e)))?,
         Err(_) => return Err(failed(LaunchFailure::Slow(options.handshake))),
@@ -199,7 +199,7 @@ pub(crate) async fn launch(
 
 /// Connects to a plugin that runs already. It was not told to use TLS.
 async fn attach(running: &Running, limit: Duration) -> Result<Launched, LaunchFailure> {
-    let connection = connect::connect(running.place.clone(), None);
+    let connection = connect::connect(running.location.clone(), None);
     let connection = match tokio::time::timeout(limit, connection).await {
         Ok(connection) => connection.map_err(|problem| {
             LaunchFailure::Connect(format!(
@@ -243,11 +243,11 @@ async fn shake_hands(
 
 /// Creates a private directory for a plugin's socket, in the temporary directory, or in `/tmp` if
 /// that path is too long.
-fn socket_folder(options: &LaunchOptions) -> std::io::Result<TempDir> {
+fn socket_directory(options: &LaunchOptions) -> std::io::Result<TempDir> {
     let named = options.env.iter().find(|(name, _)| name == "TMPDIR");
     let parent = named
         .map(|(_, value)| PathBuf::from(value))
-        .filter(|path| path.is_dir() && path.as_os_str().len() + 20 < SOCKET_FOLDER)
+        .filter(|path| path.is_dir() && path.as_os_str().len() + 20 < SOCKET_DIRECTORY)
         .unwrap_or_else(|| PathBuf::from("/tmp"));
     tempfile::Builder::new()
         .prefix("pravo")

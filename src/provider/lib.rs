@@ -25,7 +25,8 @@ mod wire;
 pub use client::Client;
 pub use error::CallError;
 pub use find::{
-    Bundled, ConfigPlaces, Constraint, FindError, Located, Options, Origin, Source, Version, find,
+    Bundled, ConfigLocations, Constraint, FindError, Located, Options, Origin, Source, Version,
+    find,
 };
 pub use launch::{Ended, LaunchError, LaunchOptions, Protocol};
 pub use request::{

@@ -99,7 +99,7 @@ fn locked(body: &hcl::Value) -> Result<Locked, String> {
         match (key, value) {
             ("version", hcl::Value::Text(text)) => {
                 let parsed = Version::parse(text);
-                version = Some(parsed.ok_or_else(|| format!("{text:?} is no version"))?);
+                version = Some(parsed.ok_or_else(|| format!("{text:?} is not a version"))?);
             }
             ("constraints", hcl::Value::Text(text)) => constraint = Constraint::parse(text)?,
             ("hashes", hcl::Value::List(_)) => hashes.extend(value.texts()),

@@ -1,4 +1,4 @@
-//! Packages of plugins on disk: their folders, the executable in them, their checksum.
+//! Packages of plugins on disk: their directories, the executable in them, their checksum.
 
 mod cache;
 
@@ -20,8 +20,8 @@ pub const INSTALLED: &str = ".pravo/providers";
 /// An unpacked package whose checksum has to be one of a lock file.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Package {
-    /// The folder of its files.
-    pub folder: PathBuf,
+    /// The directory of its files.
+    pub directory: PathBuf,
     /// The checksums of the lock file.
     pub hashes: BTreeSet<String>,
     /// The directory for [`cached_checksum`].
@@ -32,9 +32,9 @@ pub struct Package {
 
 impl Package {
     /// A package and the checksums it may have.
-    pub fn new(folder: PathBuf, hashes: BTreeSet<String>, cache: Option<PathBuf>) -> Self {
+    pub fn new(directory: PathBuf, hashes: BTreeSet<String>, cache: Option<PathBuf>) -> Self {
         Self {
-            folder,
+            directory,
             hashes,
             cache,
             checked: OnceLock::new(),
@@ -51,14 +51,14 @@ impl Package {
             if !self.hashes.iter().any(known) {
                 return Ok(());
             }
-            let folder = self.folder.display();
-            match cached_checksum(&self.folder, self.cache.as_deref()) {
+            let directory = self.directory.display();
+            match cached_checksum(&self.directory, self.cache.as_deref()) {
                 Ok(sum) if self.hashes.contains(&sum) => Ok(()),
                 Ok(_) => Err(format!(
-                    "the files in {folder} are not those whose checksum pravo.lock.hcl holds; run \
+                    "the files in {directory} are not those whose checksum pravo.lock.hcl holds; run \
                      \"pravo init\""
                 )),
-                Err(error) => Err(format!("the files in {folder} can't be read: {error}")),
+                Err(error) => Err(format!("the files in {directory} can't be read: {error}")),
             }
         };
         self.checked.get_or_init(look).clone()
@@ -69,28 +69,28 @@ impl Package {
 ///
 /// # Errors
 /// Fails if a file can't be read, or has a name that the scheme does not allow.
-pub fn checksum(folder: &Path) -> io::Result<String> {
+pub fn checksum(directory: &Path) -> io::Result<String> {
     let mut sums = Vec::new();
-    for (name, path) in files(folder)? {
+    for (name, path) in files(directory)? {
         sums.push((name, sha256(fs::File::open(path)?)?));
     }
     checksum_of(sums)
 }
 
 /// Lists the files of a package, each with its name inside the package and its path.
-fn files(folder: &Path) -> io::Result<Vec<(String, PathBuf)>> {
+fn files(directory: &Path) -> io::Result<Vec<(String, PathBuf)>> {
     let mut files = Vec::new();
-    let mut folders = vec![(folder.to_owned(), String::new())];
-    while let Some((folder, prefix)) = folders.pop() {
-        for entry in fs::read_dir(folder)? {
+    let mut directories = vec![(directory.to_owned(), String::new())];
+    while let Some((directory, prefix)) = directories.pop() {
+        for entry in fs::read_dir(directory)? {
             let entry = entry?;
             let name = entry.file_name();
             let name = name
                 .to_str()
-                .ok_or_else(|| io::Error::other(format!("{name:?} is no text")))?;
+                .ok_or_else(|| io::Error::other(format!("{name:?} is not a string")))?;
             let name = format!("{prefix}{name}");
             if entry.file_type()?.is_dir() {
-                folders.push((entry.path(), format!("{name}/")));
+                directories.push((entry.path(), format!("{name}/")));
             } else {
                 files.push((name, entry.path()));
             }
@@ -141,14 +141,15 @@ pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Returns the folders of a provider in a mirror: one for each host that names the same providers.
-pub fn folders(mirror: &Path, source: &Source) -> Vec<PathBuf> {
+/// Returns the directories of a provider in a mirror: one for each host that names the same
+/// providers.
+pub fn directories(mirror: &Path, source: &Source) -> Vec<PathBuf> {
     let of = |host| mirror.join(host).join(&source.namespace).join(&source.kind);
     source.hosts().into_iter().map(of).collect()
 }
 
 /// Returns the versions of a provider that a mirror holds unpacked for this machine, each with the
-/// folder of its package.
+/// directory of its package.
 pub fn unpacked(mirror: &Path, source: &Source) -> Vec<(Version, PathBuf)> {
     let version = |entry: fs::DirEntry| {
         let version = Version::parse(entry.file_name().to_str()?)?;
@@ -156,20 +157,20 @@ pub fn unpacked(mirror: &Path, source: &Source) -> Vec<(Version, PathBuf)> {
         executable(&package, &source.kind)?;
         Some((version, package))
     };
-    let folders = folders(mirror, source).into_iter();
-    let entries = folders.filter_map(|folder| fs::read_dir(folder).ok());
+    let directories = directories(mirror, source).into_iter();
+    let entries = directories.filter_map(|directory| fs::read_dir(directory).ok());
     entries.flatten().flatten().filter_map(version).collect()
 }
 
-/// Returns the first file of a package folder, by name, that is the executable of a provider:
+/// Returns the first file of a package directory, by name, that is the executable of a provider:
 /// `terraform-provider-TYPE`, alone or followed by `_` or `.` and anything.
-pub fn executable(folder: &Path, kind: &str) -> Option<PathBuf> {
+pub fn executable(directory: &Path, kind: &str) -> Option<PathBuf> {
     let wanted = format!("terraform-provider-{kind}");
     let fits = |name: &str| {
         name.strip_prefix(&wanted)
             .is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']))
     };
-    let entries = fs::read_dir(folder).ok()?;
+    let entries = fs::read_dir(directory).ok()?;
     entries
         .filter_map(|entry| entry.ok().map(|entry| entry.path()))
         .filter(|path| path.file_name().and_then(|n| n.to_str()).is_some_and(fits))

@@ -18,7 +18,7 @@ pub struct Identity {
 #[derive(Clone, Debug, Default)]
 pub struct ReadRequest {
     /// The type of the resource.
-    pub kind: String,
+    pub type_name: String,
     /// The object as it was last known.
     pub state: Data,
     /// The plugin's private data.
@@ -44,7 +44,7 @@ pub struct Read {
 #[derive(Clone, Debug, Default)]
 pub struct PlanRequest {
     /// The type of the resource.
-    pub kind: String,
+    pub type_name: String,
     /// The object as it is; null for a create.
     pub prior: Data,
     /// Configuration and prior object, merged; null for a delete.
@@ -78,7 +78,7 @@ pub struct Planned {
 #[derive(Clone, Debug, Default)]
 pub struct ApplyRequest {
     /// The type of the resource.
-    pub kind: String,
+    pub type_name: String,
     /// The object as it is; null for a create.
     pub prior: Data,
     /// The object as planned; null for a delete.
@@ -121,7 +121,7 @@ pub struct Upgraded {
 #[derive(Clone, Debug)]
 pub struct Imported {
     /// The type of the resource.
-    pub kind: String,
+    pub type_name: String,
     /// The partial object, which still has to be read.
     pub state: Data,
     /// The plugin's private data.
@@ -193,7 +193,7 @@ impl fmt::Display for ImportKey {
 #[derive(Clone, Debug)]
 pub struct MoveRequest {
     /// The type that it is to have.
-    pub kind: String,
+    pub type_name: String,
     /// The source of the provider that recorded it.
     pub from_provider: String,
     /// The recorded type.

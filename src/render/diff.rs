@@ -138,7 +138,7 @@ fn block_field<'a>(block: &'a Block, name: &str) -> Shape<'a> {
 /// The context of a value: its schema, its path, its indentation, and the text before it (`name: `)
 /// and after it (a comma).
 #[derive(Clone, Copy)]
-pub(crate) struct Place<'p, 'a> {
+pub(crate) struct Slot<'p, 'a> {
     /// Its schema.
     pub(crate) shape: Shape<'a>,
     /// Its path below the node.
@@ -265,9 +265,12 @@ impl Differ {
         let shown: Vec<_> = pair
             .names()
             .into_iter()
-            .map(|name| match in_map {
-                true => (name, pair.key(name)),
-                false => (name, pair.field(name)),
+            .map(|name| {
+                if in_map {
+                    (name, pair.key(name))
+                } else {
+                    (name, pair.field(name))
+                }
             })
             .filter(|(_, pair)| in_map || !pair.is_null())
             .filter(|(_, pair)| {
@@ -290,7 +293,7 @@ impl Differ {
         for (name, pair) in shown {
             let head = format!("{:<width$}", format!("{}:", text::label(name)));
             let path = join(path, name, in_map);
-            let place = Place {
+            let slot = Slot {
                 shape: shape.field(name),
                 path: &path,
                 depth,
@@ -298,16 +301,16 @@ impl Differ {
                 tail: "",
             };
             let unchanged = pair.glyph() == Glyph::None;
-            if unchanged && !in_map && pair.after.is_some_and(|value| self.omits(value, place)) {
+            if unchanged && !in_map && pair.after.is_some_and(|value| self.omits(value, slot)) {
                 continue;
             }
             let lines = self.capture(|differ| match (pair.before, pair.after) {
                 (Some(before), Some(after))
-                    if in_map && before.is_null() != after.is_null() && !differ.masks(place) =>
+                    if in_map && before.is_null() != after.is_null() && !differ.masks(slot) =>
                 {
-                    lines::replaced(differ, before, after, place);
+                    lines::replaced(differ, before, after, slot);
                 }
-                _ => differ.value(pair, place),
+                _ => differ.value(pair, slot),
             });
             rendered.push((unchanged && !IDENTIFYING.contains(&name), lines));
         }
@@ -333,53 +336,53 @@ impl Differ {
         self.lines.split_off(start)
     }
 
-    fn masks(&self, place: Place<'_, '_>) -> bool {
-        place.shape.sensitive() || place.shape.write_only() || self.hides(place.path)
+    fn masks(&self, slot: Slot<'_, '_>) -> bool {
+        slot.shape.sensitive() || slot.shape.write_only() || self.hides(slot.path)
     }
 
     /// Returns true if an unchanged attribute is left out because it is empty. A sensitive one
     /// never is, as that would tell its value.
-    fn omits(&self, value: &Data, place: Place<'_, '_>) -> bool {
+    fn omits(&self, value: &Data, slot: Slot<'_, '_>) -> bool {
         let is_empty = match plain(value) {
             Data::String(content) => content.is_empty(),
             Data::List(items) => items.is_empty(),
-            Data::Map(entries) if is_map(place.shape) => entries.is_empty(),
+            Data::Map(entries) if is_map(slot.shape) => entries.is_empty(),
             Data::Map(entries) => entries.values().all(|value| plain(value).is_null()),
             _ => false,
         };
-        is_empty && !self.verbose && !self.masks(place)
+        is_empty && !self.verbose && !self.masks(slot)
     }
 
     /// One value at its place.
-    pub(crate) fn value<'a>(&mut self, pair: Pair<'a>, place: Place<'_, 'a>) {
-        if self.masks(place) {
-            return self.masked(pair, place);
+    pub(crate) fn value<'a>(&mut self, pair: Pair<'a>, slot: Slot<'_, 'a>) {
+        if self.masks(slot) {
+            return self.masked(pair, slot);
         }
         let glyph = pair.glyph();
         if glyph == Glyph::None {
             let shown = pair.after.map(plain).unwrap_or(&Data::Null);
-            return lines::folded(self, shown, place);
+            return lines::folded(self, shown, slot);
         }
         match (pair.before.map(plain), pair.after.map(plain)) {
-            (Some(Data::Map(_)), Some(Data::Map(_))) => self.structure(pair, place),
+            (Some(Data::Map(_)), Some(Data::Map(_))) => self.structure(pair, slot),
             (Some(Data::List(before)), Some(Data::List(after))) => {
-                let set = place.shape.is_set();
-                lines::changed_list(self, Lists { before, after, set }, place);
+                let set = slot.shape.is_set();
+                lines::changed_list(self, Lists { before, after, set }, slot);
             }
             (Some(Data::String(before)), Some(Data::String(after))) => {
-                lines::changed_string(self, before, after, place);
+                lines::changed_string(self, before, after, slot);
             }
-            (None | Some(Data::Null), Some(after)) => lines::whole(self, Glyph::Add, after, place),
+            (None | Some(Data::Null), Some(after)) => lines::whole(self, Glyph::Add, after, slot),
             (Some(before), None | Some(Data::Null)) => {
-                lines::whole(self, Glyph::Remove, before, place);
+                lines::whole(self, Glyph::Remove, before, slot);
             }
-            (Some(before), Some(after)) => lines::replaced(self, before, after, place),
+            (Some(before), Some(after)) => lines::replaced(self, before, after, slot),
             (None, None) => {}
         }
     }
 
-    fn masked<'a>(&mut self, pair: Pair<'a>, place: Place<'_, 'a>) {
-        let word = if place.shape.write_only() {
+    fn masked<'a>(&mut self, pair: Pair<'a>, slot: Slot<'_, 'a>) {
+        let word = if slot.shape.write_only() {
             "(write-only)"
         } else {
             "(sensitive)"
@@ -397,24 +400,20 @@ impl Differ {
             (_, Some(after)) => side(after).to_owned(),
             (None, None) => return,
         };
-        let suffix = self.suffix(place.path);
+        let suffix = self.suffix(slot.path);
         self.push(
             glyph,
-            place.depth,
-            format!("{}{shown}{}{suffix}", place.head, place.tail),
+            slot.depth,
+            format!("{}{shown}{}{suffix}", slot.head, slot.tail),
         );
     }
 
     /// A struct or map that changed: its fields between braces.
-    fn structure<'a>(&mut self, pair: Pair<'a>, place: Place<'_, 'a>) {
-        self.push(pair.glyph(), place.depth, format!("{}{{", place.head));
-        self.fields(pair, place.shape, place.path, place.depth + 1);
-        let suffix = self.suffix(place.path);
-        self.push(
-            Glyph::None,
-            place.depth,
-            format!("}}{}{suffix}", place.tail),
-        );
+    fn structure<'a>(&mut self, pair: Pair<'a>, slot: Slot<'_, 'a>) {
+        self.push(pair.glyph(), slot.depth, format!("{}{{", slot.head));
+        self.fields(pair, slot.shape, slot.path, slot.depth + 1);
+        let suffix = self.suffix(slot.path);
+        self.push(Glyph::None, slot.depth, format!("}}{}{suffix}", slot.tail));
     }
 
     /// Returns the words of a line whose path forces a replacement; each path is named once.

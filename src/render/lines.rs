@@ -5,7 +5,7 @@ mod strings;
 
 pub(crate) use strings::changed_string;
 
-use super::diff::{Differ, Glyph, Pair, Place, is_map, plain};
+use super::diff::{Differ, Glyph, Pair, Slot, is_map, plain};
 use super::text;
 use pravo_state::Data;
 
@@ -56,35 +56,35 @@ fn summary(value: &Data, in_map: bool) -> (String, String) {
 }
 
 /// Renders an unchanged value without a glyph. A long one takes one line that counts its parts.
-pub(crate) fn folded<'a>(differ: &mut Differ, value: &'a Data, place: Place<'_, 'a>) {
+pub(crate) fn folded<'a>(differ: &mut Differ, value: &'a Data, slot: Slot<'_, 'a>) {
     let start = differ.lines.len();
-    whole(differ, Glyph::None, value, place);
+    whole(differ, Glyph::None, value, slot);
     if !differ.verbose && differ.lines.len() - start > MAX_UNCHANGED_LINES {
         differ.lines.truncate(start);
-        let (placeholder, note) = summary(value, is_map(place.shape));
-        let line = format!("{}{placeholder}{} # {note}", place.head, place.tail);
-        differ.push(Glyph::None, place.depth, line);
+        let (placeholder, note) = summary(value, is_map(slot.shape));
+        let line = format!("{}{placeholder}{} # {note}", slot.head, slot.tail);
+        differ.push(Glyph::None, slot.depth, line);
     }
 }
 
 /// A value of which every line has the same glyph.
-pub(crate) fn whole<'a>(differ: &mut Differ, glyph: Glyph, value: &'a Data, place: Place<'_, 'a>) {
-    let Place {
+pub(crate) fn whole<'a>(differ: &mut Differ, glyph: Glyph, value: &'a Data, slot: Slot<'_, 'a>) {
+    let Slot {
         depth, head, tail, ..
-    } = place;
+    } = slot;
     match value {
-        Data::Dynamic(_, inner) => whole(differ, glyph, inner, place),
-        Data::String(content) => strings::whole_string(differ, glyph, content, place),
+        Data::Dynamic(_, inner) => whole(differ, glyph, inner, slot),
+        Data::String(content) => strings::whole_string(differ, glyph, content, slot),
         Data::Map(entries) if !entries.is_empty() => {
             differ.push(glyph, depth, format!("{head}{{"));
-            differ.fields(one_sided(glyph, value), place.shape, place.path, depth + 1);
-            let suffix = differ.suffix(place.path);
+            differ.fields(one_sided(glyph, value), slot.shape, slot.path, depth + 1);
+            let suffix = differ.suffix(slot.path);
             differ.push(Glyph::None, depth, format!("}}{tail}{suffix}"));
         }
-        Data::List(items) if !items.is_empty() => whole_list(differ, glyph, items, place),
+        Data::List(items) if !items.is_empty() => whole_list(differ, glyph, items, slot),
         other => {
             let shown = text::scalar(other).expect("structure with content is handled above");
-            let suffix = differ.suffix(place.path);
+            let suffix = differ.suffix(slot.path);
             differ.push(glyph, depth, format!("{head}{shown}{tail}{suffix}"));
         }
     }
@@ -108,33 +108,33 @@ fn one_sided<'a>(glyph: Glyph, value: &'a Data) -> Pair<'a> {
     }
 }
 
-fn whole_list<'a>(differ: &mut Differ, glyph: Glyph, items: &'a [Data], place: Place<'_, 'a>) {
-    let Place {
+fn whole_list<'a>(differ: &mut Differ, glyph: Glyph, items: &'a [Data], slot: Slot<'_, 'a>) {
+    let Slot {
         depth, head, tail, ..
-    } = place;
+    } = slot;
     let flat: Option<Vec<String>> = items.iter().map(one_line).collect();
     if let Some(flat) = flat {
         let line = format!("{head}[{}]{tail}", flat.join(", "));
         if 4 + 4 * depth + line.chars().count() <= WIDTH {
-            let suffix = differ.suffix(place.path);
+            let suffix = differ.suffix(slot.path);
             return differ.push(glyph, depth, line + suffix);
         }
     }
     differ.push(glyph, depth, format!("{head}["));
     for (index, item) in items.iter().enumerate() {
-        element(differ, one_sided(glyph, item), index, place);
+        element(differ, one_sided(glyph, item), index, slot);
     }
-    let suffix = differ.suffix(place.path);
+    let suffix = differ.suffix(slot.path);
     differ.push(Glyph::None, depth, format!("]{tail}{suffix}"));
 }
 
-fn element<'a>(differ: &mut Differ, pair: Pair<'a>, index: usize, place: Place<'_, 'a>) {
-    let path = format!("{}[{index}]", place.path);
-    let shape = place.shape.element(index);
-    let depth = place.depth + 1;
+fn element<'a>(differ: &mut Differ, pair: Pair<'a>, index: usize, slot: Slot<'_, 'a>) {
+    let path = format!("{}[{index}]", slot.path);
+    let shape = slot.shape.element(index);
+    let depth = slot.depth + 1;
     differ.value(
         pair,
-        Place {
+        Slot {
             shape,
             path: &path,
             depth,
@@ -146,8 +146,8 @@ fn element<'a>(differ: &mut Differ, pair: Pair<'a>, index: usize, place: Place<'
 
 /// Renders a changed list, one element a line. If its unchanged elements are long, those that are
 /// not next to a change are counted.
-pub(crate) fn changed_list<'a>(differ: &mut Differ, lists: Lists<'a>, place: Place<'_, 'a>) {
-    differ.push(Glyph::Change, place.depth, format!("{}[", place.head));
+pub(crate) fn changed_list<'a>(differ: &mut Differ, lists: Lists<'a>, slot: Slot<'_, 'a>) {
+    differ.push(Glyph::Change, slot.depth, format!("{}[", slot.head));
     let matched = if lists.set {
         pairs::of_set(lists.before, lists.after)
     } else {
@@ -157,7 +157,7 @@ pub(crate) fn changed_list<'a>(differ: &mut Differ, lists: Lists<'a>, place: Pla
     let mut runs = Vec::new();
     for run in matched.chunk_by(|one, next| is_unchanged(one) == is_unchanged(next)) {
         let render = |(index, pair): &pairs::Matched<'a>| {
-            differ.capture(|differ| element(differ, *pair, *index, place))
+            differ.capture(|differ| element(differ, *pair, *index, slot))
         };
         let elements: Vec<_> = run.iter().map(render).collect();
         runs.push((is_unchanged(&run[0]), elements));
@@ -173,13 +173,13 @@ pub(crate) fn changed_list<'a>(differ: &mut Differ, lists: Lists<'a>, place: Pla
         let last = usize::from(position + 1 < count && run.last().is_some_and(context));
         if folds && unchanged && run.len() > first + last {
             let note = format!("# {}", hidden(run.len() - first - last, "element"));
-            let note = differ.capture(|differ| differ.push(Glyph::None, place.depth + 1, note));
+            let note = differ.capture(|differ| differ.push(Glyph::None, slot.depth + 1, note));
             run.splice(first..run.len() - last, [note]);
         }
         differ.lines.extend(run.into_iter().flatten());
     }
-    let suffix = differ.suffix(place.path);
-    differ.push(Glyph::None, place.depth, format!("]{}{suffix}", place.tail));
+    let suffix = differ.suffix(slot.path);
+    differ.push(Glyph::None, slot.depth, format!("]{}{suffix}", slot.tail));
 }
 
 /// A value that another takes the place of: `old -> new`.
@@ -187,24 +187,24 @@ pub(crate) fn replaced<'a>(
     differ: &mut Differ,
     before: &'a Data,
     after: &'a Data,
-    place: Place<'_, 'a>,
+    slot: Slot<'_, 'a>,
 ) {
     match (one_line(before), one_line(after)) {
         (Some(old), _) => {
-            let head = format!("{}{old} -> ", place.head);
+            let head = format!("{}{old} -> ", slot.head);
             let head = &head;
-            whole(differ, Glyph::Change, after, Place { head, ..place });
+            whole(differ, Glyph::Change, after, Slot { head, ..slot });
         }
         (None, Some(new)) => {
             let start = differ.lines.len();
-            let tail = format!(" -> {new}{}", place.tail);
+            let tail = format!(" -> {new}{}", slot.tail);
             let tail = &tail;
-            whole(differ, Glyph::Remove, before, Place { tail, ..place });
+            whole(differ, Glyph::Remove, before, Slot { tail, ..slot });
             differ.lines[start].glyph = Glyph::Change;
         }
         (None, None) => {
-            whole(differ, Glyph::Remove, before, place);
-            whole(differ, Glyph::Add, after, place);
+            whole(differ, Glyph::Remove, before, slot);
+            whole(differ, Glyph::Add, after, slot);
         }
     }
 }

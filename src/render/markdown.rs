@@ -48,16 +48,16 @@ struct Page {
 }
 
 impl Page {
-    fn room(&self) -> usize {
+    fn budget(&self) -> usize {
         self.limit.saturating_sub(self.text.len())
     }
 
     /// Adds the items that fit between `open` and `close`. Returns the number of the others.
     fn push_some(&mut self, open: &str, items: impl Iterator<Item = String>, close: &str) -> usize {
         let (mut body, mut left) = (String::new(), 0);
-        let room = self.room().saturating_sub(open.len() + close.len());
+        let budget = self.budget().saturating_sub(open.len() + close.len());
         for item in items {
-            if body.len() + item.len() <= room {
+            if body.len() + item.len() <= budget {
                 body.push_str(&item);
             } else {
                 left += 1;
@@ -87,32 +87,7 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
         left_out: Vec::new(),
     };
     let unnamed_destroys = push_destroys(&mut page, plan, &destroys);
-    let refusals = report.refusals.iter().map(|text| fenced("text", text));
-    page.section("#### Refused by policies\n\n", "refusal", refusals);
-    let header = &plan.header;
-    let own = [
-        ("Reason", header.reason.clone()),
-        ("Commit", header.commit.as_ref().map(ToString::to_string)),
-    ];
-    let own = own
-        .into_iter()
-        .filter_map(|(label, value)| Some((label, value?)));
-    let facts = own.chain(report.facts.iter().cloned());
-    page.section(
-        "#### Review\n\n",
-        "fact",
-        facts.map(|(label, value)| format!("- {label}: {}\n", code(&value))),
-    );
-    let warnings = plan
-        .warnings
-        .iter()
-        .cloned()
-        .chain(plan.summary.left_line());
-    page.section(
-        "#### Warnings\n\n",
-        "warning",
-        warnings.map(|text| fenced("text", &text)),
-    );
+    push_review(&mut page, plan, report);
 
     let rest = Some(plan::other_changes(plan, style)).filter(|text| !text.is_empty());
     let rest = rest
@@ -124,16 +99,16 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
         let summary = format!(
             "<code>{}</code> {}",
             html(change.address.as_str()),
-            html(&fate(plan, change))
+            html(&outcome(plan, change))
         );
         folded(&summary, &plan::change(change, plan.is_destroy(), style))
     });
     // The other changes are named in a list, if their diffs can't all be shown.
     let size = diffs.clone().try_fold(0, |sum, diff| {
-        Some(sum + diff.len()).filter(|it| *it + 20 <= page.room())
+        Some(sum + diff.len()).filter(|it| *it + 20 <= page.budget())
     });
     if size.is_none() {
-        let (limit, half) = (page.limit, page.room() / 2);
+        let (limit, half) = (page.limit, page.budget() / 2);
         page.limit -= half;
         page.section(
             "#### Other changes\n\n",
@@ -170,6 +145,36 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
     }
 }
 
+/// Adds the refusals of policies, the facts for reviewers and the warnings.
+fn push_review(page: &mut Page, plan: &Plan, report: &Report) {
+    let refusals = report.refusals.iter().map(|text| fenced("text", text));
+    page.section("#### Refused by policies\n\n", "refusal", refusals);
+    let header = &plan.header;
+    let own = [
+        ("Reason", header.reason.clone()),
+        ("Commit", header.commit.as_ref().map(ToString::to_string)),
+    ];
+    let own = own
+        .into_iter()
+        .filter_map(|(label, value)| Some((label, value?)));
+    let facts = own.chain(report.facts.iter().cloned());
+    page.section(
+        "#### Review\n\n",
+        "fact",
+        facts.map(|(label, value)| format!("- {label}: {}\n", code(&value))),
+    );
+    let warnings = plan
+        .warnings
+        .iter()
+        .cloned()
+        .chain(plan.summary.left_line());
+    page.section(
+        "#### Warnings\n\n",
+        "warning",
+        warnings.map(|text| fenced("text", &text)),
+    );
+}
+
 fn heading(plan: &Plan, report: &Report) -> String {
     let line = plan::conclusion(plan).replacen(". ", ".\n\n", 1);
     let refused = if report.refusals.is_empty() {
@@ -189,7 +194,7 @@ fn push_destroys(page: &mut Page, plan: &Plan, destroys: &[&Change]) -> usize {
     let heading = format!("#### Destroys {}\n\n", counted(destroys.len(), "resource"));
     let items = destroys.iter().map(|change| item(plan, change));
     // The full form must leave room for the verdicts.
-    if items.clone().map(|item| item.len()).sum::<usize>() + heading.len() < page.room() * 3 / 4 {
+    if items.clone().map(|item| item.len()).sum::<usize>() + heading.len() < page.budget() * 3 / 4 {
         return page.push_some(&heading, items, "\n");
     }
     let names = destroys
@@ -207,7 +212,7 @@ fn push_destroys(page: &mut Page, plan: &Plan, destroys: &[&Change]) -> usize {
 }
 
 /// Returns the words for what happens to a resource.
-fn fate(plan: &Plan, change: &Change) -> String {
+fn outcome(plan: &Plan, change: &Change) -> String {
     let deposed = change.extras.deposed.len();
     let deposed =
         (deposed > 0).then(|| format!("{} will be destroyed", counted(deposed, "deposed object")));
@@ -217,14 +222,14 @@ fn fate(plan: &Plan, change: &Change) -> String {
 
 fn item(plan: &Plan, change: &Change) -> String {
     let (address, kind) = (code(change.address.as_str()), code(&change.type_name));
-    let fate = fate(plan, change);
+    let outcome = outcome(plan, change);
     // Remarks such as "moved from" quote the user's text.
-    let is_plain = fate
+    let is_plain = outcome
         .chars()
         .all(|c| c.is_ascii_alphabetic() || " (),;".contains(c));
     format!(
         "- {address} ({kind}) {}\n",
-        if is_plain { fate } else { code(&fate) }
+        if is_plain { outcome } else { code(&outcome) }
     )
 }
 

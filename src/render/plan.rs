@@ -1,10 +1,10 @@
 //! A plan as a person reads it: a block for each change, the outputs, the closing lines.
 
-use super::diff::{Differ, Glyph, Line, Pair, Place, Shape};
+use super::diff::{Differ, Glyph, Line, Pair, Shape, Slot};
 use super::paint::Paint;
 use super::text;
 use super::written::with_written;
-use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedTransient};
+use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedEphemeral};
 use pravo_state::policy::{PolicyChange, Rule};
 use pravo_state::{Address, Data, Step};
 use std::collections::BTreeSet;
@@ -60,7 +60,7 @@ pub fn conclusion(plan: &Plan) -> String {
 /// Renders the changes that are not those of a resource: policies, outputs and the like.
 pub fn other_changes(plan: &Plan, style: Style) -> String {
     let mut out = String::new();
-    for waiting in plan.transients.iter().filter(|used| used.deferred) {
+    for waiting in plan.ephemerals.iter().filter(|used| used.deferred) {
         push_deferred(&mut out, waiting, style.paint);
     }
     for change in &plan.policies {
@@ -81,7 +81,7 @@ pub fn policies_line(plan: &Plan) -> String {
 }
 
 /// Says that an ephemeral resource waits for the apply.
-fn push_deferred(out: &mut String, waiting: &UsedTransient, paint: Paint) {
+fn push_deferred(out: &mut String, waiting: &UsedEphemeral, paint: Paint) {
     let heading = format!(
         "# {} ({}) will be opened during the apply (it depends on pending changes)",
         waiting.address, waiting.type_name
@@ -118,7 +118,7 @@ fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
             before: before.as_ref(),
             after: after.as_ref(),
         },
-        Place {
+        Slot {
             shape: Shape::Free,
             path: "",
             depth: 0,
@@ -296,14 +296,14 @@ fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
             differ.push(glyph, 0, format!("{head}(sensitive)"));
             continue;
         }
-        let place = Place {
+        let slot = Slot {
             shape: Shape::Free,
             path: name,
             depth: 0,
             head: &head,
             tail: "",
         };
-        differ.value(pair, place);
+        differ.value(pair, slot);
     }
     for line in &differ.lines {
         push_line(out, line, paint);

@@ -19,7 +19,7 @@ const TERRAFORM_VERSION: &str = "1.11.0";
 struct Resource<'a> {
     address: &'a Address,
     mode: Mode,
-    kind: &'a str,
+    type_name: &'a str,
     provider: &'a str,
     schema_version: i64,
     dependencies: &'a [Address],
@@ -42,7 +42,10 @@ pub fn document(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Value
     resources.sort_by_key(|resource| resource.address);
     let mut names = Names::default();
     for it in &resources {
-        names.add(it.address, terraform_name(it.address, it.mode, it.kind));
+        names.add(
+            it.address,
+            terraform_name(it.address, it.mode, it.type_name),
+        );
     }
 
     let planned = resources.iter().filter(|it| it.is_planned());
@@ -53,17 +56,7 @@ pub fn document(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Value
     let values = planned
         .filter(remaining)
         .map(|it| it.with_values(&names, &it.after));
-    // A data source that the plan has read is part of the state that it starts from.
-    let prior = resources.iter().map(|it| {
-        (
-            it,
-            if it.is_planned() {
-                &it.before
-            } else {
-                &it.after
-            },
-        )
-    });
+    let prior = resources.iter().map(|it| (it, it.prior()));
     let prior = prior
         .filter(|(_, side)| side.exists())
         .map(|(it, side)| it.with_values(&names, side));
@@ -110,6 +103,16 @@ fn local_name(source: &str) -> &str {
 }
 
 impl<'a> Resource<'a> {
+    /// Returns the values in the state that the plan starts from. They include data sources that
+    /// the plan has read.
+    fn prior(&self) -> &Side<'a> {
+        if self.is_planned() {
+            &self.before
+        } else {
+            &self.after
+        }
+    }
+
     fn changed(plan: &'a Plan, change: &'a Change, redact: bool) -> Self {
         let side = |data: Option<&'a Data>| {
             let mut paths = data
@@ -142,10 +145,10 @@ impl<'a> Resource<'a> {
         Self {
             address: &change.address,
             mode: change.mode,
-            kind: &change.type_name,
+            type_name: &change.type_name,
             provider: provider.map_or(&change.provider, |it| it.source.as_str()),
             schema_version: plan
-                .frozen
+                .planned_states
                 .get(&change.address)
                 .map_or(0, |it| it.schema_version),
             dependencies: &change.dependencies,
@@ -161,7 +164,7 @@ impl<'a> Resource<'a> {
         Self {
             address: &record.addr,
             mode: record.mode,
-            kind: &record.origin.kind,
+            type_name: &record.origin.type_name,
             provider: &record.origin.provider,
             schema_version: record.schema_version,
             dependencies: &record.dependencies,
@@ -183,7 +186,7 @@ impl<'a> Resource<'a> {
             "address": name.map(ToString::to_string),
             "pravo_address": self.address,
             "mode": self.mode.as_str(),
-            "type": self.kind,
+            "type": self.type_name,
             "name": name.map(|it| &it.name),
             "provider_name": self.provider,
         });
@@ -220,7 +223,7 @@ impl<'a> Resource<'a> {
         }
         let previous = planned
             .moved_from()
-            .map(|from| terraform_name(from, self.mode, self.kind).to_string());
+            .map(|from| terraform_name(from, self.mode, self.type_name).to_string());
         let own = json!({"previous_address": previous, "change": change, "action_reason": reason(planned)});
         // The plan knows only the ID of a deposed object, and not its key.
         let deposed = planned.extras.deposed.iter().zip(1..).map(|(id, number)| {

@@ -1,7 +1,7 @@
 //! One sealed object: encrypted with the store key, bound to its key in the state, and signed.
 
 use crate::identity::Proof;
-use crate::roster::Keys;
+use crate::keyring::Keys;
 use crate::sealed::LOG;
 use crate::{Identity, from_base64, to_base64};
 use chacha20poly1305::aead::{Aead, Generate, KeyInit, Payload};
@@ -75,7 +75,9 @@ fn serial_in(nonce: &[u8; 24]) -> u32 {
 }
 
 fn altered() -> String {
-    format!("does not match its signature: it was altered or comes from another place; {PUT_BACK}")
+    format!(
+        "does not match its signature: it was altered or was copied from another key; {PUT_BACK}"
+    )
 }
 
 impl Keys {
@@ -169,8 +171,8 @@ impl Keys {
     /// Makes a transaction name the key that signed it, whatever it claims. Only an admin may name
     /// another key: a rekey signs all transactions again.
     fn with_true_signer(&self, key: &str, clear: Vec<u8>) -> Vec<u8> {
-        let member = self.roster.former.find(key);
-        let member = member.or(self.roster.members.find(key));
+        let member = self.keyring.former.find(key);
+        let member = member.or(self.keyring.members.find(key));
         let writer = member.filter(|member| member.role != Role::Admin);
         let signer = writer.map(|writer| writer.clone().into());
         match signer.as_ref().map(|_| Transaction::parse(&clear)) {
@@ -188,7 +190,7 @@ impl Keys {
     /// Returns the data that is authenticated and not encrypted.
     fn associated(&self, key: &str, header: &Envelope, epoch: usize, signer: &str) -> Vec<u8> {
         let fields = (
-            &self.roster.lineage,
+            &self.keyring.lineage,
             key,
             &header.addr,
             header.revision,

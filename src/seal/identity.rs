@@ -27,7 +27,7 @@ impl Identity {
             || name.contains(|c: char| c.is_whitespace() || c.is_control() || c == '#')
         {
             return Err(format!(
-                "{name:?} is no name for a key; want one word, such as ada or ci-prod"
+                "{name:?} is not a name for a key; want one word, such as ada or ci-prod"
             ));
         }
         Ok(Self {

@@ -11,18 +11,18 @@
 mod envelope;
 pub mod file;
 mod identity;
+mod keyring;
 mod plans;
 mod policy_list;
 pub mod protect;
 mod readers;
-mod roster;
 mod sealed;
 mod seen;
 
 pub use envelope::is_envelope;
 pub use identity::Identity;
+pub use keyring::{Access, keyring_signer};
 pub use readers::{Member, READERS_FILE, Readers};
-pub use roster::{Access, roster_signer};
 pub use sealed::Overview;
 pub use sealed::Sealed;
 pub use seen::Seen;

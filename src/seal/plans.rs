@@ -15,7 +15,7 @@ impl Sealed {
         summary.key = Some(identity.key());
     }
 
-    /// Returns the member who stored a plan. A key outside of the roster would let its holder
+    /// Returns the member who stored a plan. A key outside of the keyring would let its holder
     /// approve the plan as somebody else.
     ///
     /// # Errors
@@ -59,7 +59,7 @@ impl Sealed {
         let member = self
             .member(&approval.key)
             .filter(|member| member.role >= Role::Writer);
-        let member = member.ok_or("its key is no writer or admin any more")?;
+        let member = member.ok_or("its key no longer belongs to a writer or admin")?;
         let is_sound = member.has_signed(
             "approval",
             &approved(summary, approval.at),
@@ -67,7 +67,7 @@ impl Sealed {
         );
         is_sound
             .then_some(member)
-            .ok_or("it is no signature of this plan")
+            .ok_or("it is not a signature of this plan")
     }
 }
 

@@ -1,23 +1,23 @@
 //! Seals a state, changes its keys, or unseals it.
 //!
-//! Each first writes a roster that names the work, then rewrites one object after another, then
-//! ends the work in the roster. So the same command goes on after a kill at any point.
+//! Each first writes a keyring that names the work, then rewrites one object after another, then
+//! ends the work in the keyring. So the same command goes on after a kill at any point.
 
 mod admissions;
 
 pub use admissions::{Admissions, admissions};
 
 use crate::envelope::Opened;
+use crate::keyring::{KEYRING, Keyring, Keys, Phase};
 use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
-use crate::roster::{Keys, Phase, ROSTER, Roster};
-use crate::sealed::{FOLDERS, LOG, acting_as, no_roster};
+use crate::sealed::{DIRECTORIES, LOG, acting_as, no_keyring};
 use crate::{Access, Member, READERS_FILE, Readers, envelope, file, random_key};
 use futures_util::{StreamExt, stream};
 use pravo_state::meta::{FORMAT, SEALED_FORMAT};
 use pravo_state::policy::Role;
 use pravo_state::{LockKind, Meta, Record, Transaction, json};
 use pravo_store::{
-    Ending, Error, Locker, META, OUTPUTS, POLICIES, Purpose, RECORDS, Refusal, State, Written,
+    Ending, Error, LockError, Locker, META, OUTPUTS, POLICIES, Purpose, RECORDS, State, Written,
 };
 
 /// The number of objects that are rewritten concurrently.
@@ -40,7 +40,7 @@ pub struct Outcome {
     /// The number of objects that were rewritten.
     pub rewritten: usize,
     /// The reason for each object that is still to do.
-    pub left: Vec<Refusal>,
+    pub left: Vec<LockError>,
     /// The members who can't read the state any more.
     pub removed: Vec<Member>,
 }
@@ -49,19 +49,19 @@ pub struct Outcome {
 ///
 /// # Errors
 /// Fails before anything is written if the identity is no admin or would not stay one.
-pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome, Refusal> {
+pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome, LockError> {
     let state = locker.state();
     let old = Keys::read(state, access).await?;
     refuse_unfit(state, access, old.as_ref(), work)?;
     refuse_running(locker, work).await?;
     if let Some(old) = old
         .as_ref()
-        .filter(|old| work == Work::Rekey && !old.roster.policy_list)
+        .filter(|old| work == Work::Rekey && !old.keyring.policy_list)
     {
         list_policies(state, access, old).await?;
     }
-    let roster = next_roster(state, access, old.as_ref(), work)?;
-    let keys = Keys::write(state, roster, access, old.as_ref().map(|old| &old.version)).await?;
+    let keyring = next_keyring(state, access, old.as_ref(), work)?;
+    let keys = Keys::write(state, keyring, access, old.as_ref().map(|old| &old.version)).await?;
     write_head(state, Some(&keys)).await?;
     // A command that takes its locks from now on sees the new metadata before it changes anything.
     refuse_running(locker, work).await?;
@@ -74,12 +74,12 @@ pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome
     }
     .all()
     .await?;
-    let Roster {
+    let Keyring {
         former,
         members,
         version,
         ..
-    } = &keys.roster;
+    } = &keys.keyring;
     outcome.removed = former
         .0
         .iter()
@@ -94,20 +94,20 @@ pub async fn run(locker: &Locker, access: &Access, work: Work) -> Result<Outcome
         if let Some(list) = state.objects().get(POLICY_LIST).await? {
             state.objects().delete(POLICY_LIST, &list.version).await?;
         }
-        state.objects().delete(ROSTER, &keys.version).await?;
+        state.objects().delete(KEYRING, &keys.version).await?;
     } else {
         if work == Work::Init {
             list_policies(state, access, &keys).await?;
         }
-        let roster = Roster {
+        let keyring = Keyring {
             version: version + 1,
             phase: Phase::Sealed,
             former: Readers::default(),
-            ..keys.roster.clone()
+            ..keys.keyring.clone()
         };
         write_head(
             state,
-            Some(&Keys::write(state, roster, access, Some(&keys.version)).await?),
+            Some(&Keys::write(state, keyring, access, Some(&keys.version)).await?),
         )
         .await?;
     }
@@ -126,7 +126,7 @@ fn refuse_unfit(
     );
     let member = match old {
         Some(old) => old.member(&access.readers, &own.key),
-        None if is_sealed => return Err(no_roster(state)),
+        None if is_sealed => return Err(no_keyring(state)),
         None => access.readers.find(&own.key).cloned(),
     };
     acting_as(state, member, Role::Admin)?;
@@ -140,7 +140,7 @@ fn refuse_unfit(
              \"pravo id show\""
         )));
     }
-    match (work, old.map(|old| old.roster.phase)) {
+    match (work, old.map(|old| old.keyring.phase)) {
         (Work::Init, Some(Phase::Sealed | Phase::Rekeying)) => {
             Err(state.unfit("is sealed already; \"pravo protect rekey\" changes its readers"))
         }
@@ -153,18 +153,18 @@ fn refuse_unfit(
 }
 
 /// A running apply can follow a new key, but not a change between clear and sealed.
-async fn refuse_running(locker: &Locker, work: Work) -> Result<(), Refusal> {
+async fn refuse_running(locker: &Locker, work: Work) -> Result<(), LockError> {
     locker
         .refuse_if_held(|lock| work != Work::Rekey && lock.kind == LockKind::Lock)
         .await
 }
 
-fn next_roster(
+fn next_keyring(
     state: &State,
     access: &Access,
     old: Option<&Keys>,
     work: Work,
-) -> Result<Roster, Error> {
+) -> Result<Keyring, Error> {
     let phase = match work {
         Work::Init => Phase::Sealing,
         Work::Rekey => Phase::Rekeying,
@@ -172,22 +172,22 @@ fn next_roster(
     };
     let (mut epochs, mut former, mut version) = (Vec::new(), Readers::default(), 1);
     if let Some(Keys {
-        roster,
+        keyring,
         epochs: keys,
         ..
     }) = old
     {
-        version += roster.version;
-        if work == Work::Off || (roster.phase, &roster.members) == (phase, &access.readers) {
-            return Ok(Roster {
+        version += keyring.version;
+        if work == Work::Off || (keyring.phase, &keyring.members) == (phase, &access.readers) {
+            return Ok(Keyring {
                 version,
                 phase,
                 policy_list: true,
-                ..roster.clone()
+                ..keyring.clone()
             });
         }
         epochs.clone_from(keys);
-        let earlier = roster.former.0.iter().chain(&roster.members.0);
+        let earlier = keyring.former.0.iter().chain(&keyring.members.0);
         former.0.extend(
             earlier
                 .filter(|member| !access.readers.0.contains(member))
@@ -197,7 +197,7 @@ fn next_roster(
     epochs.push(random_key());
     let keys = file::seal(&access.readers, epochs.as_flattened())
         .map_err(|error| state.unfit(format!("got no key: {error}")))?;
-    Ok(Roster {
+    Ok(Keyring {
         lineage: state.lineage().unwrap_or_default().to_owned(),
         version,
         phase,
@@ -248,7 +248,7 @@ fn without_signer(key: &str, clear: Vec<u8>) -> Vec<u8> {
     }
 }
 
-/// Marks the metadata as sealed under a roster, or as clear.
+/// Marks the metadata as sealed under a keyring, or as clear.
 async fn write_head(state: &State, keys: Option<&Keys>) -> Result<(), Error> {
     let head = state
         .objects()
@@ -260,7 +260,7 @@ async fn write_head(state: &State, keys: Option<&Keys>) -> Result<(), Error> {
     meta.format = if meta.sealed { SEALED_FORMAT } else { FORMAT };
     meta.rest.remove("roster");
     meta.rest
-        .extend(keys.map(|keys| ("roster".to_owned(), keys.roster.version.into())));
+        .extend(keys.map(|keys| ("roster".to_owned(), keys.keyring.version.into())));
     match state
         .objects()
         .put(META, meta.to_text().into(), Some(&head.version))
@@ -284,8 +284,8 @@ impl Rewriter<'_> {
         if self.work == Work::Rekey {
             names.push(POLICY_LIST.to_owned());
         }
-        for folder in FOLDERS {
-            names.extend(self.locker.state().keys(folder, ".json").await?);
+        for directory in DIRECTORIES {
+            names.extend(self.locker.state().keys(directory, ".json").await?);
         }
         let mut results = stream::iter(&names)
             .map(|key| self.one(key))
@@ -301,7 +301,7 @@ impl Rewriter<'_> {
     }
 
     /// Rewrites an object unless it is already as it should be. Returns true if it was rewritten.
-    async fn one(&self, key: &str) -> Result<bool, Refusal> {
+    async fn one(&self, key: &str) -> Result<bool, LockError> {
         let (state, keys) = (self.locker.state(), self.keys);
         let broken = |problem| state.broken(key, problem);
         let wanted = (self.work != Work::Off).then_some(keys.epochs.len());

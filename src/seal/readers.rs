@@ -44,7 +44,7 @@ impl Member {
             if !["name", "enc", "sig", "role"].contains(&name)
                 || fields.insert(name, value).is_some()
             {
-                return Err("has a word that is unknown or stands twice");
+                return Err("has an unknown or duplicate option");
             }
         }
         let field = |name, fits: fn(&str) -> bool| {
@@ -56,9 +56,9 @@ impl Member {
         Ok(Self {
             name: field("name", |name| !name.is_empty()).ok_or("has no name:")?,
             recipient: field("enc", |text| text.parse::<age::pq::Recipient>().is_ok())
-                .ok_or("has no whole recipient after enc:")?,
+                .ok_or("has no valid recipient after enc:")?,
             key: field("sig", |text| Verifier::parse(text).is_some())
-                .ok_or("has no whole key after sig:")?,
+                .ok_or("has no valid key after sig:")?,
             role: match fields
                 .get("role")
                 .map(|role| role.to_lowercase())
@@ -80,7 +80,7 @@ impl From<Member> for Signer {
     }
 }
 
-/// The members of a readers file or a roster.
+/// The members of a readers file or a keyring.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Readers(pub Vec<Member>);
 

@@ -9,12 +9,12 @@ mod overview;
 pub use overview::Overview;
 
 use crate::envelope::Opened;
+use crate::keyring::{KEYRING, Keys, Phase};
 use crate::policy_list::{POLICY_LIST, PolicyList};
-use crate::roster::{Keys, Phase, ROSTER};
 use crate::{Access, Member, READERS_FILE, Seen};
 use pravo_state::Transaction;
 use pravo_state::policy::Role;
-use pravo_store::{Error, Folder, META, OUTPUTS, POLICIES, RECORDS, State, Version};
+use pravo_store::{Directory, Error, META, OUTPUTS, POLICIES, RECORDS, State, Version};
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -22,8 +22,8 @@ use tokio::sync::OnceCell;
 
 pub(crate) const LOG: &str = "txn/";
 
-/// The folders whose objects are sealed, as the outputs and the list of policies are.
-pub(crate) const FOLDERS: [&str; 4] = [RECORDS, POLICIES, "plans/", LOG];
+/// The directories whose objects are sealed, as the outputs and the list of policies are.
+pub(crate) const DIRECTORIES: [&str; 4] = [RECORDS, POLICIES, "plans/", LOG];
 
 /// The number of objects that one thread opens at a time.
 const PIECE: usize = 512;
@@ -45,10 +45,10 @@ pub struct Sealed {
 }
 
 impl Sealed {
-    /// Verifies the roster of a state and unwraps its keys.
+    /// Verifies the keyring of a state and unwraps its keys.
     ///
     /// # Errors
-    /// Fails if the roster is not to be trusted, or the identity is not in it.
+    /// Fails if the keyring is not to be trusted, or the identity is not in it.
     pub async fn open(stored: State, access: Access) -> Result<Self, Error> {
         let head = stored.objects().get(META).await?.map(|head| head.version);
         let current = Mutex::new((usable_keys(&stored, &access).await?, head));
@@ -95,13 +95,13 @@ impl Sealed {
     /// Returns a warning if the state does not match the readers file yet.
     pub fn warning(&self) -> Option<String> {
         let keys = self.keys();
-        let (sealed_for, listed) = (&keys.roster.members.0, &self.access.readers.0);
+        let (sealed_for, listed) = (&keys.keyring.members.0, &self.access.readers.0);
         let differ = sealed_for
             .iter()
             .chain(listed)
             .filter(|member| !sealed_for.contains(member) || !listed.contains(member));
         let names: BTreeSet<&str> = differ.map(|member| member.name.as_str()).collect();
-        let problem = match keys.roster.phase {
+        let problem = match keys.keyring.phase {
             _ if !names.is_empty() => format!(
                 "{READERS_FILE} and the state differ in {}; update the checkout, or",
                 Vec::from_iter(names).join(", ")
@@ -132,7 +132,7 @@ impl Sealed {
 
     fn outdated(&self, key: &str, problem: &str) -> Error {
         Error::Outdated {
-            file: format!("{}/{key}", self.stored.place()),
+            file: format!("{}/{key}", self.stored.location()),
             problem: self.with_advice(problem),
         }
     }
@@ -153,8 +153,8 @@ impl Sealed {
         Arc::clone(&self.current().0)
     }
 
-    /// Reads the roster again if the metadata changed, which it does with every roster. So an apply
-    /// that runs through a rekey writes nothing more that a removed reader can open.
+    /// Reads the keyring again if the metadata changed, which it does with every keyring. So an
+    /// apply that runs through a rekey writes nothing more that a removed reader can open.
     async fn newest_keys(&self) -> Result<Arc<Keys>, Error> {
         let head = self
             .stored
@@ -165,7 +165,7 @@ impl Sealed {
         if head != self.current().1 {
             let keys = usable_keys(&self.stored, &self.access).await?;
             let mut current = self.current();
-            if keys.roster.version >= current.0.roster.version {
+            if keys.keyring.version >= current.0.keyring.version {
                 *current = (keys, head);
             }
         }
@@ -195,17 +195,17 @@ impl Sealed {
     }
 
     /// Opens objects on several threads. A piece that fails is opened one by one, with the newest
-    /// roster.
-    async fn open_all(&self, objects: Folder) -> Result<Folder, Error> {
+    /// keyring.
+    async fn open_all(&self, objects: Directory) -> Result<Directory, Error> {
         let (mut objects, mut pieces) = (objects.into_iter(), Vec::new());
         while objects.len() > 0 {
-            let (mut piece, keys): (Folder, _) =
+            let (mut piece, keys): (Directory, _) =
                 (objects.by_ref().take(PIECE).collect(), self.keys());
             pieces.push(tokio::task::spawn_blocking(move || {
                 (keys.open_many(sealed_in(&mut piece).collect()), piece)
             }));
         }
-        let mut all = Folder::new();
+        let mut all = Directory::new();
         for piece in pieces {
             let (serial, mut piece) = piece
                 .await
@@ -229,12 +229,14 @@ impl Sealed {
 
 /// Leaves out what editors and file managers put beside the objects.
 fn is_sealed(key: &str) -> bool {
-    let name = FOLDERS.iter().find_map(|folder| key.strip_prefix(folder));
+    let name = DIRECTORIES
+        .iter()
+        .find_map(|directory| key.strip_prefix(directory));
     [OUTPUTS, POLICY_LIST].contains(&key)
         || name.is_some_and(|name| name.ends_with(".json") && !name.starts_with('.'))
 }
 
-fn sealed_in(objects: &mut Folder) -> impl Iterator<Item = (&str, &mut Vec<u8>)> {
+fn sealed_in(objects: &mut Directory) -> impl Iterator<Item = (&str, &mut Vec<u8>)> {
     objects
         .iter_mut()
         .filter(|(key, _)| is_sealed(key))
@@ -244,8 +246,8 @@ fn sealed_in(objects: &mut Folder) -> impl Iterator<Item = (&str, &mut Vec<u8>)>
 async fn usable_keys(stored: &State, access: &Access) -> Result<Arc<Keys>, Error> {
     let keys = Keys::read(stored, access)
         .await?
-        .ok_or_else(|| no_roster(stored))?;
-    let command = match keys.roster.phase {
+        .ok_or_else(|| no_keyring(stored))?;
+    let command = match keys.keyring.phase {
         Phase::Sealed | Phase::Rekeying => return Ok(Arc::new(keys)),
         Phase::Sealing => "init",
         Phase::Unsealing => "off",
@@ -255,9 +257,9 @@ async fn usable_keys(stored: &State, access: &Access) -> Result<Arc<Keys>, Error
     )))
 }
 
-pub(crate) fn no_roster(stored: &State) -> Error {
+pub(crate) fn no_keyring(stored: &State) -> Error {
     stored.broken(
-        ROSTER,
+        KEYRING,
         "is missing, and the keys of the state with it; put it back from a copy",
     )
 }

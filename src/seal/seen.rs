@@ -5,12 +5,12 @@ use pravo_state::{Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The newest roster, policies and records that a machine has seen. It holds no values.
+/// The newest keyring, policies and records that a machine has seen. It holds no values.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seen {
-    /// The version of the roster.
+    /// The version of the keyring.
     pub(crate) version: u64,
-    /// A digest of the first store key, which every later roster holds too.
+    /// A digest of the first store key, which every later keyring holds too.
     pub(crate) origin: String,
     #[serde(default)]
     pub(crate) policies: PolicyList,

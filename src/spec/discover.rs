@@ -69,7 +69,7 @@ impl Kind {
     }
 
     /// Returns true for an ephemeral value, which exists only while a command runs.
-    pub(crate) fn is_transient(self) -> bool {
+    pub(crate) fn is_ephemeral(self) -> bool {
         matches!(
             self,
             Self::SensitiveEnv

@@ -76,7 +76,7 @@ impl<'a> Extract<'a> {
         let what = format!("{}: which attributes it has", self.view.text(path));
         errors(open, &what).unwrap_or_else(|| {
             SpecErrors::one(format!(
-                "{what} is known only after an apply; write their names down"
+                "{what} is known only after an apply; write their names as literals"
             ))
         })
     }
@@ -104,7 +104,7 @@ impl<'a> Extract<'a> {
             Shape::Bool(value) => Body::Bool(value),
             Shape::Number(text) => match Number::parse(&text) {
                 Some(number) => Body::Number(number),
-                None => Body::Foreign("a number beyond what pravo writes out"),
+                None => Body::Foreign("a number that is too large to write out"),
             },
             Shape::String(text) => Body::String(text),
             Shape::Foreign(kind) => Body::Foreign(kind),

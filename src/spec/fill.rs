@@ -70,7 +70,7 @@ enum Schema<'a> {
     Block(&'a Block),
     Blocks(&'a NestedBlock),
     Object(&'a [Attribute]),
-    Objects(Nesting, &'a [Attribute]),
+    ObjectStore(Nesting, &'a [Attribute]),
     Value(&'a Type),
 }
 
@@ -78,7 +78,7 @@ impl<'a> Schema<'a> {
     fn of(attribute: &'a Attribute) -> Self {
         match &attribute.kind {
             AttributeKind::Value(kind) => Self::Value(kind),
-            AttributeKind::Nested(nesting, inner) => Self::Objects(*nesting, inner),
+            AttributeKind::Nested(nesting, inner) => Self::ObjectStore(*nesting, inner),
         }
     }
 }
@@ -119,7 +119,7 @@ impl Overlay {
             Schema::Blocks(nested) => {
                 self.repeated(nested.nesting, Schema::Block(&nested.block), body, data)
             }
-            Schema::Objects(nesting, attributes) => {
+            Schema::ObjectStore(nesting, attributes) => {
                 self.repeated(nesting, Schema::Object(attributes), body, data)
             }
             Schema::Value(kind) => self.typed(kind, body, data),

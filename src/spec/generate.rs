@@ -12,7 +12,7 @@ mod partial;
 mod sheet;
 mod types;
 
-use crate::{Transient, function_schema};
+use crate::{Ephemeral, function_schema};
 use pravo_state::{Function, Mode, ProviderSchema, Schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ const BUILT_IN: [(&str, &str); 2] = [
 pub(crate) const NULLABLE: &str = "nullable";
 
 /// The directory of generated packages, relative to a module.
-const FOLDER: &str = "cue.mod/gen";
+const DIRECTORY: &str = "cue.mod/gen";
 
 /// The file of a schema, beside the CUE text.
 const SCHEMA_FILE: &str = "schema.json";
@@ -81,7 +81,7 @@ pub fn built_in_files() -> [GeneratedFile; 2] {
     BUILT_IN.map(|(import, text)| {
         let name = import.rsplit('/').next().unwrap_or(import);
         GeneratedFile {
-            path: format!("{FOLDER}/{import}/{name}.cue"),
+            path: format!("{DIRECTORY}/{import}/{name}.cue"),
             bytes: text.as_bytes().to_vec(),
         }
     })
@@ -106,7 +106,7 @@ pub fn generate(
     version: Option<&str>,
     schema: &ProviderSchema,
 ) -> Result<Vec<GeneratedFile>, String> {
-    let folder = folder(source)?;
+    let directory = directory(source)?;
     let stored = StoredSchema {
         format: FORMAT,
         source: source.to_owned(),
@@ -119,7 +119,7 @@ pub fn generate(
     let texts = texts.map(|(name, text)| (name, text.into_bytes()));
     let files = texts.chain([(SCHEMA_FILE.to_owned(), json)]);
     let file = |(name, bytes)| GeneratedFile {
-        path: format!("{folder}/{name}"),
+        path: format!("{directory}/{name}"),
         bytes,
     };
     Ok(files.map(file).collect())
@@ -130,18 +130,18 @@ pub fn generate(
 /// # Errors
 /// Fails if `source` is not a valid source address.
 pub fn schema_path(source: &str) -> Result<String, String> {
-    Ok(format!("{}/{SCHEMA_FILE}", folder(source)?))
+    Ok(format!("{}/{SCHEMA_FILE}", directory(source)?))
 }
 
-/// Returns the source addresses of the providers whose schemas are in a module's folder, sorted.
+/// Returns the source addresses of the providers whose schemas are in a module's directory, sorted.
 pub fn generated_sources(module: &Path) -> Vec<String> {
     let (mut sources, mut open) = (Vec::new(), vec![names::PREFIX.to_owned()]);
     while let Some(path) = open.pop() {
-        let folder = module.join(FOLDER).join(&path);
-        if folder.join(SCHEMA_FILE).is_file() {
+        let directory = module.join(DIRECTORY).join(&path);
+        if directory.join(SCHEMA_FILE).is_file() {
             sources.extend(source_of_import(path.trim_end_matches('/')));
         } else if path.matches('/').count() < 5 {
-            let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+            let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
             open.extend(entries.map(|entry| format!("{path}{}/", entry.file_name().display())));
         }
     }
@@ -197,7 +197,7 @@ impl StoredTypes {
     /// Splits a stored schema into its types.
     ///
     /// # Errors
-    /// As for [`read_schema`].
+    /// See [`read_schema`].
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
         read(bytes)
     }
@@ -205,7 +205,7 @@ impl StoredTypes {
     /// Returns the schema of a type; `None` if the provider has no such type.
     ///
     /// # Errors
-    /// As for [`read_schema`].
+    /// See [`read_schema`].
     pub fn get(&self, mode: Mode, kind: &str) -> Result<Option<Schema>, String> {
         match mode {
             Mode::Managed => self.find(Category::Resource, kind),
@@ -222,7 +222,7 @@ impl StoredTypes {
     /// Returns the schema of a type. For [`Category::Provider`] the name does not matter.
     ///
     /// # Errors
-    /// As for [`read_schema`].
+    /// See [`read_schema`].
     pub fn find(&self, category: Category, name: &str) -> Result<Option<Schema>, String> {
         let text = match self.types(category) {
             Some(types) => types.get(name),
@@ -251,12 +251,16 @@ impl StoredTypes {
     /// provider has none of that name.
     ///
     /// # Errors
-    /// As for [`read_schema`].
-    pub fn transient(&self, what: &Transient) -> Result<Option<Schema>, String> {
+    /// See [`read_schema`].
+    pub fn ephemeral(&self, what: &Ephemeral) -> Result<Option<Schema>, String> {
         match what {
-            Transient::Variable(_) | Transient::Sensitive(_) | Transient::Unread => Ok(None),
-            Transient::Ephemeral(offered) => self.find(Category::Ephemeral, &offered.kind),
-            Transient::Call(offered) => self.find(Category::Function, &offered.kind),
+            Ephemeral::Variable(_) | Ephemeral::Sensitive(_) | Ephemeral::Unread => Ok(None),
+            Ephemeral::Ephemeral(resource_type) => {
+                self.find(Category::Ephemeral, &resource_type.type_name)
+            }
+            Ephemeral::Call(resource_type) => {
+                self.find(Category::Function, &resource_type.type_name)
+            }
         }
     }
 }
@@ -280,8 +284,8 @@ fn broken(error: serde_json::Error) -> String {
     format!("not a provider schema: {error}; run \"pravo init\"")
 }
 
-fn folder(source: &str) -> Result<String, String> {
-    Ok(format!("{FOLDER}/{}", import_path(source)?))
+fn directory(source: &str) -> Result<String, String> {
+    Ok(format!("{DIRECTORY}/{}", import_path(source)?))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 mod cycle;
 mod index;
 
-use index::{Held, Index, Place};
+use index::{Held, Index, PathKind};
 use pravo_cue::syntax::source::Pos;
 use rustc_hash::{FxHashMap, FxHashSet};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -220,13 +220,13 @@ impl<S: Step> Graph<S> {
 
     /// Returns the node or gap that a path leads into, by its number.
     pub(crate) fn node_of(&self, path: &[S], source: &dyn References<S>) -> Option<usize> {
-        let hit = self.hit(self.place(path, source), path, false)?;
+        let hit = self.hit(self.kind_of(path, source), path, false)?;
         Some(hit.node)
     }
 
     /// Returns true if a path is that of a node or leads into one.
     pub(crate) fn is_in_node(&self, path: &[S]) -> bool {
-        matches!(self.index.place(path), Place::Node(..))
+        matches!(self.index.kind_of(path), PathKind::Node(..))
     }
 
     /// Returns the number of nodes. Gaps are numbered after them.
@@ -308,8 +308,8 @@ impl<S: Step> Graph<S> {
     pub(crate) fn members(&self, references: Vec<Reference<S>>) -> Vec<Reference<S>> {
         let mut found = Vec::new();
         for reference in references {
-            let (Place::Container(at), false) =
-                (self.index.place(&reference.path), reference.shape)
+            let (PathKind::Container(at), false) =
+                (self.index.kind_of(&reference.path), reference.shape)
             else {
                 found.push(reference);
                 continue;
@@ -332,8 +332,8 @@ impl<S: Step> Graph<S> {
 
     /// Returns the number of the provider instance at a path, or of those that it is a copy of.
     pub(crate) fn instances_at(&self, path: &[S], source: &mut dyn References<S>) -> Vec<usize> {
-        match self.index.place(path) {
-            Place::Provider(number) => vec![number],
+        match self.index.kind_of(path) {
+            PathKind::Provider(number) => vec![number],
             _ => self.instances(path, source).0,
         }
     }
@@ -351,17 +351,17 @@ impl<S: Step> Graph<S> {
         let mut stack = vec![path.to_vec()];
         while let Some(next) = stack.pop() {
             for reference in source.references(&next).into_iter().filter(|r| r.own) {
-                let on = match self.place(&reference.path, source) {
-                    Place::Provider(number) => {
+                let on = match self.kind_of(&reference.path, source) {
+                    PathKind::Provider(number) => {
                         found.insert(number);
                         continue;
                     }
-                    Place::Node(_, length) => {
+                    PathKind::Node(_, length) => {
                         copy |= length == reference.path.len();
                         reference.path
                     }
-                    Place::Container(_) | Place::Gap(..) => reference.path,
-                    Place::Plain => match built_through(&reference.path, source) {
+                    PathKind::Container(_) | PathKind::Gap(..) => reference.path,
+                    PathKind::Plain => match built_through(&reference.path, source) {
                         Some(instance) => instance.to_vec(),
                         None => reference.path,
                     },
@@ -386,7 +386,7 @@ impl<S: Step> Graph<S> {
         while let Some(references) = queue.pop_front() {
             // A loop reads only the field names of its source, and these are known.
             for reference in references.into_iter().filter(|r| !r.shape) {
-                let plain = matches!(self.place(&reference.path, source), Place::Plain);
+                let plain = matches!(self.kind_of(&reference.path, source), PathKind::Plain);
                 let helper = self.helper(&reference.path, source);
                 if (plain || helper.is_some()) && seen.insert(reference.path.clone()) {
                     order.push(reference.path.clone());
@@ -405,24 +405,26 @@ impl<S: Step> Graph<S> {
         if built_through(path, source).is_some() {
             return Some(true);
         }
-        match self.place(path, source) {
-            Place::Node(_, length) => Some(length == path.len()),
-            Place::Container(_) | Place::Gap(..) => Some(true),
-            Place::Provider(_) => Some(false),
-            Place::Plain => None,
+        match self.kind_of(path, source) {
+            PathKind::Node(_, length) => Some(length == path.len()),
+            PathKind::Container(_) | PathKind::Gap(..) => Some(true),
+            PathKind::Provider(_) => Some(false),
+            PathKind::Plain => None,
         }
     }
 
     /// Classifies a path. A provider that was passed into a node, as in `x.#on.#Resource.t`, is not
     /// part of the node.
-    fn place(&self, path: &[S], source: &dyn References<S>) -> Place {
-        let place = match self.index.place(path) {
-            Place::Gap(..) if !source.may_come(path) => Place::Plain,
-            place => place,
+    fn kind_of(&self, path: &[S], source: &dyn References<S>) -> PathKind {
+        let path_kind = match self.index.kind_of(path) {
+            PathKind::Gap(..) if !source.may_come(path) => PathKind::Plain,
+            path_kind => path_kind,
         };
-        match (place, built_through(path, source)) {
-            (Place::Node(_, length), Some(instance)) if instance.len() > length => Place::Plain,
-            (place, _) => place,
+        match (path_kind, built_through(path, source)) {
+            (PathKind::Node(_, length), Some(instance)) if instance.len() > length => {
+                PathKind::Plain
+            }
+            (path_kind, _) => path_kind,
         }
     }
 
@@ -431,7 +433,7 @@ impl<S: Step> Graph<S> {
     /// its dependents must.
     fn helper(&self, path: &[S], source: &dyn References<S>) -> Option<usize> {
         let at = path.iter().position(|step| source.hides(step))?;
-        matches!(self.place(path, source), Place::Node(..)).then_some(at)
+        matches!(self.kind_of(path, source), PathKind::Node(..)).then_some(at)
     }
 
     fn number(&self, held: Held) -> usize {
@@ -442,10 +444,10 @@ impl<S: Step> Graph<S> {
     }
 
     /// Returns the hit for a path into a node or a gap.
-    fn hit(&self, place: Place, path: &[S], by_provider: bool) -> Option<Hit<S>> {
-        let (held, length) = match place {
-            Place::Node(number, length) => (Held::Node(number), length),
-            Place::Gap(number, length) => (Held::Gap(number), length),
+    fn hit(&self, path_kind: PathKind, path: &[S], by_provider: bool) -> Option<Hit<S>> {
+        let (held, length) = match path_kind {
+            PathKind::Node(number, length) => (Held::Node(number), length),
+            PathKind::Gap(number, length) => (Held::Gap(number), length),
             _ => return None,
         };
         Some(Hit {
@@ -458,7 +460,7 @@ impl<S: Step> Graph<S> {
     /// Resolves one path, or only its shape. Plain paths are followed without recursion, and each
     /// result is cached.
     fn follow(&mut self, read: &(Vec<S>, bool), source: &mut dyn References<S>) -> Arc<[Hit<S>]> {
-        if let Some(hit) = self.hit(self.place(&read.0, source), &read.0, false)
+        if let Some(hit) = self.hit(self.kind_of(&read.0, source), &read.0, false)
             && self.helper(&read.0, source).is_none()
             && !(read.1 && source.follows_values())
         {
@@ -496,22 +498,22 @@ impl<S: Step> Graph<S> {
                 continue;
             }
             let (path, shape) = read;
-            let mut place = self.place(&path, source);
+            let mut path_kind = self.kind_of(&path, source);
             if shape && source.follows_values() {
-                if !matches!(place, Place::Plain | Place::Container(_)) {
+                if !matches!(path_kind, PathKind::Plain | PathKind::Container(_)) {
                     continue;
                 }
-                place = Place::Plain;
+                path_kind = PathKind::Plain;
             }
-            if let Some(hit) = self.hit(place, &path, by_provider) {
+            if let Some(hit) = self.hit(path_kind, &path, by_provider) {
                 hits.insert(hit);
                 if self.helper(&path, source).is_none() {
                     continue;
                 }
             }
             let mut references = Vec::new();
-            let (next, by_provider) = match place {
-                Place::Container(at) => {
+            let (next, by_provider) = match path_kind {
+                PathKind::Container(at) => {
                     hits.extend(self.hits_below(at, shape, by_provider));
                     for read in self.beside_nodes(&path, shape, source) {
                         if seen.insert(read.clone()) {
@@ -520,7 +522,7 @@ impl<S: Step> Graph<S> {
                     }
                     continue;
                 }
-                Place::Provider(number) => {
+                PathKind::Provider(number) => {
                     // A hidden field of a provider is no part of its configuration.
                     let hidden = path.iter().any(|step| source.hides(step));
                     if hidden && built_through(&path, source).is_none() {
@@ -574,7 +576,10 @@ impl<S: Step> Graph<S> {
         let mut reads: Vec<_> = deciding.map(|r| (r.path, r.shape)).collect();
         if !shape {
             let is_data = |path: &Vec<S>| {
-                matches!(self.index.place(path), Place::Plain | Place::Container(_))
+                matches!(
+                    self.index.kind_of(path),
+                    PathKind::Plain | PathKind::Container(_)
+                )
             };
             let data = source.fields(path).into_iter().filter(is_data);
             reads.extend(data.map(|path| (path, false)));
@@ -584,9 +589,10 @@ impl<S: Step> Graph<S> {
 
     /// Returns the references behind a plain value, or behind its shape.
     fn behind(&self, path: &[S], shape: bool, source: &mut dyn References<S>) -> Vec<Reference<S>> {
-        let mut references = match shape {
-            true => source.shape_references(path),
-            false => source.references(path),
+        let mut references = if shape {
+            source.shape_references(path)
+        } else {
+            source.references(path)
         };
         for built_from in references.iter_mut().filter(|r| r.own) {
             built_from.shape |= shape;
@@ -595,7 +601,7 @@ impl<S: Step> Graph<S> {
         let skipped = self.helper(path, source).unwrap_or(0);
         let inherited = source.inherited(path, skipped).into_iter();
         let inherited =
-            inherited.filter(|r| !matches!(self.place(&r.path, source), Place::Gap(..)));
+            inherited.filter(|r| !matches!(self.kind_of(&r.path, source), PathKind::Gap(..)));
         references.extend(inherited.map(|reference| Reference { shape, ..reference }));
         references
     }

@@ -4,7 +4,7 @@
 //! - [`Specification`] is a loaded and evaluated root. It finds nodes by `$kind`, computes their
 //!   dependencies and converts them to provider data. [`Specification::fill`] puts a provider's
 //!   result (its *answer*) back, so that whatever reads it becomes concrete.
-//! - [`Remembered`] wraps it with the evaluation cache.
+//! - [`CachedConfig`] wraps it with the evaluation cache.
 //! - [`generate`] writes the CUE package of a provider from its schema.
 //! - [`SpecErrors`] holds errors that are ready to print.
 //!
@@ -12,7 +12,7 @@
 //! name, never ignored.
 
 mod body;
-mod desired;
+mod config;
 mod discover;
 pub mod error;
 mod extract;
@@ -35,19 +35,19 @@ mod waits;
 pub use error::{Position, SpecErrors};
 pub use lifecycle::{Ignored, Lifecycle};
 pub use load::{
-    Answer, PlainEvaluation, Versions, formatted, module_folder, provider_imports,
+    Answer, PlainEvaluation, Versions, formatted, module_directory, provider_imports,
     provider_versions, root_package, vet,
 };
 pub use node::{
-    AttributeReads, Counts, Needs, NodeDecl, NodeExtras, Obstacle, Offered, OpenContainer,
-    OutputDecl, OutputValue, ProviderDecl, Transient, TransientDecl, Undecided,
+    AttributeReads, Counts, Ephemeral, EphemeralDecl, Needs, NodeDecl, NodeExtras, Obstacle,
+    OpenContainer, OutputDecl, OutputValue, ProviderDecl, ResourceType, Undecided,
 };
 pub use pravo_load::{decode, misnamed};
 pub use pravo_state::Mode;
-pub use saved::{Cache, Remembered};
+pub use saved::{Cache, CachedConfig};
 pub use settings::{Age, Settings, StateLocation};
 pub use specification::{
-    Environment, ExternalValues, FormerName, Given, Judgement, LoadOptions, Marked, Marks,
-    NARROW_ROUNDS, Recorded, Reference, SensitiveInputs, Showing, Specification, arguments, export,
-    foreign_references, function_schema, judge, load_rules, rule_mistakes,
+    Environment, ExternalValues, FormerName, Given, LoadOptions, Marked, Marks, NARROW_ROUNDS,
+    Recorded, Reference, RuleResult, SensitiveInputs, Showing, Specification, arguments,
+    check_rule, export, foreign_references, function_schema, load_rules, rule_mistakes,
 };

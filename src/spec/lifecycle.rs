@@ -4,7 +4,7 @@ use crate::view::{Path, Shape, View};
 use crate::{NodeDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{AttributePath, Block, Promises, Record};
+use pravo_state::{AttributePath, Block, Record, RecordedLifecycle};
 use serde::{Deserialize, Serialize};
 
 /// The fields of `$lifecycle` that pravo acts on.
@@ -68,9 +68,9 @@ impl Default for Ignored {
 impl Lifecycle {
     /// Returns the effective settings: those that are written, and else the recorded ones. So
     /// deleting a line does not remove a protection; the opposite has to be written.
-    pub fn promises(&self, record: Option<&Record>) -> Promises {
-        let kept = record.map(Record::promises).unwrap_or_default();
-        Promises {
+    pub fn recorded_lifecycle(&self, record: Option<&Record>) -> RecordedLifecycle {
+        let kept = record.map(Record::recorded_lifecycle).unwrap_or_default();
+        RecordedLifecycle {
             prevent_destroy: self.prevent_destroy.unwrap_or(kept.prevent_destroy),
             forget: self.destroy.map_or(kept.forget, |destroy| !destroy),
             create_before_destroy: (self.create_before_destroy)
@@ -112,7 +112,7 @@ pub(crate) fn read(view: &mut View, path: &[Label], v: VId) -> Result<Lifecycle,
         }
         let Shape::Bool(value) = view.shape(field) else {
             if FIELDS[1..].contains(&name.as_str()) {
-                errors.append(not_concrete(view, path, (&name, field)));
+                errors.append(not_concrete(view, path, &name, field));
             }
             continue;
         };
@@ -137,13 +137,14 @@ fn triggers(view: &mut View, path: &[Label], list: VId) -> Vec<String> {
     let path = triggers_path(view, path);
     let mut names: Vec<String> = Vec::new();
     for (index, element) in view.below(&path, list).into_iter().enumerate() {
-        let reads = view.own_places(&element).into_iter();
+        let reads = view.own_positions(&element).into_iter();
         let mut reads: Vec<String> = reads.map(|(target, _)| view.text(&target)).collect();
         reads.dedup();
         let name = reads.join(" and ");
-        names.push(match name.is_empty() || names.contains(&name) {
-            true => format!("{TRIGGERS}[{index}]"),
-            false => name,
+        names.push(if name.is_empty() || names.contains(&name) {
+            format!("{TRIGGERS}[{index}]")
+        } else {
+            name
         });
     }
     names
@@ -153,12 +154,12 @@ fn ignored(view: &View, path: &[Label], field: VId) -> Result<Ignored, SpecError
     let list = match view.shape(field) {
         Shape::String(_) => return Ok(Ignored::All),
         Shape::List(list) => list,
-        _ => return Err(not_concrete(view, path, ("ignore_changes", field))),
+        _ => return Err(not_concrete(view, path, "ignore_changes", field)),
     };
     let mut parts = Vec::new();
     for element in view.children(list) {
         let Shape::String(text) = view.shape(element) else {
-            return Err(not_concrete(view, path, ("ignore_changes", element)));
+            return Err(not_concrete(view, path, "ignore_changes", element));
         };
         match AttributePath::parse(&text) {
             Some(part) if !part.0.is_empty() => parts.push(part),
@@ -178,7 +179,8 @@ fn ignored(view: &View, path: &[Label], field: VId) -> Result<Ignored, SpecError
 /// Checks that each path in `ignore_changes` names a configurable attribute.
 pub(crate) fn check(
     view: &mut View,
-    (path, node): (&[Label], &NodeDecl),
+    path: &[Label],
+    node: &NodeDecl,
     block: &Block,
 ) -> Result<(), SpecErrors> {
     let Ignored::Parts(parts) = &node.extras.lifecycle.ignored else {
@@ -201,7 +203,7 @@ pub(crate) fn check(
     errors.into_result()
 }
 
-fn not_concrete(view: &View, path: &[Label], (name, field): (&str, VId)) -> SpecErrors {
+fn not_concrete(view: &View, path: &[Label], name: &str, field: VId) -> SpecErrors {
     let text = format!(
         "{}.$lifecycle.{name}: has to be known before anything is planned, and is not concrete",
         view.text(path)

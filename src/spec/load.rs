@@ -40,7 +40,7 @@ impl Specification {
     /// and not only of those that the specification refers to.
     ///
     /// # Errors
-    /// As for [`Specification::load`].
+    /// See [`Specification::load`].
     pub fn load_whole(options: &LoadOptions) -> Result<Self, SpecErrors> {
         Self::read(&Disk::default(), options, None)
     }
@@ -147,10 +147,10 @@ pub fn provider_imports(root: &Path) -> BTreeMap<String, String> {
 }
 
 /// Returns the directory of the module that a root belongs to, or the root itself if there is none.
-pub fn module_folder(root: &Path) -> PathBuf {
+pub fn module_directory(root: &Path) -> PathBuf {
     let absolute = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
     match pravo_load::module_root(&Disk::default(), &absolute) {
-        Some(folder) if folder != absolute => folder,
+        Some(directory) if directory != absolute => directory,
         _ => root.to_owned(),
     }
 }
@@ -168,9 +168,10 @@ pub fn formatted(text: &str) -> String {
         return text.to_owned();
     };
     let parsed = parse_file(&sources, file, &mut names, &Options::default());
-    match parsed.errors.is_empty() {
-        true => format(&parsed.tree, &names, Node::File, Style::default()),
-        false => text.to_owned(),
+    if parsed.errors.is_empty() {
+        format(&parsed.tree, &names, Node::File, Style::default())
+    } else {
+        text.to_owned()
     }
 }
 
@@ -273,7 +274,7 @@ fn built(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
 /// Computes the fingerprint of a root. It covers all its files (even those that tags exclude), the
 /// other files that were read in its module, and the module file, but nothing that is generated.
 fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> Fingerprint {
-    let module = module_folder(root);
+    let module = module_directory(root);
     let inside = root.strip_prefix(&module).unwrap_or(Path::new(""));
     let mut files: BTreeMap<String, Vec<u8>> = heads
         .iter()

@@ -18,7 +18,7 @@ pub struct NodeDecl {
     pub mode: Mode,
     /// Its type and provider, which many nodes share. The evaluation cache stores them in a table.
     #[serde(skip)]
-    pub offered: Arc<Offered>,
+    pub resource_type: Arc<ResourceType>,
     /// True if it says which existing object it is: `$import`.
     pub imports: bool,
     /// The position of its declaration.
@@ -124,11 +124,11 @@ pub struct OutputDecl {
 
 /// An ephemeral value: something that exists only while a command runs, and has no record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TransientDecl {
+pub struct EphemeralDecl {
     /// Its path in the specification.
     pub address: Address,
     /// Its kind.
-    pub what: Transient,
+    pub what: Ephemeral,
     /// The nodes that it reads, sorted.
     pub dependencies: Vec<Address>,
     /// The position of its declaration.
@@ -137,24 +137,24 @@ pub struct TransientDecl {
 
 /// The kind of an ephemeral value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Transient {
+pub enum Ephemeral {
     /// A secret environment variable, by its name.
     Variable(String),
     /// An environment variable that is never shown but may be recorded, by its name.
     Sensitive(String),
     /// An ephemeral resource.
-    Ephemeral(Offered),
+    Ephemeral(ResourceType),
     /// A call of a function.
-    Call(Offered),
+    Call(ResourceType),
     /// The outputs of another root, in a command that reads no state.
     Unread,
 }
 
 /// The type of a node, an ephemeral resource or a function, together with its provider.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Offered {
+pub struct ResourceType {
     /// Its type or name: its `$type`.
-    pub kind: Name,
+    pub type_name: Name,
     /// The provider's source address with host: its `$source`.
     pub source: Name,
     /// The key of the provider instance that it is built from, as in [`ProviderDecl::key`].
@@ -162,7 +162,7 @@ pub struct Offered {
 }
 
 /// The ephemeral values that are read directly or indirectly. Each list has their indexes in
-/// [`crate::Specification::transients`], in dependency order.
+/// [`crate::Specification::ephemerals`], in dependency order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Needs {
     /// The list of each node, in the order of the specification.
@@ -173,7 +173,7 @@ pub struct Needs {
     pub outputs: Vec<Vec<usize>>,
 }
 
-impl Transient {
+impl Ephemeral {
     /// Returns true if its value must never be recorded. The result of a call may be, unless it is
     /// made from such a value.
     pub(crate) fn is_secret(&self) -> bool {

@@ -99,7 +99,7 @@ impl Reasons<'_> {
         }
         self.plain(references).unwrap_or_else(|| {
             let name = self.view.text(&gap.path);
-            let text = format!("{name}: several alternatives fit; say which one it is");
+            let text = format!("{name}: several alternatives match; choose one");
             Open::Fails(SpecErrors::at(text, gap.position.as_ref()))
         })
     }

@@ -14,8 +14,8 @@ pub use protection::UnreadProtection;
 use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
 use crate::{
-    Answer, AttributeReads, Counts, FormerName, Needs, NodeDecl, Offered, OpenContainer,
-    OutputDecl, PlainEvaluation, ProviderDecl, Settings, SpecErrors, Transient, TransientDecl,
+    Answer, AttributeReads, Counts, Ephemeral, EphemeralDecl, FormerName, Needs, NodeDecl,
+    OpenContainer, OutputDecl, PlainEvaluation, ProviderDecl, ResourceType, Settings, SpecErrors,
 };
 use pravo_load::{Disk, Seen, Snapshot};
 use pravo_state::Address;
@@ -27,12 +27,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A digest of an evaluation's inputs and its result. The same inputs always give the same result.
-pub type Proof = [u8; 32];
+pub type InputDigest = [u8; 32];
 
 /// The thing that an input digest is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject<'a> {
-    /// The configuration of a node, by its index in [`Remembered::nodes`].
+    /// The configuration of a node, by its index in [`CachedConfig::nodes`].
     Node(usize),
     /// An output, by its name.
     Output(&'a str),
@@ -42,14 +42,14 @@ pub enum Subject<'a> {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Configured {
     /// The digest of all its inputs.
-    pub inputs: Proof,
+    pub inputs: InputDigest,
     /// The digest of the configuration without its secrets.
     pub digest: Option<String>,
 }
 
 /// The declarations of a specification, without their values.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Outline {
+pub(crate) struct ConfigSummary {
     pub(crate) settings: Settings,
     pub(crate) providers: Vec<ProviderDecl>,
     pub(crate) provider_dependencies: Vec<Vec<Address>>,
@@ -57,7 +57,7 @@ pub(crate) struct Outline {
     pub(crate) nodes: Vec<Arc<NodeDecl>>,
     /// For each node, the indexes of its dependencies.
     pub(crate) dependencies: Vec<Vec<u32>>,
-    pub(crate) transients: Vec<TransientDecl>,
+    pub(crate) ephemerals: Vec<EphemeralDecl>,
     pub(crate) needs: Needs,
     pub(crate) reads: AttributeReads,
     /// The digests of the values from the environment.
@@ -75,8 +75,8 @@ fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S
     let (mut types, mut places) = (Vec::new(), FxHashMap::default());
     let mut placed = Vec::with_capacity(nodes.len());
     for node in nodes {
-        let place = places.entry(&node.offered).or_insert_with(|| {
-            types.push(&node.offered);
+        let place = places.entry(&node.resource_type).or_insert_with(|| {
+            types.push(&node.resource_type);
             types.len() - 1
         });
         placed.push((*place, node));
@@ -85,10 +85,13 @@ fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S
 }
 
 fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, D::Error> {
-    let (types, placed) = <(Vec<Arc<Offered>>, Vec<(usize, NodeDecl)>)>::deserialize(from)?;
+    let (types, placed) = <(Vec<Arc<ResourceType>>, Vec<(usize, NodeDecl)>)>::deserialize(from)?;
     let node = |(place, node): (usize, NodeDecl)| {
-        let offered = Arc::clone(types.get(place)?);
-        Some(Arc::new(NodeDecl { offered, ..node }))
+        let resource_type = Arc::clone(types.get(place)?);
+        Some(Arc::new(NodeDecl {
+            resource_type,
+            ..node
+        }))
     };
     let nodes: Option<_> = placed.into_iter().map(node).collect();
     nodes.ok_or_else(|| serde::de::Error::custom("a node has no type"))
@@ -96,14 +99,14 @@ fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, 
 
 /// The cached input digests of a specification.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Proofs {
-    nodes: Vec<Option<Proof>>,
-    outputs: BTreeMap<String, Proof>,
+struct InputDigests {
+    nodes: Vec<Option<InputDigest>>,
+    outputs: BTreeMap<String, InputDigest>,
     providers: BTreeMap<String, Configured>,
 }
 
 /// The content of a cache file.
-type Saved = (Seen, Proofs, Outline);
+type Saved = (Seen, InputDigests, ConfigSummary);
 
 fn changed_in_use() -> SpecErrors {
     let detail =
@@ -112,15 +115,15 @@ fn changed_in_use() -> SpecErrors {
 }
 
 /// A specification that is evaluated only if the evaluation cache does not cover a request.
-pub struct Remembered {
+pub struct CachedConfig {
     options: LoadOptions,
     cache: Option<Cache>,
     seen: Option<Seen>,
     /// The files as they were when they were first read. Every later evaluation uses these.
     files: Option<Snapshot>,
-    outline: Option<Outline>,
+    summary: Option<ConfigSummary>,
     specification: Option<Specification>,
-    proofs: Proofs,
+    digests: InputDigests,
     /// True if there are digests that are not saved yet.
     news: bool,
     /// True if the secrets from the environment have to be filled in once the specification is
@@ -130,28 +133,28 @@ pub struct Remembered {
     is_part: bool,
 }
 
-impl Remembered {
+impl CachedConfig {
     /// Uses the cached evaluation of a root if it is still valid, and otherwise evaluates the root.
     /// Without a cache nothing is saved.
     ///
     /// # Errors
-    /// As for [`Specification::load`].
+    /// See [`Specification::load`].
     pub fn load(options: LoadOptions, cache: Option<Cache>) -> Result<Self, SpecErrors> {
         let saved = cache
             .as_ref()
             .and_then(|cache| cache.read::<Saved>(&options));
         let mut this = Self::empty(options, cache);
-        if let Some((seen, proofs, outline)) = saved
+        if let Some((seen, digests, summary)) = saved
             && let Some(files) = Snapshot::take(&seen)
-            && this.options.environment.gives(&outline.answers)
+            && this.options.environment.gives(&summary.answers)
         {
             this.seen = Some(seen);
             this.files = Some(files);
-            this.outline = Some(outline);
-            this.proofs = proofs;
+            this.summary = Some(summary);
+            this.digests = digests;
         } else {
             this.evaluate()?;
-            this.proofs.nodes.resize(this.nodes().len(), None);
+            this.digests.nodes.resize(this.nodes().len(), None);
         }
         if this.waits() {
             // The nodes depend on the values of each plan.
@@ -163,7 +166,7 @@ impl Remembered {
     /// Wraps the part of a broken specification that could be loaded. It is never cached.
     pub fn of(options: LoadOptions, specification: Specification) -> Self {
         let mut this = Self::empty(options, None);
-        this.proofs.nodes.resize(specification.nodes().len(), None);
+        this.digests.nodes.resize(specification.nodes().len(), None);
         this.specification = Some(specification);
         this.is_part = true;
         this
@@ -175,9 +178,9 @@ impl Remembered {
             cache,
             seen: None,
             files: None,
-            outline: None,
+            summary: None,
             specification: None,
-            proofs: Proofs::default(),
+            digests: InputDigests::default(),
             news: false,
             has_secrets: false,
             is_part: false,
@@ -188,8 +191,8 @@ impl Remembered {
     fn evaluate(&mut self) -> Result<(), SpecErrors> {
         let disk = self.files.as_ref().map_or_else(Disk::watching, Disk::of);
         let mut specification = Specification::load_from(&disk, &self.options)?;
-        match &self.outline {
-            Some(outline) if outline.answers != *specification.answers() => {
+        match &self.summary {
+            Some(summary) if summary.answers != *specification.answers() => {
                 return Err(changed_in_use());
             }
             _ if self.files.is_none() => (self.seen, self.files) = (disk.seen(), disk.snapshot()),
@@ -214,34 +217,34 @@ impl Remembered {
         Ok(self.specification.as_mut().expect("it was just evaluated"))
     }
 
-    /// As [`Specification::forget_values`]. It evaluates nothing.
+    /// Like [`Specification::forget_values`]. It evaluates nothing.
     pub fn forget_values(&mut self) {
         if let Some(specification) = &mut self.specification {
             specification.forget_values();
         }
     }
 
-    /// As [`Specification::settings`].
+    /// Like [`Specification::settings`].
     pub fn settings(&self) -> &Settings {
         self.either(|o| &o.settings, Specification::settings)
     }
 
-    /// As [`Specification::providers`].
+    /// Like [`Specification::providers`].
     pub fn providers(&self) -> &[ProviderDecl] {
         self.either(|o| &o.providers, Specification::providers)
     }
 
-    /// As [`Specification::nodes`].
+    /// Like [`Specification::nodes`].
     pub fn nodes(&self) -> &[Arc<NodeDecl>] {
         self.either(|o| &o.nodes, Specification::nodes)
     }
 
-    /// As [`Specification::transients`].
-    pub fn transients(&self) -> &[TransientDecl] {
-        self.either(|o| o.transients.as_slice(), Specification::transients)
+    /// Like [`Specification::ephemerals`].
+    pub fn ephemerals(&self) -> &[EphemeralDecl] {
+        self.either(|o| o.ephemerals.as_slice(), Specification::ephemerals)
     }
 
-    /// As [`Specification::attribute_reads`].
+    /// Like [`Specification::attribute_reads`].
     pub fn attribute_reads(&self) -> &AttributeReads {
         self.either(|o| &o.reads, Specification::attribute_reads)
     }
@@ -250,39 +253,39 @@ impl Remembered {
     pub fn variables(&self) -> Vec<String> {
         let answers = self.either(|o| &o.answers, Specification::answers);
         let sensitive = self
-            .transients()
+            .ephemerals()
             .iter()
             .filter_map(|decl| match &decl.what {
-                Transient::Sensitive(name) => Some(name),
+                Ephemeral::Sensitive(name) => Some(name),
                 _ => None,
             });
         answers.variables.keys().chain(sensitive).cloned().collect()
     }
 
-    /// As [`Specification::needs`].
+    /// Like [`Specification::needs`].
     pub fn needs(&self) -> &Needs {
         self.either(|o| &o.needs, Specification::needs)
     }
 
-    /// As [`Specification::open_secrets`].
+    /// Like [`Specification::open_secrets`].
     ///
     /// # Errors
-    /// As for [`Specification::open_secrets`].
+    /// See [`Specification::open_secrets`].
     pub fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
         self.has_secrets = true;
         if let Some(specification) = &mut self.specification {
             return specification.open_secrets();
         }
-        let secrets = secrets(&self.options.environment, self.transients())?;
+        let secrets = secrets(&self.options.environment, self.ephemerals())?;
         Ok(secrets.into_iter().map(|(_, value)| value).collect())
     }
 
-    /// As [`Specification::open_containers`].
+    /// Like [`Specification::open_containers`].
     pub fn open_containers(&self) -> &[OpenContainer] {
         self.either(|o| o.open.as_slice(), Specification::open_containers)
     }
 
-    /// As [`Specification::warnings`].
+    /// Like [`Specification::warnings`].
     pub fn warnings(&self) -> &[String] {
         self.either(|o| o.warnings.as_slice(), Specification::warnings)
     }
@@ -292,21 +295,21 @@ impl Remembered {
         self.open_containers().iter().any(OpenContainer::waits)
     }
 
-    /// As [`Specification::settle`].
+    /// Like [`Specification::resolve_containers`].
     ///
     /// # Errors
-    /// As for [`Specification::settle`].
-    pub fn settle(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
+    /// See [`Specification::resolve_containers`].
+    pub fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
         if !self.waits() {
             return Ok(());
         }
-        self.replace(|specification| specification.settle(recorded))
+        self.replace(|specification| specification.resolve_containers(recorded))
     }
 
-    /// As [`Specification::discover_again`].
+    /// Like [`Specification::discover_again`].
     ///
     /// # Errors
-    /// As for [`Specification::discover_again`].
+    /// See [`Specification::discover_again`].
     pub fn discover_again(&mut self) -> Result<(), SpecErrors> {
         self.replace(Specification::discover_again)
     }
@@ -314,7 +317,7 @@ impl Remembered {
     /// Evaluates the same files again, without any values of nodes.
     ///
     /// # Errors
-    /// As for [`Remembered::specification`].
+    /// See [`CachedConfig::specification`].
     pub fn reload(&mut self) -> Result<(), SpecErrors> {
         self.specification = None;
         self.replace(Ok)
@@ -328,27 +331,27 @@ impl Remembered {
         self.specification()?;
         let specification = self.specification.take().expect("it was just evaluated");
         self.specification = Some(next(specification)?);
-        self.proofs = Proofs::default();
-        self.proofs.nodes.resize(self.nodes().len(), None);
+        self.digests = InputDigests::default();
+        self.digests.nodes.resize(self.nodes().len(), None);
         Ok(())
     }
 
-    /// As [`Specification::former_names`]. Empty if the specification is not evaluated, because it
-    /// has no open containers then.
+    /// Like [`Specification::former_names`]. Empty if the specification is not evaluated, because
+    /// it has no open containers then.
     pub fn former_names(&self) -> Vec<FormerName> {
         self.either(|_| Vec::new(), Specification::former_names)
     }
 
-    /// As [`Specification::import_ids`]. Empty if the specification is not evaluated.
+    /// Like [`Specification::import_ids`]. Empty if the specification is not evaluated.
     pub fn import_ids(&self) -> Vec<Option<String>> {
         self.either(|_| Vec::new(), Specification::import_ids)
     }
 
     /// Starts a plain evaluation of the same files. Returns `None` for a specification that was
-    /// passed to [`Remembered::of`].
+    /// passed to [`CachedConfig::of`].
     ///
     /// # Errors
-    /// As for [`PlainEvaluation::load`].
+    /// See [`PlainEvaluation::load`].
     pub fn plain_evaluation(
         &self,
         answers: Vec<Answer>,
@@ -357,22 +360,22 @@ impl Remembered {
         self.files.as_ref().map(load).transpose()
     }
 
-    /// As [`Specification::outputs`].
+    /// Like [`Specification::outputs`].
     pub fn outputs(&self) -> &[OutputDecl] {
         self.either(|o| &o.outputs, Specification::outputs)
     }
 
-    /// As [`Specification::rules`].
+    /// Like [`Specification::rules`].
     pub fn rules(&self) -> &Rules {
         self.either(|o| &o.rules, Specification::rules)
     }
 
-    /// As [`Specification::counts`].
+    /// Like [`Specification::counts`].
     pub fn counts(&self) -> Counts {
         self.either(|o| o.counts, Specification::counts)
     }
 
-    /// As [`Specification::fingerprint`].
+    /// Like [`Specification::fingerprint`].
     pub fn fingerprint(&self) -> &str {
         self.either(|o| o.fingerprint.whole.as_str(), Specification::fingerprint)
     }
@@ -384,30 +387,31 @@ impl Remembered {
             .files
     }
 
-    /// As [`Specification::dependencies`].
+    /// Like [`Specification::dependencies`].
     pub fn dependencies(&self, address: &Address) -> Vec<Address> {
         if let Some(specification) = &self.specification {
             return specification.dependencies(address).to_vec();
         }
-        let Some(outline) = &self.outline else {
+        let Some(summary) = &self.summary else {
             return Vec::new();
         };
-        if let Some(at) = outline.providers.iter().position(|p| p.address == *address) {
-            return outline.provider_dependencies[at].clone();
+        if let Some(at) = summary.providers.iter().position(|p| p.address == *address) {
+            return summary.provider_dependencies[at].clone();
         }
-        let place = outline
+        let place = summary
             .nodes
             .iter()
             .position(|node| node.address == *address);
         place.map_or_else(Vec::new, |place| self.dependencies_at(place))
     }
 
-    /// Like [`Remembered::dependencies`], for the node with this index in [`Remembered::nodes`].
+    /// Like [`CachedConfig::dependencies`], for the node with this index in
+    /// [`CachedConfig::nodes`].
     pub fn dependencies_at(&self, place: usize) -> Vec<Address> {
-        let saved = |outline: &Outline| {
-            let places = outline.dependencies[place].iter();
+        let saved = |summary: &ConfigSummary| {
+            let places = summary.dependencies[place].iter();
             places
-                .map(|above| outline.nodes[*above as usize].address.clone())
+                .map(|above| summary.nodes[*above as usize].address.clone())
                 .collect()
         };
         self.either(saved, |fresh| {
@@ -417,45 +421,45 @@ impl Remembered {
 
     fn either<'a, T>(
         &'a self,
-        saved: impl FnOnce(&'a Outline) -> T,
+        saved: impl FnOnce(&'a ConfigSummary) -> T,
         fresh: impl FnOnce(&'a Specification) -> T,
     ) -> T {
-        match (&self.specification, &self.outline) {
+        match (&self.specification, &self.summary) {
             (Some(specification), _) => fresh(specification),
-            (None, Some(outline)) => saved(outline),
+            (None, Some(summary)) => saved(summary),
             (None, None) => unreachable!("it is loaded one way or the other"),
         }
     }
 
     /// Returns the cached input digest of a subject.
-    pub fn proof(&self, subject: Subject<'_>) -> Option<Proof> {
+    pub fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
         match subject {
-            Subject::Node(place) => *self.proofs.nodes.get(place)?,
-            Subject::Output(name) => self.proofs.outputs.get(name).copied(),
+            Subject::Node(place) => *self.digests.nodes.get(place)?,
+            Subject::Output(name) => self.digests.outputs.get(name).copied(),
         }
     }
 
     /// Caches an input digest.
-    pub fn prove(&mut self, subject: Subject<'_>, proof: Proof) {
+    pub fn cache_digest(&mut self, subject: Subject<'_>, digest: InputDigest) {
         let old = match subject {
-            Subject::Node(place) => match self.proofs.nodes.get_mut(place) {
-                Some(kept) => kept.replace(proof),
+            Subject::Node(place) => match self.digests.nodes.get_mut(place) {
+                Some(kept) => kept.replace(digest),
                 None => return,
             },
-            Subject::Output(name) => self.proofs.outputs.insert(name.to_owned(), proof),
+            Subject::Output(name) => self.digests.outputs.insert(name.to_owned(), digest),
         };
-        self.news |= old != Some(proof);
+        self.news |= old != Some(digest);
     }
 
     /// Returns the cached configuration of a provider instance.
     pub fn configured(&self, key: &str) -> Option<&Configured> {
-        self.proofs.providers.get(key)
+        self.digests.providers.get(key)
     }
 
     /// Caches the configuration of a provider instance.
     pub fn configure(&mut self, key: &str, configured: Configured) {
         let old = self
-            .proofs
+            .digests
             .providers
             .insert(key.to_owned(), configured.clone());
         self.news |= old != Some(configured);
@@ -469,17 +473,17 @@ impl Remembered {
         let (Some(cache), Some(seen), true) = (&self.cache, &self.seen, self.news) else {
             return Ok(());
         };
-        let outline = match (&self.outline, &self.specification) {
-            (Some(outline), _) => Cow::Borrowed(outline),
-            (None, Some(specification)) => Cow::Owned(specification.outline()),
+        let summary = match (&self.summary, &self.specification) {
+            (Some(summary), _) => Cow::Borrowed(summary),
+            (None, Some(specification)) => Cow::Owned(specification.summary()),
             (None, None) => return Ok(()),
         };
-        let mut remote = outline.answers.remote.iter();
-        if outline.settings.state.has_keys() || remote.any(|(place, _)| place.has_keys()) {
+        let mut remote = summary.answers.remote.iter();
+        if summary.settings.state.has_keys() || remote.any(|(place, _)| place.has_keys()) {
             // Keys are never saved, so each command has to evaluate them.
             return Ok(());
         }
-        cache.write(&self.options, &(seen, &self.proofs, &outline))?;
+        cache.write(&self.options, &(seen, &self.digests, &summary))?;
         self.news = false;
         Ok(())
     }

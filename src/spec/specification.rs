@@ -6,43 +6,43 @@ mod containers;
 mod doubts;
 mod edges;
 mod environment;
+mod ephemeral;
 mod foreign;
 mod former;
 mod mask;
-mod place;
 mod policy;
+mod position;
 mod query;
+mod resolve;
 mod secret;
 mod secrets;
 mod settings;
-mod settle;
 mod show;
-mod transient;
 mod undecided;
 mod values;
 
 pub(crate) use build::text_of;
 pub(crate) use environment::Answers;
 pub use environment::{Environment, ExternalValues};
+pub(crate) use ephemeral::secrets;
+pub use ephemeral::{arguments, function_schema};
 pub use foreign::foreign_references;
 pub use former::FormerName;
-pub use policy::{Judgement, judge, load_rules, rule_mistakes};
+pub use policy::{RuleResult, check_rule, load_rules, rule_mistakes};
 pub use query::{Given, export};
+pub use resolve::NARROW_ROUNDS;
 pub use secrets::{Marked, Marks, Reference, SensitiveInputs};
 pub(crate) use settings::state::read as state_location;
-pub use settle::NARROW_ROUNDS;
 pub use show::Showing;
-pub(crate) use transient::secrets;
-pub use transient::{arguments, function_schema};
 
 use crate::body::Body;
 use crate::fingerprint::Fingerprint;
 use crate::graph::Graph;
-use crate::saved::Outline;
+use crate::saved::ConfigSummary;
 use crate::view::{Path, View};
 use crate::{
-    AttributeReads, Counts, Needs, NodeDecl, OpenContainer, OutputDecl, Position, ProviderDecl,
-    Settings, TransientDecl,
+    AttributeReads, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl, Position,
+    ProviderDecl, Settings,
 };
 use pravo_cue::eval::label::Label;
 use pravo_state::policy::Rules;
@@ -54,7 +54,7 @@ use std::sync::Arc;
 /// The options for loading a root.
 #[derive(Clone, Debug, Default)]
 pub struct LoadOptions {
-    /// The folder whose package is loaded; absolute.
+    /// The directory whose package is loaded; absolute.
     pub root: PathBuf,
     /// Values of `@tag` fields, each `NAME=VALUE` or the short form, as given with `-t`.
     pub tags: Vec<String>,
@@ -85,7 +85,7 @@ pub struct Specification {
     reads: AttributeReads,
     nodes: Vec<Arc<NodeDecl>>,
     /// The ephemeral values. They are numbered after the nodes.
-    transients: Vec<TransientDecl>,
+    ephemerals: Vec<EphemeralDecl>,
     environment: Environment,
     /// The digests of the values from the environment.
     answers: Answers,
@@ -200,16 +200,16 @@ impl Specification {
     }
 
     /// Returns the declarations, without their values.
-    pub(crate) fn outline(&self) -> Outline {
+    pub(crate) fn summary(&self) -> ConfigSummary {
         let place = |address: &Address| u32::try_from(*self.numbers.get(address)?).ok();
         let places = |links: &Links| links.dependencies.iter().filter_map(place).collect();
-        Outline {
+        ConfigSummary {
             settings: self.settings.clone(),
             providers: self.providers.clone(),
             provider_dependencies: self.provider_dependencies.clone(),
             nodes: self.nodes.clone(),
             dependencies: self.links.iter().map(places).collect(),
-            transients: self.transients.clone(),
+            ephemerals: self.ephemerals.clone(),
             needs: self.needs.clone(),
             reads: self.reads.clone(),
             answers: self.answers.clone(),
@@ -237,7 +237,7 @@ impl Specification {
     fn position(&self, number: usize) -> Option<&Position> {
         match number.checked_sub(self.nodes.len()) {
             None => self.nodes[number].position.as_ref(),
-            Some(place) => self.transients[place].position.as_ref(),
+            Some(place) => self.ephemerals[place].position.as_ref(),
         }
     }
 }

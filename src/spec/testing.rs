@@ -11,20 +11,20 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Returns the directory with this crate's test data.
-pub(crate) fn folder() -> PathBuf {
+pub(crate) fn directory() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/spec")
 }
 
 /// The source and schema of a provider, from its file as the peers print it.
 pub(crate) fn schema(name: &str) -> (String, ProviderSchema) {
-    let path = folder().join("generate").join(name);
+    let path = directory().join("generate").join(name);
     let text = fs::read(path.with_extension("json")).unwrap();
     reader::provider(&serde_json::from_slice(&text).unwrap())
 }
 
 /// The files of an archive: `-- NAME --` lines, each followed by the file's text.
 pub(crate) fn archive(name: &str) -> Vec<(String, String)> {
-    Archive::read(folder().join(name)).sections
+    Archive::read(directory().join(name)).sections
 }
 
 /// A body from JSON. Not concrete: `<node>`, `<nothing>`, `<constrained>`, `<null>`,

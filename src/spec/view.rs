@@ -134,7 +134,7 @@ impl View {
         self.check(root)
     }
 
-    /// Returns the folder that positions are relative to.
+    /// Returns the directory that positions are relative to.
     pub(crate) fn directory(&self) -> &str {
         &self.directory
     }

@@ -133,7 +133,8 @@ fn attributes_of<'a>(
 }
 
 /// Returns the unknown in what the configuration of a node says about one of its attributes.
-fn unknown_at(view: &mut View, graph: &Graph<Label>, (node, label): Attribute) -> Option<ErrId> {
+fn unknown_at(view: &mut View, graph: &Graph<Label>, attribute: Attribute) -> Option<ErrId> {
+    let (node, label) = attribute;
     let own = Some(view.ev.address(graph.node(node)));
     let path = path_of(graph, (node, label));
     if view.exists(&path) {
@@ -143,7 +144,7 @@ fn unknown_at(view: &mut View, graph: &Graph<Label>, (node, label): Attribute) -
     view.ev.unknown_field(v, label, own)
 }
 
-/// Returns the numbers of the nodes and transients that an unknown waits for.
+/// Returns the numbers of the nodes and ephemeral values that an unknown waits for.
 pub(crate) fn awaited(view: &View, graph: &Graph<Label>, unknown: ErrId) -> BTreeSet<usize> {
     let all = attributes(view, graph, Some(unknown));
     all.into_iter().map(|(node, _)| node).collect()
@@ -165,7 +166,8 @@ fn attributes(view: &View, graph: &Graph<Label>, unknown: Option<ErrId>) -> Vec<
     causes.into_iter().flatten().filter_map(attribute).collect()
 }
 
-fn path_of(graph: &Graph<Label>, (node, label): Attribute) -> Path {
+fn path_of(graph: &Graph<Label>, attribute: Attribute) -> Path {
+    let (node, label) = attribute;
     let mut path = graph.node(node).to_vec();
     path.extend(Some(label).filter(|label| *label != Label::NONE));
     path

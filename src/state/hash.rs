@@ -27,7 +27,7 @@ pub fn hex(bytes: &[u8]) -> String {
 /// left out (`$lifecycle.ignore_changes`).
 ///
 /// # Errors
-/// Fails if a value is unknown or does not fit the schema.
+/// Fails if a value is unknown or does not match the schema.
 pub fn config_hash(
     config: &Data,
     block: &Block,
@@ -45,7 +45,7 @@ pub fn config_hash(
 /// Values that come from secrets or ephemeral resources must be null in `config`.
 ///
 /// # Errors
-/// Fails if a value does not fit the schema.
+/// Fails if a value does not match the schema.
 pub fn provider_config(config: &Data, block: &Block) -> Result<Option<String>, Error> {
     let left = visible_block(config, block)?;
     Ok((!left.is_empty()).then(|| digest(Value::Object(left))))

@@ -2,7 +2,7 @@
 
 use crate::text::one_line;
 use crate::transaction::Commit;
-use crate::{Outside, Time};
+use crate::{ClockAndRng, Time};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
@@ -14,9 +14,9 @@ pub struct TransactionId(Arc<str>);
 
 impl TransactionId {
     /// Makes a new id that sorts after all earlier ones.
-    pub fn make(outside: &dyn Outside) -> Self {
-        let milliseconds = u64::try_from(outside.now().unix_ms()).unwrap_or(0);
-        let random = outside.random();
+    pub fn make(clock: &dyn ClockAndRng) -> Self {
+        let milliseconds = u64::try_from(clock.now().unix_ms()).unwrap_or(0);
+        let random = clock.random();
         let mut tail = [0; 10];
         tail.copy_from_slice(&random[..10]);
         let id = uuid::Builder::from_unix_timestamp_millis(milliseconds, &tail).into_uuid();
@@ -38,7 +38,7 @@ impl TransactionId {
         if named && text.chars().all(fits) {
             Ok(Self(text.into()))
         } else {
-            Err(format!("{text:?} is no transaction"))
+            Err(format!("{text:?} is not a transaction"))
         }
     }
 
@@ -68,8 +68,8 @@ impl<'de> Deserialize<'de> for TransactionId {
 }
 
 /// Returns a random version 4 UUID, such as a lineage.
-pub fn random_id(outside: &dyn Outside) -> String {
-    uuid::Builder::from_random_bytes(outside.random())
+pub fn random_id(clock: &dyn ClockAndRng) -> String {
+    uuid::Builder::from_random_bytes(clock.random())
         .into_uuid()
         .to_string()
 }

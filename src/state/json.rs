@@ -30,8 +30,8 @@ pub(crate) fn is_deeper(text: &str, limit: usize) -> bool {
         && depth(text) > limit
 }
 
-/// The error for a value that can't be written as JSON or does not fit its type. It gives the path
-/// and the reason, never the value.
+/// The error for a value that can't be written as JSON or does not match its type. It gives the
+/// path and the reason, never the value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     path: Vec<String>,

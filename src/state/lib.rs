@@ -9,9 +9,10 @@
 //!   [`Holder`] says who took a lock or ran a transaction.
 //! - [`policy`] has the rules for plans, and the approvals that they require.
 //! - [`Event`] and [`Diagnostic`] report progress and problems.
-//! - [`Time`] is a timestamp. [`Outside`] provides the clock and random numbers.
+//! - [`Time`] is a timestamp. [`ClockAndRng`] provides the clock and random numbers.
 
 pub mod address;
+pub mod clock;
 pub mod data;
 pub mod diagnostic;
 pub mod event;
@@ -23,7 +24,6 @@ pub mod meta;
 pub mod name;
 pub mod number;
 pub mod output;
-pub mod outside;
 pub mod path;
 pub mod policy;
 pub mod record;
@@ -33,6 +33,7 @@ pub mod time;
 pub mod transaction;
 
 pub use address::{Address, Step};
+pub use clock::ClockAndRng;
 pub use data::{Data, Entries};
 pub use diagnostic::{Diagnostic, Position, Severity, text};
 pub use event::{Event, Operation};
@@ -41,11 +42,10 @@ pub use lock::{Lock, LockKind};
 pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};
 pub use number::Number;
 pub use output::{Output, OutputChanges, Outputs, Published};
-pub use outside::Outside;
 pub use path::{AttributePath, PathStep};
 pub use record::{
-    Attributes, Deposed, Fit, Mode, Opaque, Origin, Promises, Rare, Record, RecordExtras, Revision,
-    Usual,
+    Attributes, Deposed, Fit, Mode, Opaque, Origin, Rare, Record, RecordExtras, RecordedLifecycle,
+    Revision, Usual,
 };
 pub use schema::sensitive;
 pub use schema::{

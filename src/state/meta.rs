@@ -5,7 +5,7 @@ mod location;
 pub use location::{AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys};
 
 use crate::json::{Fields, Writer};
-use crate::{Outside, Time, holder};
+use crate::{ClockAndRng, Time, holder};
 use serde_json::{Map, Value};
 
 /// The state format that this release reads and writes. It is only raised if an older release would
@@ -33,11 +33,11 @@ pub struct Meta {
 
 impl Meta {
     /// Creates the metadata of a new state, with a new lineage.
-    pub fn make(outside: &dyn Outside) -> Self {
+    pub fn make(clock: &dyn ClockAndRng) -> Self {
         Self {
             format: FORMAT,
-            lineage: holder::random_id(outside),
-            created: outside.now(),
+            lineage: holder::random_id(clock),
+            created: clock.now(),
             sealed: false,
             rest: Map::new(),
         }

@@ -80,9 +80,10 @@ impl Outputs {
                 Ok([Step::Field(label)]) if !label.contains(['.', '[']) => label.clone(),
                 _ => name,
             };
-            match output.sensitive {
-                true => published.sensitive.push(name),
-                false => published.values.extend([(name, output.value)]),
+            if output.sensitive {
+                published.sensitive.push(name)
+            } else {
+                published.values.extend([(name, output.value)])
             }
         }
         published
@@ -109,9 +110,12 @@ impl Outputs {
         let entries: Map<String, Value> = self
             .0
             .iter()
-            .map(|(name, output)| match output.sensitive {
-                true => (name.clone(), json!({SENSITIVE: output.value.clone()})),
-                false => (name.clone(), output.value.clone()),
+            .map(|(name, output)| {
+                if output.sensitive {
+                    (name.clone(), json!({SENSITIVE: output.value.clone()}))
+                } else {
+                    (name.clone(), output.value.clone())
+                }
             })
             .collect();
         pretty(&Value::Object(entries))

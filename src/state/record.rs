@@ -85,7 +85,7 @@ impl Revision {
 
 /// The settings of `$lifecycle` that are stored in a record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Promises {
+pub struct RecordedLifecycle {
     /// True if the object must not be destroyed.
     pub prevent_destroy: bool,
     /// True for `destroy: false`: the record is removed, and the object is kept.
@@ -94,7 +94,7 @@ pub struct Promises {
     pub create_before_destroy: bool,
 }
 
-impl Promises {
+impl RecordedLifecycle {
     /// Describes each field of `$lifecycle` that differs in `now`, with its old and its new value.
     pub fn changes(self, now: Self) -> Vec<String> {
         self.changed_fields(now)
@@ -187,7 +187,7 @@ pub struct Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Origin {
     /// The resource type, such as `local_file`.
-    pub kind: Name,
+    pub type_name: Name,
     /// The source of the provider, with its host.
     pub provider: Name,
     /// The key of the provider instance.
@@ -217,7 +217,7 @@ pub struct RecordExtras {
     /// True if a plan imported it for a `$import`, and no apply has confirmed that.
     pub is_planned_import: bool,
     /// True if pravo did not create the object but imported it, so another record may hold it too.
-    pub adopted: bool,
+    pub is_imported: bool,
     /// The addresses that plans have moved it from since the last apply, oldest first.
     pub moved_from: Vec<Address>,
     /// The map keys that `ignore_changes` named. The configuration hash does not show them.
@@ -244,7 +244,7 @@ impl Usual for RecordExtras {
         triggers: BTreeMap::new(),
         imported: None,
         is_planned_import: false,
-        adopted: false,
+        is_imported: false,
         moved_from: Vec::new(),
         ignored_keys: Vec::new(),
         identity: None,
@@ -260,7 +260,7 @@ impl Record {
     pub fn new(addr: Address, mode: Mode, kind: impl Into<Name>) -> Self {
         let name = addr.name().into();
         let origin = Arc::new(Origin {
-            kind: kind.into(),
+            type_name: kind.into(),
             ..Origin::default()
         });
         Self::bare(addr, mode, origin, name, Attributes::default())
@@ -311,8 +311,8 @@ impl Record {
     }
 
     /// Returns its lifecycle settings.
-    pub fn promises(&self) -> Promises {
-        Promises {
+    pub fn recorded_lifecycle(&self) -> RecordedLifecycle {
+        RecordedLifecycle {
             prevent_destroy: self.prevent_destroy,
             forget: self.forget,
             create_before_destroy: self.create_before_destroy,
@@ -320,10 +320,10 @@ impl Record {
     }
 
     /// Replaces its lifecycle settings.
-    pub fn promise(&mut self, promises: Promises) {
-        self.prevent_destroy = promises.prevent_destroy;
-        self.forget = promises.forget;
-        self.create_before_destroy = promises.create_before_destroy;
+    pub fn promise(&mut self, recorded_lifecycle: RecordedLifecycle) {
+        self.prevent_destroy = recorded_lifecycle.prevent_destroy;
+        self.forget = recorded_lifecycle.forget;
+        self.create_before_destroy = recorded_lifecycle.create_before_destroy;
     }
 
     /// Returns its current object as a deposed one.
@@ -381,7 +381,7 @@ impl Record {
         let mut out = Writer::new();
         out.put_text("addr", &self.addr)
             .put_text("mode", &self.mode)
-            .put("type", self.origin.kind.as_str())
+            .put("type", self.origin.type_name.as_str())
             .put("name", self.name.as_str())
             .put("provider", self.origin.provider.as_str())
             .put("provider_key", self.origin.provider_key.as_str())
@@ -431,7 +431,7 @@ impl Record {
             out.put("imported_id", id.as_str());
         }
         out.put_if("planned_import", self.extras.is_planned_import);
-        out.put_if("adopted", self.extras.adopted);
+        out.put_if("adopted", self.extras.is_imported);
         if !self.extras.moved_from.is_empty() {
             let texts = self.extras.moved_from.iter().map(Address::to_string);
             out.put("moved_from", texts.collect::<Vec<_>>());
@@ -475,7 +475,7 @@ impl Record {
         );
         let attributes = fields.take("attributes")?;
         let origin = Arc::new(Origin {
-            kind,
+            type_name: kind,
             provider,
             provider_key: fields.optional("provider_key")?.unwrap_or_default(),
             provider_version: fields.optional("provider_version")?.unwrap_or_default(),
@@ -492,7 +492,7 @@ impl Record {
         record.updated_at = fields.optional("updated_at")?;
         record.txn = fields.optional("txn")?;
         record.tainted = fields.optional("tainted")?.unwrap_or_default();
-        record.promise(Promises {
+        record.promise(RecordedLifecycle {
             prevent_destroy: fields.optional("prevent_destroy")?.unwrap_or_default(),
             forget: fields.optional("destroy")? == Some(false),
             create_before_destroy: fields
@@ -540,7 +540,7 @@ impl RecordExtras {
             triggers: fields.optional("replace_triggered_by")?.unwrap_or_default(),
             imported: fields.optional("imported_id")?,
             is_planned_import: fields.optional("planned_import")?.unwrap_or_default(),
-            adopted: fields.optional("adopted")?.unwrap_or_default(),
+            is_imported: fields.optional("adopted")?.unwrap_or_default(),
             moved_from: parse_addresses(fields.optional("moved_from")?)?.into(),
             ignored_keys: fields.optional("ignored_keys")?.unwrap_or_default(),
             identity: fields.optional("identity")?,

@@ -43,8 +43,10 @@ impl Time {
     /// # Errors
     /// Fails if the text is not a timestamp.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let time: jiff::Timestamp = text.parse().map_err(|_| format!("{text:?} is no time"))?;
-        Self::from_unix_ms(time.as_millisecond()).ok_or_else(|| format!("{text:?} is no time"))
+        let time: jiff::Timestamp = text
+            .parse()
+            .map_err(|_| format!("{text:?} is not a time"))?;
+        Self::from_unix_ms(time.as_millisecond()).ok_or_else(|| format!("{text:?} is not a time"))
     }
 
     /// Returns the time since `earlier`, or zero if that is later.
@@ -120,7 +122,8 @@ const UNITS: [(char, u64); 5] = [
 /// # Errors
 /// Fails if the text is invalid, or the seconds do not fit in 64 bits.
 pub fn parse_span(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("{text:?} is no duration: want one such as \"15m\", \"1h\" or \"7d\"");
+    let wrong =
+        || format!("{text:?} is not a duration: want one such as \"15m\", \"1h\" or \"7d\"");
     let mut seconds: u64 = 0;
     let mut digits = String::new();
     for character in text.chars() {

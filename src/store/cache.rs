@@ -46,14 +46,14 @@ impl Key {
 /// Writes a cache file atomically, readable only by its owner.
 ///
 /// # Errors
-/// Fails if the folder can't be written.
+/// Fails if the directory can't be written.
 pub fn write_file(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
-    let folder = path.parent().unwrap_or(Path::new("."));
+    let directory = path.parent().unwrap_or(Path::new("."));
     DirBuilder::new()
         .recursive(true)
         .mode(0o700)
-        .create(folder)?;
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+        .create(directory)?;
+    let mut file = tempfile::NamedTempFile::new_in(directory)?;
     fill(file.as_file_mut())?;
     file.persist(path)?;
     Ok(())

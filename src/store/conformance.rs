@@ -6,7 +6,7 @@
 mod alone;
 mod races;
 
-use crate::{Error, Lasting, Object, Objects, Version, Written};
+use crate::{Durability, Error, Object, ObjectStore, Version, Written};
 use std::fmt;
 use std::sync::Arc;
 
@@ -47,33 +47,33 @@ impl From<Error> for Failure {
 /// # Errors
 /// Returns the first rule that is broken.
 pub async fn check(
-    objects: &Arc<dyn Objects>,
-    folder: &str,
+    objects: &Arc<dyn ObjectStore>,
+    directory: &str,
     racers: usize,
     rounds: usize,
 ) -> Result<(), Failure> {
-    let place = Place {
+    let backend = Backend {
         objects: Arc::clone(objects),
-        folder: folder.to_owned(),
+        directory: directory.to_owned(),
         racers,
     };
-    place.clear().await?;
-    alone::check(&place).await?;
-    races::check(&place, rounds).await?;
-    place.clear().await
+    backend.clear().await?;
+    alone::check(&backend).await?;
+    races::check(&backend, rounds).await?;
+    backend.clear().await
 }
 
 /// The backend under test, with short names for keys.
 #[derive(Clone)]
-struct Place {
-    objects: Arc<dyn Objects>,
-    folder: String,
+struct Backend {
+    objects: Arc<dyn ObjectStore>,
+    directory: String,
     racers: usize,
 }
 
-impl Place {
+impl Backend {
     fn key(&self, name: &str) -> String {
-        format!("{}/{name}", self.folder)
+        format!("{}/{name}", self.directory)
     }
 
     async fn get(&self, name: &str) -> Result<Option<Object>, Failure> {
@@ -84,7 +84,7 @@ impl Place {
         let bytes = bytes.to_vec();
         Ok(self
             .objects
-            .create(&self.key(name), bytes, Lasting::Always)
+            .create(&self.key(name), bytes, Durability::Synced)
             .await?)
     }
 
@@ -92,7 +92,7 @@ impl Place {
     async fn made(&self, name: &str, bytes: &[u8]) -> Result<Version, Failure> {
         match self.create(name, bytes).await? {
             Written::Done(version) => Ok(version),
-            Written::Refused => wrong("an absent object can be made", "it was refused"),
+            Written::Refused => wrong("an absent object can be created", "it was refused"),
         }
     }
 
@@ -105,7 +105,7 @@ impl Place {
         let bytes = bytes.to_vec();
         Ok(self
             .objects
-            .replace(&self.key(name), bytes, version, Lasting::Always)
+            .replace(&self.key(name), bytes, version, Durability::Synced)
             .await?)
     }
 

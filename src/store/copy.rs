@@ -4,13 +4,15 @@ mod pull;
 mod push;
 
 use crate::state::{keys, read_meta};
-use crate::{Error, META, OUTPUTS, Object, Objects, POLICIES, RECORDS, State, Version, Written};
+use crate::{
+    Error, META, OUTPUTS, Object, ObjectStore, POLICIES, RECORDS, State, Version, Written,
+};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
 
 /// The directories that are copied. Locks and stored plans stay in the backend that they were made
 /// in.
-const FOLDERS: [&str; 4] = ["access/", RECORDS, POLICIES, LOG];
+const DIRECTORIES: [&str; 4] = ["access/", RECORDS, POLICIES, LOG];
 
 const LOG: &str = "txn/";
 
@@ -42,8 +44,8 @@ impl State {
     ///
     /// # Errors
     /// Fails if the metadata can't be read.
-    pub async fn exists(place: &dyn Objects) -> Result<bool, Error> {
-        Ok(read_meta(place).await?.is_some())
+    pub async fn exists(backend: &dyn ObjectStore) -> Result<bool, Error> {
+        Ok(read_meta(backend).await?.is_some())
     }
 
     /// Copies the objects unchanged and without locks, to a backend that is empty or holds an
@@ -55,15 +57,15 @@ impl State {
     /// side can't be read or written.
     pub async fn copy_to(
         &self,
-        place: &dyn Objects,
+        backend: &dyn ObjectStore,
         overwrite: Overwrite,
     ) -> Result<Copied, Error> {
         let source = self.objects().as_ref();
         let (from, to) = (
-            contents(source, &FOLDERS).await?,
-            contents(place, &FOLDERS).await?,
+            contents(source, &DIRECTORIES).await?,
+            contents(backend, &DIRECTORIES).await?,
         );
-        let is_other = match read_meta(place).await? {
+        let is_other = match read_meta(backend).await? {
             Some(meta) => Some(meta.lineage.as_str()) != self.lineage(),
             None => to
                 .iter()
@@ -71,36 +73,38 @@ impl State {
         };
         if is_other && overwrite == Overwrite::Refuse {
             return Err(Error::Unfit {
-                place: place.place().to_owned(),
-                problem: format!("is no copy of {}; choose an empty place", self.place()),
+                backend: backend.location().to_owned(),
+                problem: format!(
+                    "is not a copy of {}; choose an empty location",
+                    self.location()
+                ),
             });
         }
         if overwrite == Overwrite::Refuse
             && let Some(part) = pull::newer_part(&from, &to)
         {
             return Err(Error::Unfit {
-                place: place.place().to_owned(),
+                backend: backend.location().to_owned(),
                 problem: format!(
-                    "has {part}, which {} lacks, so it may be the better copy; choose an empty \
-                     place, or overwrite it with -force",
-                    self.place()
+                    "has {part}, which {} lacks, so it may be the better copy; choose an empty location, or overwrite it with -force",
+                    self.location()
                 ),
             });
         }
-        place.prepare().await?;
-        let copied = mirror(&from, &to, place).await?;
-        copy_head(source, place).await?;
+        backend.prepare().await?;
+        let copied = mirror(&from, &to, backend).await?;
+        copy_head(source, backend).await?;
         Ok(copied)
     }
 }
 
-/// Reads the outputs and the objects of some folders.
-async fn contents(place: &dyn Objects, folders: &[&str]) -> Result<Contents, Error> {
+/// Reads the outputs and the objects of some directories.
+async fn contents(backend: &dyn ObjectStore, directories: &[&str]) -> Result<Contents, Error> {
     let mut all = vec![OUTPUTS.to_owned()];
-    for folder in folders {
-        all.extend(keys(place, folder, ".json").await?);
+    for directory in directories {
+        all.extend(keys(backend, directory, ".json").await?);
     }
-    let objects = place.get_many(&all).await?;
+    let objects = backend.get_many(&all).await?;
     Ok(all
         .into_iter()
         .zip(objects)
@@ -116,14 +120,18 @@ fn holds(contents: &Contents, key: &str, object: &Object) -> bool {
 
 /// Writes the objects that differ, and removes those that the source lacks. Nothing is removed from
 /// the log.
-async fn mirror(from: &Contents, to: &Contents, place: &dyn Objects) -> Result<Copied, Error> {
+async fn mirror(
+    from: &Contents,
+    to: &Contents,
+    backend: &dyn ObjectStore,
+) -> Result<Copied, Error> {
     let differ: Vec<_> = from
         .iter()
         .filter(|(key, object)| !holds(to, key, object))
         .collect();
     let writes = differ
         .iter()
-        .map(|(key, object)| write(place, key, object, to.get(*key).map(|kept| &kept.version)));
+        .map(|(key, object)| write(backend, key, object, to.get(*key).map(|kept| &kept.version)));
     stream::iter(writes)
         .buffer_unordered(AT_ONCE)
         .try_collect::<()>()
@@ -133,8 +141,8 @@ async fn mirror(from: &Contents, to: &Contents, place: &dyn Objects) -> Result<C
         .iter()
         .filter(|(key, _)| !from.contains_key(*key) && !key.starts_with(LOG))
     {
-        if !place.delete(key, &object.version).await? {
-            return Err(conflict(place, key));
+        if !backend.delete(key, &object.version).await? {
+            return Err(conflict(backend, key));
         }
         removed.push(key.clone());
     }
@@ -147,31 +155,39 @@ async fn mirror(from: &Contents, to: &Contents, place: &dyn Objects) -> Result<C
     })
 }
 
-async fn copy_head(source: &dyn Objects, place: &dyn Objects) -> Result<(), Error> {
+async fn copy_head(source: &dyn ObjectStore, backend: &dyn ObjectStore) -> Result<(), Error> {
     let head = source
         .get(META)
         .await?
         .ok_or_else(|| conflict(source, META))?;
-    match place.get(META).await? {
+    match backend.get(META).await? {
         Some(kept) if kept.bytes == head.bytes => Ok(()),
-        kept => write(place, META, &head, kept.as_ref().map(|kept| &kept.version)).await,
+        kept => {
+            write(
+                backend,
+                META,
+                &head,
+                kept.as_ref().map(|kept| &kept.version),
+            )
+            .await
+        }
     }
 }
 
 async fn write(
-    place: &dyn Objects,
+    backend: &dyn ObjectStore,
     key: &str,
     object: &Object,
     over: Option<&Version>,
 ) -> Result<(), Error> {
-    match place.put(key, object.bytes.clone(), over).await? {
+    match backend.put(key, object.bytes.clone(), over).await? {
         Written::Done(_) => Ok(()),
-        Written::Refused => Err(conflict(place, key)),
+        Written::Refused => Err(conflict(backend, key)),
     }
 }
 
-fn conflict(place: &dyn Objects, key: &str) -> Error {
+fn conflict(backend: &dyn ObjectStore, key: &str) -> Error {
     Error::Conflict {
-        file: format!("{}/{key}", place.place()),
+        file: format!("{}/{key}", backend.location()),
     }
 }

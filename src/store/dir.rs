@@ -18,21 +18,21 @@ mod tests;
 pub use index::IndexOptions;
 
 use crate::mutex::lock;
-use crate::{Answer, Error, Indexed, Lasting, Object, Objects, Version, Written};
+use crate::{Answer, Durability, Error, Indexed, Object, ObjectStore, Version, Written};
 use blocking::{Put, Root};
 use std::path::PathBuf;
 use std::sync::Arc;
 
 /// A directory, private to its user (0700, files 0600).
-pub struct DirObjects(Arc<Root>);
+pub struct DirStore(Arc<Root>);
 
-impl DirObjects {
+impl DirStore {
     /// Creates the backend for a path, which need not exist. `shown` is the path for messages.
     pub fn new(path: impl Into<PathBuf>, shown: impl Into<String>) -> Self {
         Self(Arc::new(Root::new(path.into(), shown.into())))
     }
 
-    /// Like [`DirObjects::new`], with an index of the records in a cache folder.
+    /// Like [`DirStore::new`], with an index of the records in a cache directory.
     pub fn with_index(
         path: impl Into<PathBuf>,
         shown: impl Into<String>,
@@ -61,8 +61,8 @@ fn unfinished(why: &dyn std::error::Error) -> Error {
     }
 }
 
-impl Objects for DirObjects {
-    fn place(&self) -> &str {
+impl ObjectStore for DirStore {
+    fn location(&self) -> &str {
         self.0.shown()
     }
 
@@ -75,9 +75,14 @@ impl Objects for DirObjects {
         Box::pin(self.run(move |root| root.get(&key)))
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written> {
+    fn create<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        durability: Durability,
+    ) -> Answer<'a, Written> {
         let put = Put::new(key, bytes, None);
-        Box::pin(self.run(move |root| root.put(&put, lasting)))
+        Box::pin(self.run(move |root| root.put(&put, durability)))
     }
 
     fn replace<'a>(
@@ -85,10 +90,10 @@ impl Objects for DirObjects {
         key: &'a str,
         bytes: Vec<u8>,
         version: &'a Version,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Answer<'a, Written> {
         let put = Put::new(key, bytes, Some(version));
-        Box::pin(self.run(move |root| root.put(&put, lasting)))
+        Box::pin(self.run(move |root| root.put(&put, durability)))
     }
 
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {

@@ -4,7 +4,7 @@
 mod provider;
 
 use crate::recovery::{PutBack, Recovery};
-use crate::{Ending, Error, HeldLock, Kept, Locker, OpenTransaction, Purpose, Refusal};
+use crate::{Ending, Error, HeldLock, LockError, Locker, OpenTransaction, Purpose, Versioned};
 use pravo_state::record::Moves;
 use pravo_state::{
     Action, Address, OutputChanges, Record, Status, Touched, Transaction, TransactionId,
@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A record of a copy, and the record that it replaces.
-type Pushed<'a> = (&'a Record, Option<&'a Kept<Record>>);
+type Pushed<'a> = (&'a Record, Option<&'a Versioned<Record>>);
 
 /// An edit that holds its locks.
 struct Edit {
@@ -40,7 +40,7 @@ impl Locker {
         &self,
         records: &[&Record],
         outputs: &OutputChanges,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LockError> {
         let addrs = records.iter().map(|record| record.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Import).await?;
         let done = edit.import(records, outputs).await;
@@ -51,8 +51,8 @@ impl Locker {
     pub(crate) async fn push_records(
         &self,
         written: &[Pushed<'_>],
-        removed: &[Kept<Record>],
-    ) -> Result<(), Refusal> {
+        removed: &[Versioned<Record>],
+    ) -> Result<(), LockError> {
         let addrs = written.iter().map(|(new, _)| &new.addr);
         let addrs = addrs
             .chain(removed.iter().map(|kept| &kept.addr))
@@ -68,7 +68,7 @@ impl Locker {
     /// # Errors
     /// Fails if a node is locked, a record was written since it was read, or the state can't be
     /// written.
-    pub async fn remove_records(&self, records: &[Kept<Record>]) -> Result<(), Refusal> {
+    pub async fn remove_records(&self, records: &[Versioned<Record>]) -> Result<(), LockError> {
         let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let done = edit.remove(records).await;
@@ -80,7 +80,10 @@ impl Locker {
     /// # Errors
     /// Fails if a node is locked, a new address has a record, a record was written since it was
     /// read, or the state can't be written.
-    pub async fn move_records(&self, moves: &[(Kept<Record>, Address)]) -> Result<(), Refusal> {
+    pub async fn move_records(
+        &self,
+        moves: &[(Versioned<Record>, Address)],
+    ) -> Result<(), LockError> {
         let moving = Moving::find(self, Moves::confirmed(addresses(moves))).await?;
         let (mut edit, open) =
             Edit::begin(self, &moving.addresses(), TransactionKind::Edit).await?;
@@ -97,12 +100,12 @@ impl Locker {
     pub async fn move_within(
         &self,
         txn: TransactionId,
-        moves: &[(Kept<Record>, Address)],
-        patience: Duration,
+        moves: &[(Versioned<Record>, Address)],
+        timeout: Duration,
         touched: &mut Vec<Touched>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LockError> {
         let moving = Moving::find(self, Moves::planned(addresses(moves))).await?;
-        let mut edit = Edit::hold(self, &moving.addresses(), txn, patience).await?;
+        let mut edit = Edit::hold(self, &moving.addresses(), txn, timeout).await?;
         let done = edit.relocate_all(moves, &moving).await;
         touched.append(&mut edit.touched);
         Ok(done.and(edit.release().await)?)
@@ -113,7 +116,7 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if a node is locked, or the state can't be written.
-    pub async fn recover(&self, recovery: &Recovery) -> Result<Vec<(Address, PutBack)>, Refusal> {
+    pub async fn recover(&self, recovery: &Recovery) -> Result<Vec<(Address, PutBack)>, LockError> {
         let addrs = recovery.writes.iter().map(|w| w.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let mut results = Vec::with_capacity(recovery.writes.len());
@@ -127,7 +130,7 @@ impl Locker {
 struct Moving {
     places: Moves,
     /// The records that stay and have an edge to one that moves.
-    readers: Vec<Kept<Record>>,
+    readers: Vec<Versioned<Record>>,
 }
 
 impl Moving {
@@ -153,10 +156,10 @@ impl Edit {
         locker: &Locker,
         addrs: &BTreeSet<Address>,
         kind: TransactionKind,
-    ) -> Result<(Self, OpenTransaction), Refusal> {
-        let txn = TransactionId::make(locker.outside.as_ref());
+    ) -> Result<(Self, OpenTransaction), LockError> {
+        let txn = TransactionId::make(locker.clock.as_ref());
         let edit = Self::hold(locker, addrs, txn.clone(), Duration::ZERO).await?;
-        let (holder, now) = (locker.holder().clone(), locker.outside.now());
+        let (holder, now) = (locker.holder().clone(), locker.clock.now());
         let transaction = Transaction::new(txn, kind, holder, now);
         match locker.state().begin(transaction).await {
             Ok(open) => Ok((edit, open)),
@@ -171,11 +174,11 @@ impl Edit {
         locker: &Locker,
         addrs: &BTreeSet<Address>,
         txn: TransactionId,
-        patience: Duration,
-    ) -> Result<Self, Refusal> {
+        timeout: Duration,
+    ) -> Result<Self, LockError> {
         let purpose = Purpose {
             txn: Some(txn.clone()),
-            patience,
+            timeout,
             ..Purpose::default()
         };
         let held = locker.acquire_all(addrs, &purpose).await?;
@@ -207,7 +210,7 @@ impl Edit {
             refreshed_at: record.refreshed_at.filter(|_| known),
             revision: record.revision + 1,
             txn: Some(self.txn.clone()),
-            updated_at: Some(self.locker.outside.now()),
+            updated_at: Some(self.locker.clock.now()),
             ..record.clone()
         }
     }
@@ -250,7 +253,7 @@ impl Edit {
         Ok(records.len())
     }
 
-    async fn remove(&mut self, records: &[Kept<Record>]) -> Result<usize, Error> {
+    async fn remove(&mut self, records: &[Versioned<Record>]) -> Result<usize, Error> {
         for kept in records {
             let state = self.locker.state();
             state.delete_record(&kept.addr, &kept.version).await?;
@@ -262,7 +265,7 @@ impl Edit {
     /// Moves records, and then updates those that depend on them.
     async fn relocate_all(
         &mut self,
-        moves: &[(Kept<Record>, Address)],
+        moves: &[(Versioned<Record>, Address)],
         Moving { places, readers }: &Moving,
     ) -> Result<usize, Error> {
         for (from, to) in moves {
@@ -287,7 +290,7 @@ impl Edit {
     /// one is marked to be forgotten.
     async fn relocate(
         &mut self,
-        from: &Kept<Record>,
+        from: &Versioned<Record>,
         to: &Address,
         places: &Moves,
     ) -> Result<(), Error> {
@@ -340,7 +343,7 @@ impl Edit {
         mut open: OpenTransaction,
         done: Result<usize, Error>,
         verb: &str,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LockError> {
         for touched in self.touched.drain(..) {
             open.append(touched);
         }
@@ -353,7 +356,7 @@ impl Edit {
         };
         let word = if count == 1 { "record" } else { "records" };
         let summary = format!("{count} {word} {verb}");
-        let now = self.locker.outside.now();
+        let now = self.locker.clock.now();
         let finished = open.finish(status, &summary, now).await;
         Ok(done.and(finished).and(self.release().await)?)
     }
@@ -371,7 +374,7 @@ impl Edit {
 }
 
 /// Returns the old and the new address of each move.
-fn addresses(moves: &[(Kept<Record>, Address)]) -> impl Iterator<Item = (Address, Address)> {
+fn addresses(moves: &[(Versioned<Record>, Address)]) -> impl Iterator<Item = (Address, Address)> {
     moves
         .iter()
         .map(|(from, to)| (from.addr.clone(), to.clone()))

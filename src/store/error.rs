@@ -16,12 +16,12 @@ pub enum Error {
     /// The path of the state names a file.
     IsFile {
         /// The path.
-        place: String,
+        backend: String,
     },
     /// The state was written by a newer pravo.
     Newer {
         /// The path.
-        place: String,
+        backend: String,
         /// The format it is in.
         format: u64,
     },
@@ -59,7 +59,7 @@ pub enum Error {
     /// The state or its backend does not support the operation.
     Unfit {
         /// The location of the state.
-        place: String,
+        backend: String,
         /// The reason, and what to do.
         problem: String,
     },
@@ -68,7 +68,7 @@ pub enum Error {
     /// A write was attempted on a state that was opened for reading.
     ReadOnly {
         /// The path.
-        place: String,
+        backend: String,
     },
 }
 
@@ -83,11 +83,11 @@ impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Io { what, source } => write!(f, "cannot {what}: {source}"),
-            Self::IsFile { place } => write!(f, "state at {place} is a file; want a directory"),
-            Self::Newer { place, format } => {
+            Self::IsFile { backend } => write!(f, "state at {backend} is a file; want a directory"),
+            Self::Newer { backend, format } => {
                 write!(
                     f,
-                    "state at {place} was written by a newer pravo (format {format})"
+                    "state at {backend} was written by a newer pravo (format {format})"
                 )
             }
             Self::Broken { file, problem } | Self::Outdated { file, problem } => {
@@ -98,8 +98,7 @@ impl fmt::Display for Error {
             }
             Self::Collision { kept, wanted } => write!(
                 f,
-                "the state cannot keep both {kept} and {wanted}: its place does not tell upper \
-                 from lower case; rename one of them"
+                "the state cannot keep both {kept} and {wanted}: its backend ignores the case of names; rename one of them"
             ),
             Self::Busy { file } => {
                 write!(
@@ -107,10 +106,10 @@ impl fmt::Display for Error {
                     "{file} is held by another process that does not finish writing it"
                 )
             }
-            Self::Unfit { place, problem } => write!(f, "state at {place} {problem}"),
+            Self::Unfit { backend, problem } => write!(f, "state at {backend} {problem}"),
             Self::Stopped => f.write_str("stopped before all locks were taken"),
-            Self::ReadOnly { place } => {
-                write!(f, "state at {place} was opened for reading only")
+            Self::ReadOnly { backend } => {
+                write!(f, "state at {backend} was opened for reading only")
             }
         }
     }

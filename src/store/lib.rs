@@ -1,7 +1,7 @@
 //! Stores a state, and manages its locks. Start with [`State`] and [`Locker`].
 //!
-//! - [`Objects`] is the interface of a backend: objects by key, with conditional writes.
-//!   [`DirObjects`] is a directory, and [`MemoryObjects`] is for tests. Every backend must pass
+//! - [`ObjectStore`] is the interface of a backend: objects by key, with conditional writes.
+//!   [`DirStore`] is a directory, and [`MemoryStore`] is for tests. Every backend must pass
 //!   [`conformance`].
 //! - [`State`] reads and writes the metadata, records, outputs and transactions. [`State::verify`]
 //!   checks them against the log.
@@ -30,19 +30,19 @@ mod state;
 mod testing;
 
 pub use copy::{Copied, Overwrite};
-pub use dir::{DirObjects, IndexOptions};
+pub use dir::{DirStore, IndexOptions};
 pub use error::Error;
 pub use locks::{
-    CONFIRM_WITHIN, Ending, HeldLock, Inherit, Intent, LockLost, Locker, Purpose, RENEW_EVERY,
-    Refusal, Released, Unlocked,
+    CONFIRM_WITHIN, Ending, HeldLock, Inherit, Intent, LockError, LockLost, Locker, Purpose,
+    RENEW_EVERY, Released, Unlocked,
 };
-pub use memory::{Fault, MemoryObjects};
-pub use objects::{Answer, Folder, Indexed, Lasting, Object, Objects, Version, Written};
+pub use memory::{Fault, MemoryStore};
+pub use objects::{Answer, Directory, Durability, Indexed, Object, ObjectStore, Version, Written};
 pub use process::{Processes, SystemProcesses};
 pub use seal::Seal;
 pub use state::{
-    Finding, History, Kept, Listing, META, OUTPUTS, OpenTransaction, POLICIES, Problem, RECORDS,
-    Records, State, Verified, address_of,
+    Finding, History, Listing, META, OUTPUTS, OpenTransaction, POLICIES, Problem, RECORDS, Records,
+    State, Verified, Versioned, address_of,
 };
 
 /// Runs a future to completion on the calling thread, for callers without a runtime.

@@ -17,9 +17,10 @@ mod tests;
 pub use by_hand::{Released, Unlocked};
 pub use intent::Intent;
 
-use crate::{Error, Kept, Listing, Object, Processes, State, Version, mutex};
+use crate::{Error, Listing, Object, Processes, State, Version, Versioned, mutex};
 use pravo_state::{
-    Address, Holder, Liveness, Lock, LockKind, Outside, Standing, Status, TransactionId, hash, name,
+    Address, ClockAndRng, Holder, Liveness, Lock, LockKind, Standing, Status, TransactionId, hash,
+    name,
 };
 use std::collections::BTreeSet;
 use std::fmt;
@@ -41,7 +42,7 @@ pub struct Purpose {
     /// The locks of stopped applies that may be taken over.
     pub inherit: Inherit,
     /// The time to keep trying while another command holds a lock.
-    pub patience: Duration,
+    pub timeout: Duration,
     /// Set on an interrupt, after which no more locks are taken.
     pub stopped: Arc<AtomicBool>,
     /// The dependencies and destroys that the apply announces to other applies.
@@ -94,7 +95,7 @@ pub enum Ending {
 
 /// The reason why locks could not be taken.
 #[derive(Debug)]
-pub enum Refusal {
+pub enum LockError {
     /// Another command holds a lock.
     Held {
         /// The lock of the smallest address that is held.
@@ -111,7 +112,7 @@ pub enum Refusal {
     State(Error),
 }
 
-impl fmt::Display for Refusal {
+impl fmt::Display for LockError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Held { lock, others } => {
@@ -135,9 +136,9 @@ impl fmt::Display for Refusal {
     }
 }
 
-impl std::error::Error for Refusal {}
+impl std::error::Error for LockError {}
 
-impl From<Error> for Refusal {
+impl From<Error> for LockError {
     fn from(error: Error) -> Self {
         Self::State(error)
     }
@@ -182,7 +183,7 @@ impl std::error::Error for LockLost {}
 pub struct Locker {
     state: State,
     pub(crate) processes: Arc<dyn Processes>,
-    pub(crate) outside: Arc<dyn Outside>,
+    pub(crate) clock: Arc<dyn ClockAndRng>,
     holder: Arc<Holder>,
     /// The nonces of this command's locks that may still exist, because the state failed while they
     /// were taken or released. They are treated as stale although this process is alive.
@@ -196,7 +197,7 @@ impl Locker {
     pub fn new(
         state: State,
         processes: Arc<dyn Processes>,
-        outside: Arc<dyn Outside>,
+        clock: Arc<dyn ClockAndRng>,
         holder: Holder,
     ) -> Self {
         let pid = std::process::id();
@@ -209,7 +210,7 @@ impl Locker {
         Self {
             state,
             processes,
-            outside,
+            clock,
             holder: Arc::new(holder),
             given_up: Arc::default(),
             journals: Arc::default(),
@@ -231,14 +232,14 @@ impl Locker {
         if lock.kind == LockKind::Lock && mutex::lock(&self.given_up).contains(&lock.nonce) {
             return Standing::Stale;
         }
-        lock.standing(self.liveness(&lock.holder), self.outside.now())
+        lock.standing(self.liveness(&lock.holder), self.clock.now())
     }
 
     /// Fails if a held lock blocks an operation on the whole state.
     ///
     /// # Errors
     /// Names the first such lock, or one that can't be read.
-    pub async fn refuse_if_held(&self, hinders: impl Fn(&Lock) -> bool) -> Result<(), Refusal> {
+    pub async fn refuse_if_held(&self, hinders: impl Fn(&Lock) -> bool) -> Result<(), LockError> {
         self.refuse_if_live(self.state.locks().await?, hinders)
     }
 
@@ -250,7 +251,7 @@ impl Locker {
         &self,
         intent: &Intent,
         own: impl Iterator<Item = &Address>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LockError> {
         let own: std::collections::HashSet<String> = own.map(lock_key).collect();
         let mut keys = self.state.keys("locks/", ".lock").await?;
         keys.retain(|key| !own.contains(key));
@@ -263,13 +264,13 @@ impl Locker {
 
     fn refuse_if_live(
         &self,
-        locks: Vec<Kept<Lock>>,
+        locks: Vec<Versioned<Lock>>,
         hinders: impl Fn(&Lock) -> bool,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LockError> {
         let locks = locks.into_iter();
         let mut live = locks.filter(|lock| hinders(lock) && self.standing(lock) != Standing::Stale);
         match live.next() {
-            Some(lock) => Err(Refusal::Held {
+            Some(lock) => Err(LockError::Held {
                 lock: Box::new(lock.value),
                 others: live.count(),
             }),
@@ -300,7 +301,7 @@ impl Locker {
     pub fn is_interrupted(
         &self,
         transaction: &pravo_state::Transaction,
-        locks: &[Kept<Lock>],
+        locks: &[Versioned<Lock>],
     ) -> bool {
         if transaction.status != Status::Running {
             return false;
@@ -312,7 +313,7 @@ impl Locker {
             return false;
         }
         let liveness = self.liveness(&transaction.holder);
-        transaction.is_interrupted(liveness, self.outside.now())
+        transaction.is_interrupted(liveness, self.clock.now())
     }
 
     /// Returns the stopped apply that a lock names. The lock is either its own, or one that took
@@ -323,7 +324,7 @@ impl Locker {
     }
 
     pub(crate) fn nonce(&self) -> String {
-        hash::hex(&self.outside.random())
+        hash::hex(&self.clock.random())
     }
 }
 
@@ -332,7 +333,7 @@ impl State {
     ///
     /// # Errors
     /// Fails if the lock is unreadable or damaged. `state unlock` removes such a lock.
-    pub async fn lock(&self, addr: &Address) -> Result<Option<Kept<Lock>>, Error> {
+    pub async fn lock(&self, addr: &Address) -> Result<Option<Versioned<Lock>>, Error> {
         let key = lock_key(addr);
         let Some(object) = self.objects().get(&key).await? else {
             return Ok(None);
@@ -348,11 +349,12 @@ impl State {
     ///
     /// # Errors
     /// See [`State::lock`].
-    pub async fn locks(&self) -> Result<Vec<Kept<Lock>>, Error> {
+    pub async fn locks(&self) -> Result<Vec<Versioned<Lock>>, Error> {
         let mut listing = self.list_locks().await?;
-        match listing.unreadable.is_empty() {
-            true => Ok(listing.found),
-            false => Err(listing.unreadable.swap_remove(0).1),
+        if listing.unreadable.is_empty() {
+            Ok(listing.found)
+        } else {
+            Err(listing.unreadable.swap_remove(0).1)
         }
     }
 
@@ -360,11 +362,11 @@ impl State {
     ///
     /// # Errors
     /// Fails if the backend can't be read.
-    pub async fn list_locks(&self) -> Result<Listing<Kept<Lock>>, Error> {
+    pub async fn list_locks(&self) -> Result<Listing<Versioned<Lock>>, Error> {
         Ok(self.read_locks(&self.keys("locks/", ".lock").await?).await)
     }
 
-    async fn read_locks(&self, keys: &[String]) -> Listing<Kept<Lock>> {
+    async fn read_locks(&self, keys: &[String]) -> Listing<Versioned<Lock>> {
         let read = |key: &str, object| self.parse_lock(key, object, locked_by(key).as_ref());
         let mut locks = self.listing(keys, read).await;
         locks.found.sort_by(|a, b| a.addr.cmp(&b.addr));
@@ -377,14 +379,14 @@ impl State {
         key: &str,
         object: Object,
         addr: Option<&Address>,
-    ) -> Result<Kept<Lock>, Error> {
+    ) -> Result<Versioned<Lock>, Error> {
         let is_blank = object.bytes.iter().all(|byte| *byte == 0);
         let value = match addr.filter(|_| is_blank) {
             Some(addr) => Ok(Lock::lost(addr.clone())),
             None => Lock::parse(&object.bytes).and_then(|lock| legacy::addressed(lock, addr)),
         };
         match value {
-            Ok(value) => Ok(Kept {
+            Ok(value) => Ok(Versioned {
                 value,
                 version: object.version,
             }),

@@ -1,6 +1,6 @@
 //! An in-memory backend with fault injection, for tests.
 
-use crate::{Answer, Error, Lasting, Object, Objects, Version, Written, mutex};
+use crate::{Answer, Durability, Error, Object, ObjectStore, Version, Written, mutex};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
 
@@ -16,7 +16,7 @@ pub enum Fault {
 }
 
 /// Objects in memory.
-pub struct MemoryObjects {
+pub struct MemoryStore {
     inner: Mutex<Inner>,
     folds_case: bool,
 }
@@ -30,7 +30,7 @@ struct Inner {
     dead: bool,
 }
 
-impl MemoryObjects {
+impl MemoryStore {
     /// Creates an empty backend.
     pub fn new() -> Self {
         Self {
@@ -48,7 +48,7 @@ impl MemoryObjects {
     }
 
     /// Injects a fault into the operation with this number. The next one has the number
-    /// [`MemoryObjects::operations`].
+    /// [`MemoryStore::operations`].
     pub fn inject(&self, operation: u64, fault: Fault) {
         self.lock().faults.insert(operation, fault);
     }
@@ -140,19 +140,19 @@ fn version_of(serial: u64) -> Version {
 
 fn broken(problem: &str) -> Error {
     Error::Io {
-        what: "reach the place in memory".to_owned(),
+        what: "reach the in-memory store".to_owned(),
         source: std::io::Error::other(format!("a fault {problem}")),
     }
 }
 
-impl Default for MemoryObjects {
+impl Default for MemoryStore {
     fn default() -> Self {
         Self::new()
     }
 }
 
-impl Objects for MemoryObjects {
-    fn place(&self) -> &'static str {
+impl ObjectStore for MemoryStore {
+    fn location(&self) -> &'static str {
         "memory"
     }
 
@@ -171,7 +171,7 @@ impl Objects for MemoryObjects {
         }))
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, _: Lasting) -> Answer<'a, Written> {
+    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, _: Durability) -> Answer<'a, Written> {
         let folded = self.fold(key);
         Box::pin(self.operate(move |inner| {
             if inner.objects.contains_key(&folded) {
@@ -186,7 +186,7 @@ impl Objects for MemoryObjects {
         key: &'a str,
         bytes: Vec<u8>,
         version: &'a Version,
-        _: Lasting,
+        _: Durability,
     ) -> Answer<'a, Written> {
         let folded = self.fold(key);
         Box::pin(self.operate(move |inner| {

@@ -45,8 +45,8 @@ impl fmt::Debug for Object {
     }
 }
 
-/// The objects of a folder with their keys, sorted.
-pub type Folder = Vec<(String, Object)>;
+/// The objects of a directory with their keys, sorted.
+pub type Directory = Vec<(String, Object)>;
 
 /// The records that a backend's index could provide.
 pub struct Indexed {
@@ -58,11 +58,11 @@ pub struct Indexed {
 
 /// Says if a write has to be synced to disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lasting {
+pub enum Durability {
     /// The write survives a power cut, because the backend waits for the disk.
-    Always,
+    Synced,
     /// The backend need not wait for the disk. After a power cut the object may be empty.
-    ForNow,
+    Unsynced,
 }
 
 /// The result of a conditional write.
@@ -78,9 +78,9 @@ pub enum Written {
 ///
 /// Writes are atomic, even in a crash. Of several writers that race for one condition, exactly one
 /// gets [`Written::Done`]. After an error it is unknown if the object was written, so read it back.
-pub trait Objects: Send + Sync + 'static {
+pub trait ObjectStore: Send + Sync + 'static {
     /// Returns the location for messages, such as `./pravo.state`.
-    fn place(&self) -> &str;
+    fn location(&self) -> &str;
 
     /// Creates the backend's directory if needed. Nothing else does, so read-only commands leave
     /// nothing behind.
@@ -90,7 +90,12 @@ pub trait Objects: Send + Sync + 'static {
     fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>>;
 
     /// Creates an object, unless it exists.
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written>;
+    fn create<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        durability: Durability,
+    ) -> Answer<'a, Written>;
 
     /// Replaces an object if it has this version.
     fn replace<'a>(
@@ -98,7 +103,7 @@ pub trait Objects: Send + Sync + 'static {
         key: &'a str,
         bytes: Vec<u8>,
         version: &'a Version,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Answer<'a, Written>;
 
     /// Writes and syncs an object. With a version it replaces the object, and without one it
@@ -110,8 +115,8 @@ pub trait Objects: Send + Sync + 'static {
         over: Option<&'a Version>,
     ) -> Answer<'a, Written> {
         match over {
-            None => self.create(key, bytes, Lasting::Always),
-            Some(version) => self.replace(key, bytes, version, Lasting::Always),
+            None => self.create(key, bytes, Durability::Synced),
+            Some(version) => self.replace(key, bytes, version, Durability::Synced),
         }
     }
 
@@ -133,8 +138,8 @@ pub trait Objects: Send + Sync + 'static {
         })
     }
 
-    /// Like [`Objects::get_many`] for records, but the backend may answer from a local copy that a
-    /// listing confirms. A listing can lag behind, so this is not for checks under a lock.
+    /// Like [`ObjectStore::get_many`] for records, but the backend may answer from a local copy
+    /// that a listing confirms. A listing can lag behind, so this is not for checks under a lock.
     fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
         self.get_many(keys)
     }
@@ -159,7 +164,7 @@ pub trait Objects: Send + Sync + 'static {
 
     /// Returns all objects of a directory, if the backend can read them more cheaply than one by
     /// one.
-    fn get_folder<'a>(&'a self, _folder: &'a str) -> Answer<'a, Option<Folder>> {
+    fn get_directory<'a>(&'a self, _directory: &'a str) -> Answer<'a, Option<Directory>> {
         Box::pin(async { Ok(None) })
     }
 }

@@ -10,12 +10,12 @@ mod status;
 mod summary;
 
 pub use claims::Unclaimed;
-pub use collect::Collection;
+pub use collect::PlanGc;
 pub use progress::{Claim, ClaimKind, Done, Progress};
 pub use status::{PlanStatus, Stored};
 pub use summary::{Counts, Entry, Summary, Tags};
 
-use crate::{Error, Kept, Listing, Object, State, Version, Written};
+use crate::{Error, Listing, Object, State, Version, Versioned, Written};
 use pravo_state::{hash, json};
 use std::collections::BTreeSet;
 
@@ -153,10 +153,10 @@ impl State {
         Ok(summary)
     }
 
-    async fn progress(&self, id: &str) -> Result<Kept<Progress>, Error> {
+    async fn progress(&self, id: &str) -> Result<Versioned<Progress>, Error> {
         let Object { bytes, version } = self.plan_part(id, PROGRESS).await?;
         let value =
             Progress::parse(&bytes).map_err(|problem| self.broken(&key(id, PROGRESS), problem))?;
-        Ok(Kept { value, version })
+        Ok(Versioned { value, version })
     }
 }

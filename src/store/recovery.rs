@@ -1,7 +1,7 @@
 //! Recovery files: writes that the backend refused are saved beside the specification, and retried
 //! later.
 
-use crate::{Error, Kept, Objects, State};
+use crate::{Error, ObjectStore, State, Versioned};
 use pravo_state::json::{Fields, Writer};
 use pravo_state::{Address, Record, Revision, Time, TransactionId};
 use serde_json::value::RawValue;
@@ -74,8 +74,8 @@ impl Recovery {
     ///
     /// # Errors
     /// Fails if they can't be encrypted.
-    pub fn to_bytes(&self, place: &dyn Objects) -> std::io::Result<Vec<u8>> {
-        place.protect(self.to_text().into_bytes())
+    pub fn to_bytes(&self, backend: &dyn ObjectStore) -> std::io::Result<Vec<u8>> {
+        backend.protect(self.to_text().into_bytes())
     }
 
     /// Writes the file into the root. If that is read-only or its disk is full, the file goes to
@@ -83,10 +83,14 @@ impl Recovery {
     ///
     /// # Errors
     /// Returns the error of the root if no directory takes the file.
-    pub fn save_anywhere(&self, root: &Path, place: &dyn Objects) -> std::io::Result<PathBuf> {
-        self.save(root, place).or_else(|error| {
+    pub fn save_anywhere(
+        &self,
+        root: &Path,
+        backend: &dyn ObjectStore,
+    ) -> std::io::Result<PathBuf> {
+        self.save(root, backend).or_else(|error| {
             let others = [std::env::temp_dir(), PathBuf::from("/dev/shm")];
-            let saved = others.iter().find_map(|dir| self.save(dir, place).ok());
+            let saved = others.iter().find_map(|dir| self.save(dir, backend).ok());
             saved.ok_or(error)
         })
     }
@@ -95,13 +99,13 @@ impl Recovery {
     ///
     /// # Errors
     /// Fails if the directory can't be written.
-    pub fn save(&self, directory: &Path, place: &dyn Objects) -> std::io::Result<PathBuf> {
+    pub fn save(&self, directory: &Path, backend: &dyn ObjectStore) -> std::io::Result<PathBuf> {
         let path = directory.join(Self::file_name(&self.txn));
         let part = path.with_extension("json.part");
         let mut options = OpenOptions::new();
         // In a shared directory an existing file may belong to somebody else.
         options.write(true).create_new(true).mode(0o600);
-        let bytes = self.to_bytes(place)?;
+        let bytes = self.to_bytes(backend)?;
         let mut file = options.open(&part)?;
         let written = file.write_all(&bytes).and_then(|()| file.sync_all());
         if let Err(error) = written.and_then(|()| std::fs::rename(&part, &path)) {
@@ -196,7 +200,7 @@ impl State {
     }
 }
 
-fn is_done(kept: Option<&Kept<Record>>, wanted: Option<&Record>) -> bool {
+fn is_done(kept: Option<&Versioned<Record>>, wanted: Option<&Record>) -> bool {
     match (kept, wanted) {
         (Some(kept), Some(wanted)) => kept.value == *wanted,
         (None, None) => true,

@@ -1,13 +1,13 @@
 //! The interface that the store needs from a layer that signs its objects.
 
-use crate::{Answer, Objects};
+use crate::{Answer, ObjectStore};
 use pravo_state::transaction::Signer;
 use pravo_state::{Address, Time};
 
 /// A layer that signs objects, and refuses those that are older than it knows them to be.
 pub trait Seal: Send + Sync {
     /// Returns the objects as they are stored.
-    fn stored(&self) -> &dyn Objects;
+    fn stored(&self) -> &dyn ObjectStore;
 
     /// Returns the key that signs what this command writes.
     fn signer(&self) -> Option<Signer>;

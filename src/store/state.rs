@@ -19,9 +19,9 @@ pub(crate) use records::record_key;
 pub use transactions::OpenTransaction;
 pub use verify::{Finding, Problem, Verified};
 
-use crate::{Error, Lasting, Object, Objects, Version, Written};
+use crate::{Durability, Error, Object, ObjectStore, Version, Written};
 use pravo_state::meta::MetaError;
-use pravo_state::{Meta, Outside};
+use pravo_state::{ClockAndRng, Meta};
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -31,19 +31,19 @@ pub const META: &str = "meta.json";
 /// The key of the outputs.
 pub const OUTPUTS: &str = "outputs.json";
 
-/// The folder of the records.
+/// The directory of the records.
 pub const RECORDS: &str = "resources/";
 
 /// A stored value, together with the version of the object that it was read from.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Kept<T> {
+pub struct Versioned<T> {
     /// The value.
     pub value: T,
     /// The version, which the next write uses as its condition.
     pub version: Version,
 }
 
-impl<T> Deref for Kept<T> {
+impl<T> Deref for Versioned<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
@@ -64,7 +64,7 @@ pub struct Listing<T> {
 /// An opened state. Cloning it is cheap.
 #[derive(Clone)]
 pub struct State {
-    objects: Arc<dyn Objects>,
+    objects: Arc<dyn ObjectStore>,
     meta: Option<Arc<Meta>>,
     writable: bool,
 }
@@ -75,7 +75,7 @@ impl State {
     /// # Errors
     /// Fails if the format is newer, the metadata is damaged or missing beside records, or the
     /// backend can't be read.
-    pub async fn open_read(objects: Arc<dyn Objects>) -> Result<Self, Error> {
+    pub async fn open_read(objects: Arc<dyn ObjectStore>) -> Result<Self, Error> {
         let meta = find_meta(objects.as_ref()).await?;
         Ok(Self {
             objects,
@@ -90,21 +90,21 @@ impl State {
     /// Fails like [`State::open_read`], or if the backend can't be written. A newer format is
     /// refused before anything is written.
     pub async fn open_write(
-        objects: Arc<dyn Objects>,
-        outside: &dyn Outside,
+        objects: Arc<dyn ObjectStore>,
+        clock: &dyn ClockAndRng,
     ) -> Result<Self, Error> {
-        Self::open_read(objects).await?.for_writing(outside).await
+        Self::open_read(objects).await?.for_writing(clock).await
     }
 
     /// Makes a state that was opened for reading writable, and creates it if needed.
     ///
     /// # Errors
     /// Fails if the backend can't be written.
-    pub async fn for_writing(self, outside: &dyn Outside) -> Result<Self, Error> {
+    pub async fn for_writing(self, clock: &dyn ClockAndRng) -> Result<Self, Error> {
         self.objects.prepare().await?;
         let meta = match self.meta {
             Some(meta) => meta,
-            None => Arc::new(make_meta(self.objects.as_ref(), outside).await?),
+            None => Arc::new(make_meta(self.objects.as_ref(), clock).await?),
         };
         Ok(Self {
             objects: self.objects,
@@ -114,7 +114,7 @@ impl State {
     }
 
     /// Returns the same state, accessed through a layer over its backend.
-    pub fn through(&self, objects: Arc<dyn Objects>) -> Self {
+    pub fn through(&self, objects: Arc<dyn ObjectStore>) -> Self {
         Self {
             objects,
             ..self.clone()
@@ -137,18 +137,18 @@ impl State {
     }
 
     /// Returns the location of the state, for messages.
-    pub fn place(&self) -> &str {
-        self.objects.place()
+    pub fn location(&self) -> &str {
+        self.objects.location()
     }
 
     /// Returns the backend.
-    pub fn objects(&self) -> &Arc<dyn Objects> {
+    pub fn objects(&self) -> &Arc<dyn ObjectStore> {
         &self.objects
     }
 
     /// Returns the path of an object, for messages.
     pub(crate) fn shown(&self, key: &str) -> String {
-        format!("{}/{key}", self.place())
+        format!("{}/{key}", self.location())
     }
 
     /// Returns the keys in a directory that pravo may have written. It skips files of other
@@ -156,8 +156,8 @@ impl State {
     ///
     /// # Errors
     /// Fails if the backend can't be read.
-    pub async fn keys(&self, folder: &str, ending: &str) -> Result<Vec<String>, Error> {
-        keys(self.objects.as_ref(), folder, ending).await
+    pub async fn keys(&self, directory: &str, ending: &str) -> Result<Vec<String>, Error> {
+        keys(self.objects.as_ref(), directory, ending).await
     }
 
     /// Reads the listed objects in order, skipping those that have been removed since.
@@ -204,7 +204,7 @@ impl State {
             return Ok(());
         }
         Err(Error::ReadOnly {
-            place: self.place().to_owned(),
+            backend: self.location().to_owned(),
         })
     }
 
@@ -214,11 +214,11 @@ impl State {
         &self,
         key: &str,
         text: String,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Result<Written, Error> {
         self.check_writable()?;
         let bytes = text.into_bytes();
-        let answer = self.objects.create(key, bytes.clone(), lasting).await;
+        let answer = self.objects.create(key, bytes.clone(), durability).await;
         self.read_back(key, &bytes, answer).await
     }
 
@@ -229,11 +229,13 @@ impl State {
         key: &str,
         text: String,
         version: &Version,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Result<Written, Error> {
         self.check_writable()?;
         let bytes = text.into_bytes();
-        let answer = self.objects.replace(key, bytes.clone(), version, lasting);
+        let answer = self
+            .objects
+            .replace(key, bytes.clone(), version, durability);
         let answer = answer.await;
         self.read_back(key, &bytes, answer).await
     }
@@ -247,8 +249,8 @@ impl State {
         over: Option<&Version>,
     ) -> Result<Written, Error> {
         match over {
-            None => self.create(key, text, Lasting::Always).await,
-            Some(version) => self.replace(key, text, version, Lasting::Always).await,
+            None => self.create(key, text, Durability::Synced).await,
+            Some(version) => self.replace(key, text, version, Durability::Synced).await,
         }
     }
 
@@ -286,7 +288,7 @@ impl State {
     /// Builds an error about the whole state. `problem` continues the sentence "state at LOCATION".
     pub fn unfit(&self, problem: impl Into<String>) -> Error {
         Error::Unfit {
-            place: self.place().to_owned(),
+            backend: self.location().to_owned(),
             problem: problem.into(),
         }
     }
@@ -301,32 +303,32 @@ impl State {
 }
 
 pub(crate) async fn keys(
-    objects: &dyn Objects,
-    folder: &str,
+    objects: &dyn ObjectStore,
+    directory: &str,
     ending: &str,
 ) -> Result<Vec<String>, Error> {
-    let mut keys = objects.list(folder).await?;
-    keys.retain(|key| is_own(key, folder, ending));
+    let mut keys = objects.list(directory).await?;
+    keys.retain(|key| is_own(key, directory, ending));
     Ok(keys)
 }
 
-pub(crate) fn is_own(key: &str, folder: &str, ending: &str) -> bool {
-    key.ends_with(ending) && !key[folder.len()..].starts_with('.')
+pub(crate) fn is_own(key: &str, directory: &str, ending: &str) -> bool {
+    key.ends_with(ending) && !key[directory.len()..].starts_with('.')
 }
 
-pub(crate) async fn read_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
+pub(crate) async fn read_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
     let Some(object) = objects.get(META).await? else {
         return Ok(None);
     };
-    let place = || objects.place().to_owned();
+    let backend = || objects.location().to_owned();
     match Meta::parse(&object.bytes) {
         Ok(meta) => Ok(Some(meta)),
         Err(MetaError::Newer(format)) => Err(Error::Newer {
-            place: place(),
+            backend: backend(),
             format,
         }),
         Err(MetaError::Wrong(problem)) => Err(Error::Broken {
-            file: format!("{}/{META}", place()),
+            file: format!("{}/{META}", backend()),
             problem,
         }),
     }
@@ -334,7 +336,7 @@ pub(crate) async fn read_meta(objects: &dyn Objects) -> Result<Option<Meta>, Err
 
 /// Reads the metadata. It is an error if that is missing while records exist, because creating it
 /// again would hide the loss.
-async fn find_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
+async fn find_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
     let meta = read_meta(objects).await?;
     if meta.is_some() || keys(objects, RECORDS, ".json").await?.is_empty() {
         return Ok(meta);
@@ -344,16 +346,16 @@ async fn find_meta(objects: &dyn Objects) -> Result<Option<Meta>, Error> {
         return Ok(Some(meta));
     }
     Err(Error::Broken {
-        file: format!("{}/{META}", objects.place()),
+        file: format!("{}/{META}", objects.location()),
         problem: "is missing though there are records; put it back from a copy of the state"
             .to_owned(),
     })
 }
 
-async fn make_meta(objects: &dyn Objects, outside: &dyn Outside) -> Result<Meta, Error> {
-    let made = Meta::make(outside);
+async fn make_meta(objects: &dyn ObjectStore, clock: &dyn ClockAndRng) -> Result<Meta, Error> {
+    let made = Meta::make(clock);
     let text = made.to_text().into_bytes();
-    let answer = objects.create(META, text, Lasting::Always).await;
+    let answer = objects.create(META, text, Durability::Synced).await;
     if let Ok(Written::Done(_)) = answer {
         return Ok(made);
     }
@@ -361,7 +363,7 @@ async fn make_meta(objects: &dyn Objects, outside: &dyn Outside) -> Result<Meta,
     match read_meta(objects).await? {
         Some(meta) => Ok(meta),
         None => Err(answer.err().unwrap_or(Error::Conflict {
-            file: format!("{}/{META}", objects.place()),
+            file: format!("{}/{META}", objects.location()),
         })),
     }
 }

@@ -1,19 +1,19 @@
 //! A fake clock and fake machines, for the tests of this crate.
 
 use crate::Processes;
-use pravo_state::{Address, Attributes, Host, Mode, Outside, Record, Time};
+use pravo_state::{Address, Attributes, ClockAndRng, Host, Mode, Record, Time};
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 /// A clock that only moves when told to, and random bytes that never repeat.
-pub(crate) struct World {
+pub(crate) struct TestClock {
     now: AtomicI64,
     serial: AtomicU64,
 }
 
-impl World {
+impl TestClock {
     pub(crate) fn new() -> Self {
         let start = Time::parse("2026-01-01T00:00:00Z").unwrap();
         Self {
@@ -28,7 +28,7 @@ impl World {
     }
 }
 
-impl Outside for World {
+impl ClockAndRng for TestClock {
     fn now(&self) -> Time {
         Time::from_unix_ms(self.now.load(Ordering::Relaxed)).unwrap()
     }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// How long a request waits for the first snapshot, before the page says that it is still reading.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// After a read, the thread rests for this many times as long as the read took.
 const REST: u32 = 2;
@@ -46,7 +46,7 @@ impl Watcher {
         self.wake.try_send(()).ok();
         let mut snapshots = self.snapshots.clone();
         let first = snapshots.wait_for(|snapshot| snapshot.version > 0);
-        tokio::time::timeout(PATIENCE, first).await.ok();
+        tokio::time::timeout(TIMEOUT, first).await.ok();
         Arc::clone(&self.snapshots.borrow())
     }
 

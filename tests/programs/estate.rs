@@ -164,9 +164,10 @@ impl Maker {
     }
 
     fn text(&mut self) -> String {
-        let pet = match self.pets.is_empty() {
-            true => return "\"x\"".to_owned(),
-            false => self.dice.pick(&self.pets).clone(),
+        let pet = if self.pets.is_empty() {
+            return "\"x\"".to_owned();
+        } else {
+            self.dice.pick(&self.pets).clone()
         };
         match self.dice.below(8) {
             0 => "\"y\"".to_owned(),
@@ -182,9 +183,10 @@ impl Maker {
     /// A text without a default, which another value may take the place of.
     fn firm(&mut self) -> String {
         let pet = self.dice.pick(&self.pets).clone();
-        match self.dice.percent(50) {
-            true => format!("{pet}.id"),
-            false => format!("\"a-\\({pet}.id)\""),
+        if self.dice.percent(50) {
+            format!("{pet}.id")
+        } else {
+            format!("\"a-\\({pet}.id)\"")
         }
     }
 

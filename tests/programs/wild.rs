@@ -168,17 +168,17 @@ impl Maker {
     fn pattern(&mut self, name: &str, depth: usize) -> String {
         let label =
             *(self.dice).pick(&["string", "=~\"a\"", "_", "\"a\" | \"b\"", ">\"a\"", "int"]);
-        let value = match self.dice.percent(30) {
-            true => {
-                let alias = self.fresh("N");
-                let value = self.expression(depth - 1);
-                return format!("{name}: [{alias}={label}]: {{n: {alias}, v: {value}}}");
-            }
-            false => self.expression(depth - 1),
+        let value = if self.dice.percent(30) {
+            let alias = self.fresh("N");
+            let value = self.expression(depth - 1);
+            return format!("{name}: [{alias}={label}]: {{n: {alias}, v: {value}}}");
+        } else {
+            self.expression(depth - 1)
         };
-        match self.dice.percent(50) {
-            true => format!("{name}: [{label}]: {value}"),
-            false => format!("[{label}]: {value}\n{name}: {}", self.expression(depth - 1)),
+        if self.dice.percent(50) {
+            format!("{name}: [{label}]: {value}")
+        } else {
+            format!("[{label}]: {value}\n{name}: {}", self.expression(depth - 1))
         }
     }
 
@@ -192,9 +192,10 @@ impl Maker {
             _ => {
                 let known = (self.dice.pick(&CONDITIONS)).to_string();
                 let name = known.split(' ').next().unwrap_or_default();
-                match self.scope.iter().any(|n| n == name) || name.len() > 1 {
-                    true => known,
-                    false => "true".into(),
+                if self.scope.iter().any(|n| n == name) || name.len() > 1 {
+                    known
+                } else {
+                    "true".into()
                 }
             }
         }
@@ -212,9 +213,10 @@ impl Maker {
         let (key, value) = (self.fresh("k"), self.fresh("v"));
         let mark = self.scope.len();
         self.scope.extend([key.clone(), value.clone()]);
-        let filter = match self.dice.percent(25) {
-            true => format!(" if {}", self.condition(1)),
-            false => String::new(),
+        let filter = if self.dice.percent(25) {
+            format!(" if {}", self.condition(1))
+        } else {
+            String::new()
         };
         let body = match self.dice.below(4) {
             0 => format!("(\"\\({key})\"): {value}"),
@@ -223,19 +225,19 @@ impl Maker {
             _ => self.declarations(1, 2, depth - 1),
         };
         self.scope.truncate(mark);
-        match self.dice.percent(50) {
-            true => format!("{name}: {{for {key}, {value} in {source}{filter} {{\n{body}\n}}}}"),
-            false => {
-                let rest = self.expression(depth - 1);
-                format!("for {key}, {value} in {source}{filter} {{\n{body}\n}}\n{name}: {rest}")
-            }
+        if self.dice.percent(50) {
+            format!("{name}: {{for {key}, {value} in {source}{filter} {{\n{body}\n}}}}")
+        } else {
+            let rest = self.expression(depth - 1);
+            format!("for {key}, {value} in {source}{filter} {{\n{body}\n}}\n{name}: {rest}")
         }
     }
 
     fn embedded(&mut self, depth: usize) -> String {
-        match self.dice.percent(60) {
-            true => self.reference(),
-            false => format!("({})", self.expression(depth - 1)),
+        if self.dice.percent(60) {
+            self.reference()
+        } else {
+            format!("({})", self.expression(depth - 1))
         }
     }
 
@@ -264,9 +266,10 @@ impl Maker {
 
     fn expression(&mut self, depth: usize) -> String {
         if depth == 0 || !self.spend() {
-            return match self.dice.percent(55) {
-                true => self.reference(),
-                false => self.atom(),
+            return if self.dice.percent(55) {
+                self.reference()
+            } else {
+                self.atom()
             };
         }
         let below = depth - 1;

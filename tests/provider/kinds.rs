@@ -205,9 +205,10 @@ pub(crate) fn fill(
     for nested in &block.blocks {
         let entry = entries.entry(&nested.name);
         let single = matches!(nested.nesting, Nesting::Group | Nesting::Single);
-        *entry = match single {
-            true => fill(&nested.block, entry, wanted, make),
-            false => each(&nested.block, entry, wanted, make),
+        *entry = if single {
+            fill(&nested.block, entry, wanted, make)
+        } else {
+            each(&nested.block, entry, wanted, make)
         };
     }
     Data::Map(entries)

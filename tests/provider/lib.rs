@@ -94,8 +94,8 @@ fn ask() {
 
 /// Serves until the host asks for the end.
 async fn serve(start: &str) {
-    let folder = PathBuf::from(std::env::var_os("PLUGIN_UNIX_SOCKET_DIR").unwrap());
-    let socket = folder.join(format!("test{}", std::process::id()));
+    let directory = PathBuf::from(std::env::var_os("PLUGIN_UNIX_SOCKET_DIR").unwrap());
+    let socket = directory.join(format!("test{}", std::process::id()));
     let listener = tokio::net::UnixListener::bind(&socket).unwrap();
     let identity = tls::identity();
     let announced = match start {

@@ -426,9 +426,10 @@ impl Provider for Service {
         let unknown = |value: &Data| *value == Data::Unknown;
         let mut state = fill(&schema.block, &planned, &unknown, &made);
         if let (Data::Map(entries), "fake_thing") = (&mut state, kind.as_str()) {
-            let seen = match rule.until_stop {
-                true => "stopped".to_owned(),
-                false => seen(&request, &config),
+            let seen = if rule.until_stop {
+                "stopped".to_owned()
+            } else {
+                seen(&request, &config)
             };
             entries.insert("seen".to_owned(), seen.into());
         }

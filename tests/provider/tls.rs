@@ -52,9 +52,10 @@ impl ClientCertVerifier for Host {
         _: &[CertificateDer<'_>],
         _: UnixTime,
     ) -> Result<ClientCertVerified, rustls::Error> {
-        match *end_entity == self.0 {
-            true => Ok(ClientCertVerified::assertion()),
-            false => Err(rustls::Error::General("another host".into())),
+        if *end_entity == self.0 {
+            Ok(ClientCertVerified::assertion())
+        } else {
+            Err(rustls::Error::General("another host".into()))
         }
     }
 

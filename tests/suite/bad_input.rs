@@ -8,12 +8,12 @@ use std::path::Path;
 /// Every file below a directory with its content.
 fn tree(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut found = BTreeMap::new();
-    let mut folders = vec![dir.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).unwrap() {
+    let mut directories = vec![dir.to_owned()];
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(directory).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
-                folders.push(path);
+                directories.push(path);
             } else {
                 let name = path
                     .strip_prefix(dir)
@@ -77,10 +77,10 @@ fn check(world: &World, name: &str) -> Vec<String> {
 
 #[test]
 fn each_broken_specification_has_one_error_and_writes_nothing() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/commands/bad");
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/commands/bad");
     let mut faults = Vec::new();
     let mut count = 0;
-    for entry in fs::read_dir(folder).unwrap() {
+    for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().to_string_lossy().into_owned();
         let world = World::new(&format!("bad-{name}"));

@@ -137,12 +137,12 @@ fn crash(world: &World, round: &str, dice: &mut Dice, until_first: Duration) -> 
 
 fn recorded(world: &World) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    let mut folders = vec![world.dir.join("pravo.state")];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(&folder).into_iter().flatten() {
+    let mut directories = vec![world.dir.join("pravo.state")];
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(&directory).into_iter().flatten() {
             let path = entry.unwrap().path();
             if path.is_dir() {
-                folders.push(path);
+                directories.push(path);
                 continue;
             }
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
@@ -151,7 +151,7 @@ fn recorded(world: &World) -> BTreeSet<String> {
             }
             let value: serde_json::Value = serde_json::from_slice(&fs::read(&path).unwrap())
                 .unwrap_or_else(|error| panic!("{} is half written: {error}", path.display()));
-            if folder.ends_with("resources") {
+            if directory.ends_with("resources") {
                 found.insert(value["addr"].as_str().unwrap().to_owned());
             }
         }

@@ -53,8 +53,8 @@ impl Estate {
     /// A plugin with a version, which the lock file names.
     pub(crate) fn installed(resources: &str) -> Self {
         let estate = Self::with("6", "filesystem_mirror { path = \"plugins\" }");
-        let folder = "plugins/registry.opentofu.org/acme/test/1.0.0";
-        let path = format!("{folder}/{}/terraform-provider-test", platform());
+        let directory = "plugins/registry.opentofu.org/acme/test/1.0.0";
+        let path = format!("{directory}/{}/terraform-provider-test", platform());
         let program = format!("#!/bin/sh\nexec '{}'\n", provider().display());
         estate.world.write(&path, program);
         let path = estate.world.dir.join(path);
@@ -198,12 +198,12 @@ impl Estate {
 
     /// Waits until a call of a kind has begun.
     pub(crate) fn wait_for(&self, call: &str) -> Value {
-        let patience = Instant::now() + Duration::from_secs(60);
+        let timeout = Instant::now() + Duration::from_secs(60);
         loop {
             if let Some(line) = self.asked(call).pop() {
                 return line;
             }
-            assert!(Instant::now() < patience, "no {call} begins");
+            assert!(Instant::now() < timeout, "no {call} begins");
             std::thread::sleep(Duration::from_millis(20));
         }
     }

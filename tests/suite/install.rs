@@ -35,8 +35,8 @@ fn package(version: &str) -> Vec<u8> {
 }
 
 /// Writes the files of a network mirror that has these versions.
-fn mirror(folder: &Path, versions: &[&str]) {
-    let place = folder.join("localhost/acme/random");
+fn mirror(directory: &Path, versions: &[&str]) {
+    let place = directory.join("localhost/acme/random");
     fs::create_dir_all(&place).unwrap();
     let all: Vec<String> = versions
         .iter()
@@ -57,8 +57,8 @@ fn mirror(folder: &Path, versions: &[&str]) {
     }
 }
 
-/// Serves the files of a folder on a free port of this machine.
-fn serve(folder: PathBuf) -> u16 {
+/// Serves the files of a directory on a free port of this machine.
+fn serve(directory: PathBuf) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     std::thread::spawn(move || {
@@ -69,7 +69,7 @@ fn serve(folder: PathBuf) -> u16 {
                 .first()
                 .and_then(|line| line.split(' ').nth(1))
                 .unwrap_or("/");
-            let (status, body) = match fs::read(folder.join(path.trim_start_matches('/'))) {
+            let (status, body) = match fs::read(directory.join(path.trim_start_matches('/'))) {
                 Ok(body) => ("200 OK", body),
                 Err(_) => ("404 Not Found", Vec::new()),
             };
@@ -203,14 +203,14 @@ fn files_of_types_that_a_provider_no_longer_has_are_removed() {
         "a.cue",
         "package main\n\nimport _ \"pravo.dev/providers/hashicorp/null:null_\"\n",
     );
-    let folder = "cue.mod/gen/pravo.dev/providers/hashicorp/null";
+    let directory = "cue.mod/gen/pravo.dev/providers/hashicorp/null";
     world.write(
-        &format!("{folder}/null_gone.resource.cue"),
+        &format!("{directory}/null_gone.resource.cue"),
         "package null_\n",
     );
-    world.write(&format!("{folder}/notes.txt"), "mine");
+    world.write(&format!("{directory}/notes.txt"), "mine");
     world.ok(&["init"]);
-    let there = |name: &str| world.dir.join(folder).join(name).exists();
+    let there = |name: &str| world.dir.join(directory).join(name).exists();
     assert!(!there("null_gone.resource.cue"));
     assert!(there("notes.txt") && there("null_resource.resource.cue"));
 }

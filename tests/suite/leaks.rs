@@ -98,10 +98,10 @@ const COMMANDS: &[(&str, bool)] = &[
     ("destroy -auto-approve", false),
 ];
 
-/// The files below a folder.
-fn files(folder: &Path) -> Vec<PathBuf> {
+/// The files below a directory.
+fn files(directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    let mut open = vec![folder.to_path_buf()];
+    let mut open = vec![directory.to_path_buf()];
     while let Some(next) = open.pop() {
         for entry in fs::read_dir(next).unwrap() {
             let path = entry.unwrap().path();

@@ -185,10 +185,12 @@ fn an_interrupt_asks_once_and_lets_the_call_end() {
         let mut estate = Estate::new("6", ONE);
         estate.rules = json!([{"call": "apply", "until_stop": true}]);
         let (mut child, mut person) = apply_at_a_terminal(&estate);
-        match typed {
+        if typed {
             // The terminal sends the signal to every process in its foreground.
-            true => person.write_all(b"\x03").unwrap(),
-            false => kill_process(Pid::from_child(&child), Signal::INT).unwrap(),
+
+            person.write_all(b"\x03").unwrap()
+        } else {
+            kill_process(Pid::from_child(&child), Signal::INT).unwrap()
         }
         child.wait().unwrap();
         assert_eq!(estate.asked("stop").len(), 1);

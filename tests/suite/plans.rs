@@ -56,9 +56,9 @@ pub(crate) fn things(count: usize, note: usize) -> String {
 
 #[track_caller]
 pub(crate) fn wait_until(holds: impl Fn() -> bool) {
-    let patience = Instant::now() + Duration::from_secs(60);
+    let timeout = Instant::now() + Duration::from_secs(60);
     while !holds() {
-        assert!(Instant::now() < patience, "it does not happen");
+        assert!(Instant::now() < timeout, "it does not happen");
         std::thread::sleep(Duration::from_millis(2));
     }
 }

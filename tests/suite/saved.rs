@@ -52,7 +52,7 @@ impl Estate {
     }
 }
 
-/// Runs a command with the memory in this folder; the answer is all that can be seen.
+/// Runs a command with the memory in this directory; the answer is all that can be seen.
 fn run(world: &World, memory: &str, words: &[&str]) -> (Option<i32>, String, String) {
     let mut command = world.command(PRAVO);
     command.env("PRAVO_CACHE_DIR", world.dir.join(memory));
@@ -160,11 +160,10 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
     for entry in entries {
         let entry = entry.unwrap();
         let target = to.join(entry.file_name());
-        match entry.file_type().unwrap().is_dir() {
-            true => copy(&entry.path(), &target),
-            false => {
-                fs::copy(entry.path(), target).unwrap();
-            }
+        if entry.file_type().unwrap().is_dir() {
+            copy(&entry.path(), &target)
+        } else {
+            fs::copy(entry.path(), target).unwrap();
         }
     }
 }

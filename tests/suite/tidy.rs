@@ -32,21 +32,21 @@ fn excepted(path: &Path) -> bool {
         .any(|(exception, _)| relative == Path::new(exception))
 }
 
-/// Every file of the project in these folders, without build output.
+/// Every file of the project in these directories, without build output.
 fn files(extension: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    let mut folders: Vec<PathBuf> = ["src", "actors", "proto", "tests", "benches", "docs"]
+    let mut directories: Vec<PathBuf> = ["src", "actors", "proto", "tests", "benches", "docs"]
         .map(|name| root().join(name))
         .into();
-    while let Some(folder) = folders.pop() {
-        let Ok(entries) = fs::read_dir(&folder) else {
+    while let Some(directory) = directories.pop() {
+        let Ok(entries) = fs::read_dir(&directory) else {
             continue;
         };
         for entry in entries {
             let path = entry.unwrap().path();
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
             if path.is_dir() && !["target", "generated", "node_modules"].contains(&&*name) {
-                folders.push(path);
+                directories.push(path);
             } else if path.extension().is_some_and(|e| e == extension) {
                 found.push(path);
             }
@@ -213,7 +213,7 @@ fn the_pages_name_only_paths_that_exist() {
             let word = word.split('#').next().unwrap_or_default();
             let word = word.trim_end_matches(['.', ',', ':', '/']);
             let inside = ["src/", "actors/", "proto/", "tests/", "benches/", "docs/"];
-            if inside.iter().any(|folder| word.starts_with(folder))
+            if inside.iter().any(|directory| word.starts_with(directory))
                 && !word.contains(['*', '<', '{', '…'])
                 && !root().join(word).exists()
             {
@@ -274,7 +274,7 @@ fn every_package_stays_in_its_home() {
     ];
     let mut faults = Vec::new();
     for manifest in files("toml") {
-        let folder = manifest
+        let directory = manifest
             .parent()
             .unwrap()
             .strip_prefix(root())
@@ -286,8 +286,8 @@ fn every_package_stays_in_its_home() {
                 line.strip_prefix(package)
                     .is_some_and(|rest| rest.starts_with(['.', ' ', '=']))
             });
-            if uses && !allowed.iter().any(|home| folder == Path::new(home)) {
-                faults.push(format!("{} uses {package}", folder.display()));
+            if uses && !allowed.iter().any(|home| directory == Path::new(home)) {
+                faults.push(format!("{} uses {package}", directory.display()));
             }
         }
     }

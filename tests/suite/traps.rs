@@ -200,12 +200,12 @@ fn values_that_are_only_written_stay_nowhere() {
     estate.declare("");
     let printed = text(&output.stdout) + &text(&output.stderr) + &told;
     assert!(!printed.contains(secret), "{printed}");
-    let mut folders = vec![estate.world.dir.clone()];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).unwrap() {
+    let mut directories = vec![estate.world.dir.clone()];
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(directory).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
-                folders.push(path);
+                directories.push(path);
             } else {
                 let bytes = fs::read(&path).unwrap();
                 let found = bytes
@@ -452,7 +452,7 @@ fn blocks_that_an_older_plugin_leaves_out_are_none() {
         let printed = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(printed.contains("No changes."), fits, "{printed}");
         assert_eq!(
-            printed.contains("does not fit its schema"),
+            printed.contains("does not match its schema"),
             !fits,
             "{printed}"
         );

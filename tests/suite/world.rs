@@ -31,7 +31,7 @@ impl World {
         Self { dir }
     }
 
-    /// Writes a file, with the folders above it.
+    /// Writes a file, with the directories above it.
     pub(crate) fn write(&self, path: &str, text: impl AsRef<[u8]>) {
         let path = self.dir.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -73,11 +73,11 @@ impl World {
         out
     }
 
-    /// The files below a folder that hold a text.
-    pub(crate) fn holding(&self, folder: &str, wanted: &str) -> Vec<String> {
+    /// The files below a directory that hold a text.
+    pub(crate) fn holding(&self, directory: &str, wanted: &str) -> Vec<String> {
         let found = self
             .command("grep")
-            .args(["-rlF", "--", wanted, folder])
+            .args(["-rlF", "--", wanted, directory])
             .output()
             .unwrap();
         assert_ne!(found.status.code(), Some(2), "{}", text(&found.stderr));

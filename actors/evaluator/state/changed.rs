@@ -18,31 +18,31 @@ impl EvalState {
     pub(crate) fn find_changed(
         &mut self,
         input: PlanInput,
-        places: &[usize],
+        indexes: &[usize],
     ) -> Vec<(usize, DirtyReason)> {
         self.take_input(input);
-        let estate = Arc::clone(&self.estate);
+        let graph = Arc::clone(&self.graph);
         let mut providers = BTreeMap::new();
         let mut dirty = Vec::new();
-        for place in places.iter().copied() {
-            self.nodes[place] = NodeEvalState {
-                inputs: self.inputs(place),
+        for index in indexes.iter().copied() {
+            self.nodes[index] = NodeEvalState {
+                inputs: self.inputs(index),
                 ..NodeEvalState::default()
             };
-            let key = &estate.nodes[place].decl.offered.provider_key;
+            let key = &graph.nodes[index].decl.resource_type.provider_key;
             let provider = providers
                 .entry(key)
-                .or_insert_with(|| self.remembered_provider(key));
-            let dirty_reason = self.dirty_reason(place, provider.as_ref());
-            dirty.extend(dirty_reason.map(|dirty_reason| (place, dirty_reason)));
+                .or_insert_with(|| self.cached_provider(key));
+            let dirty_reason = self.dirty_reason(index, provider.as_ref());
+            dirty.extend(dirty_reason.map(|dirty_reason| (index, dirty_reason)));
         }
-        self.check_topmost(places, dirty)
+        self.check_topmost(indexes, dirty)
     }
 
     /// Evaluates the dirty nodes that depend on no other dirty node. Returns those that stay dirty.
     fn check_topmost(
         &mut self,
-        places: &[usize],
+        indexes: &[usize],
         all: Vec<(usize, DirtyReason)>,
     ) -> Vec<(usize, DirtyReason)> {
         if all
@@ -51,63 +51,64 @@ impl EvalState {
         {
             return all;
         }
-        let estate = Arc::clone(&self.estate);
-        let mut is_affected = vec![false; estate.nodes.len()];
+        let graph = Arc::clone(&self.graph);
+        let mut is_affected = vec![false; graph.nodes.len()];
         let (mut all, mut dirty) = (all.into_iter().peekable(), Vec::new());
-        for place in places.iter().copied() {
-            let is_below = estate
+        for index in indexes.iter().copied() {
+            let is_below = graph
                 .graph
-                .upstream(place)
+                .upstream(index)
                 .iter()
                 .any(|up| is_affected[*up]);
-            let dirty_reason = match all.next_if(|(node, _)| *node == place) {
+            let dirty_reason = match all.next_if(|(node, _)| *node == index) {
                 Some((_, DirtyReason::Unchecked)) if !is_below => {
-                    (!self.is_skipped(place)).then_some(DirtyReason::Changed)
+                    (!self.is_skipped(index)).then_some(DirtyReason::Changed)
                 }
                 other => other.map(|(_, dirty_reason)| dirty_reason),
             };
-            is_affected[place] = is_below || dirty_reason.is_some();
-            dirty.extend(dirty_reason.map(|dirty_reason| (place, dirty_reason)));
+            is_affected[index] = is_below || dirty_reason.is_some();
+            dirty.extend(dirty_reason.map(|dirty_reason| (index, dirty_reason)));
         }
         dirty
     }
 
     /// Evaluates a node, and returns true if its record is up to date.
-    pub(crate) fn is_skipped(&mut self, place: usize) -> bool {
-        matches!(self.diff(place), NodeDecision::Skipped)
+    pub(crate) fn is_skipped(&mut self, index: usize) -> bool {
+        matches!(self.diff(index), NodeDecision::Skipped)
     }
 
     /// Returns the reason why a node is dirty, without evaluating it.
-    fn dirty_reason(&self, place: usize, provider: Option<&Configured>) -> Option<DirtyReason> {
-        match self.record(place) {
-            Some(record) if !self.has_cause(place, record, provider) => {
-                let is_proved = provider.is_some() && self.is_proved_node(place, record);
-                (!is_proved).then_some(DirtyReason::Unchecked)
+    fn dirty_reason(&self, index: usize, provider: Option<&Configured>) -> Option<DirtyReason> {
+        match self.record(index) {
+            Some(record) if !self.has_cause(index, record, provider) => {
+                let is_cached = provider.is_some() && self.is_cached_node(index, record);
+                (!is_cached).then_some(DirtyReason::Unchecked)
             }
             _ => Some(DirtyReason::Changed),
         }
     }
 
     /// Returns true if a node needs work even though its configuration may be unchanged.
-    fn has_cause(&self, place: usize, record: &Record, provider: Option<&Configured>) -> bool {
+    fn has_cause(&self, index: usize, record: &Record, provider: Option<&Configured>) -> bool {
         let (input, address) = (&self.input, &record.addr);
         let present = present(
-            &self.estate,
-            (place, Some(record)),
+            &self.graph,
+            index,
+            Some(record),
             Some(&record.config_hash),
             &[],
         );
         let digest = provider.map(|provider| provider.digest.as_deref());
         let read = match present.mode {
-            Mode::Data => self.data_read(place, digest),
-            Mode::Managed => self.resource_read(place, record, &[], digest),
+            Mode::Data => self.data_read(index, digest),
+            Mode::Managed => self.resource_read(index, record, &[], digest),
         };
         input.full
             || read.is_some()
             || self.must_plan(record, digest)
             || input.requests.contains_key(address)
             || input.answers.contains_key(address)
-            || self.estate.open.holds(place)
+            || self.graph.open.holds(index)
             || !reach::causes(Some(record), &present, input.drifted.contains(address)).is_empty()
     }
 }

@@ -12,18 +12,18 @@ impl EvalState {
     /// Fails if the provider chose a value, or left one null, that a constraint does not allow.
     pub(crate) fn check_answer(
         &mut self,
-        place: usize,
+        index: usize,
         object: Option<Arc<Data>>,
     ) -> Result<(), SpecErrors> {
-        if !self.nodes[place].has_open_constraints {
+        if !self.nodes[index].has_open_constraints {
             return Ok(());
         }
-        let Some(object) = object.or(self.recorded(place)?.map(Arc::new)) else {
+        let Some(object) = object.or(self.recorded(index)?.map(Arc::new)) else {
             return Ok(());
         };
-        self.learn(place, &object);
-        let object = self.for_readers(place, object)?;
-        let node = &self.estate.nodes[place];
+        self.learn(index, &object);
+        let object = self.for_readers(index, object)?;
+        let node = &self.graph.nodes[index];
         let address = &node.decl.address;
         let mut checked = self.spec.fill(address, &node.typed.schema, &object);
         if let Some(error) = checked

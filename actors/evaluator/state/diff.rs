@@ -1,9 +1,9 @@
 //! Compares a node with its record, once its dependencies are planned.
 
 use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, Task};
-use crate::estate::Estate;
-use crate::estate::is_foreign;
-use crate::estate::transients::Reader;
+use crate::graph::ResourceGraph;
+use crate::graph::ephemerals::Reader;
+use crate::graph::is_foreign;
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
 use pravo_plan::{Reason, Refresh, propose};
@@ -13,33 +13,33 @@ use std::sync::Arc;
 
 impl EvalState {
     /// Evaluates a node and compares it with its record.
-    pub(crate) fn diff(&mut self, place: usize) -> NodeDecision {
-        let estate = Arc::clone(&self.estate);
-        self.nodes[place].inputs = self.inputs(place);
-        if estate.open.holds(place) {
+    pub(crate) fn diff(&mut self, index: usize) -> NodeDecision {
+        let graph = Arc::clone(&self.graph);
+        self.nodes[index].inputs = self.inputs(index);
+        if graph.open.holds(index) {
             return NodeDecision::Held;
         }
-        if self.lacks_call(Reader::Node(place)) {
+        if self.lacks_call(Reader::Node(index)) {
             return NodeDecision::Needs;
         }
 
-        match self.diff_configured(place) {
+        match self.diff_configured(index) {
             // Ephemeral resources are opened only for nodes that are actually planned.
-            Ok(NodeDecision::Reach(_)) if self.lacks(Reader::Node(place)) => NodeDecision::Needs,
+            Ok(NodeDecision::Reach(_)) if self.lacks(Reader::Node(index)) => NodeDecision::Needs,
             Ok(decision) => decision,
             Err(errors) => NodeDecision::Failed(errors),
         }
     }
 
-    fn diff_configured(&mut self, place: usize) -> Result<NodeDecision, SpecErrors> {
-        let estate = Arc::clone(&self.estate);
-        let node = &estate.nodes[place];
+    fn diff_configured(&mut self, index: usize) -> Result<NodeDecision, SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        let node = &graph.nodes[index];
         let address = &node.decl.address;
-        let config = self.config_at(place)?;
+        let config = self.config_at(index)?;
         let block = &node.typed.schema.block;
         // Write-only values are not part of the hash.
         let is_known = config.is_wholly_known()
-            || self.lacks_value(Reader::Node(place))
+            || self.lacks_value(Reader::Node(index))
                 && without_write_only(block, config.clone())
                     .0
                     .is_wholly_known();
@@ -49,24 +49,24 @@ impl EvalState {
         } else {
             None
         };
-        let triggers = self.triggers_at(place)?;
+        let triggers = self.triggers_at(index)?;
         let triggered = |record: &Record| !triggers.are_of(record);
-        let lacks_marks = self.lacks_marks(place);
+        let lacks_marks = self.lacks_marks(index);
         if let Some(hash) = &hash
-            && !self.record(place).is_some_and(triggered)
+            && !self.record(index).is_some_and(triggered)
             && !lacks_marks
         {
-            self.prove(place, hash);
+            self.cache_digest(index, hash);
         }
-        let recorded = self.record(place).map(|record| &record.config_hash);
-        self.nodes[place].as_recorded = recorded.is_some() && recorded == hash.as_ref();
-        let import = self.import(place)?;
-        let provider = self.provider(&node.decl.offered.provider_key)?;
-        let waits_for = self.pending_upstream(place);
-        let record = self.record(place);
+        let recorded = self.record(index).map(|record| &record.config_hash);
+        self.nodes[index].as_recorded = recorded.is_some() && recorded == hash.as_ref();
+        let import = self.import(index)?;
+        let provider = self.provider(&node.decl.resource_type.provider_key)?;
+        let waits_for = self.pending_upstream(index);
+        let record = self.record(index);
         let present = Present {
             triggers: Some(&triggers),
-            ..present(&estate, (place, record), hash.as_deref(), &waits_for)
+            ..present(&graph, index, record, hash.as_deref(), &waits_for)
         };
         let drift = self.input.drifted.contains(address);
         let mut causes = reach::causes(record, &present, drift);
@@ -76,16 +76,16 @@ impl EvalState {
             causes.push(Reason::NewlySensitive);
         }
         if node.decl.mode == Mode::Data {
-            return Ok(self.diff_data(place, config, hash, causes, provider));
+            return Ok(self.diff_data(index, config, hash, causes, provider));
         }
 
         if self.input.full && causes.iter().all(Reason::is_about_record) {
             causes.push(Reason::Full);
         }
         // A provider whose configuration is not final can plan, but it can't read.
-        let digest = provider.is_settled().then_some(provider.digest.as_deref());
+        let digest = provider.is_usable().then_some(provider.digest.as_deref());
         let record = record.filter(|_| digest.is_some());
-        let read = record.and_then(|record| self.resource_read(place, record, &causes, digest));
+        let read = record.and_then(|record| self.resource_read(index, record, &causes, digest));
         let must_plan = record.is_some_and(|record| self.must_plan(record, digest));
         let decision = untouched(&causes, read.as_ref()).filter(|_| !must_plan);
         Ok(decision.unwrap_or_else(|| {
@@ -112,12 +112,12 @@ impl EvalState {
     /// Returns the reason to refresh the record of a resource, if there is one.
     pub(super) fn resource_read(
         &self,
-        place: usize,
+        index: usize,
         record: &Record,
         causes: &[Reason],
         provider_config: Option<Option<&str>>,
     ) -> Option<ReadCause> {
-        let node = &self.estate.nodes[place];
+        let node = &self.graph.nodes[index];
         let address = &node.decl.address;
         // A read under a changed provider configuration is not recorded, so it is repeated.
         if self.input.read.contains(address) && !is_other_config(record, provider_config) {
@@ -139,7 +139,7 @@ impl EvalState {
     /// Returns the reason to read a data source whose configuration is unchanged, if there is one.
     pub(super) fn data_read(
         &self,
-        place: usize,
+        index: usize,
         provider_config: Option<Option<&str>>,
     ) -> Option<ReadCause> {
         match self.input.refresh {
@@ -147,8 +147,8 @@ impl EvalState {
             Refresh::All => return Some(ReadCause::Forced(Reason::RefreshAll)),
             Refresh::Age | Refresh::Expired => {}
         }
-        let node = &self.estate.nodes[place];
-        let record = self.record(place);
+        let node = &self.graph.nodes[index];
+        let record = self.record(index);
         if record.is_some_and(|record| is_other_config(record, provider_config)) {
             return Some(ReadCause::Forced(Reason::ProviderConfigChanged));
         }
@@ -165,21 +165,21 @@ impl EvalState {
 
     fn diff_data(
         &self,
-        place: usize,
+        index: usize,
         config: Data,
         hash: Option<String>,
         mut causes: Vec<Reason>,
         provider: ProviderNow,
     ) -> NodeDecision {
-        let node = &self.estate.nodes[place];
+        let node = &self.graph.nodes[index];
         let address = &node.decl.address;
-        let mut pending = self.pending_upstream(place);
-        pending.extend(self.removed_inputs(place, hash.as_deref()));
-        let settled = pending.is_empty() && provider.is_settled();
-        if settled && self.input.refresh == Refresh::Nothing && !is_new_question(&causes) {
+        let mut pending = self.pending_upstream(index);
+        pending.extend(self.removed_inputs(index, hash.as_deref()));
+        let is_ready = pending.is_empty() && provider.is_usable();
+        if is_ready && self.input.refresh == Refresh::Nothing && !is_new_question(&causes) {
             return NodeDecision::Skipped;
         }
-        let can_ask = settled && self.input.refresh != Refresh::Nothing;
+        let can_ask = is_ready && self.input.refresh != Refresh::Nothing;
         let is_known = hash.is_some();
         let Some(hash) = hash.filter(|_| can_ask) else {
             if is_known && !pending.is_empty() {
@@ -202,7 +202,7 @@ impl EvalState {
                 answer: Arc::clone(answer),
             };
         }
-        let read = self.data_read(place, Some(provider.digest.as_deref()));
+        let read = self.data_read(index, Some(provider.digest.as_deref()));
         untouched(&causes, read.as_ref()).unwrap_or_else(|| {
             NodeDecision::Reach(Box::new(Task {
                 config,
@@ -219,26 +219,26 @@ impl EvalState {
 
     /// Returns the resources that a data source depended on and that are to be destroyed. If its
     /// configuration is as recorded, they were in a group that its `$depends_on` names.
-    fn removed_inputs(&self, place: usize, hash: Option<&str>) -> Vec<Address> {
-        let record = self.record(place);
+    fn removed_inputs(&self, index: usize, hash: Option<&str>) -> Vec<Address> {
+        let record = self.record(index);
         let record = record.filter(|record| Some(&*record.config_hash) == hash);
         let is_removed = |address: &&Address| {
             let undeclared = self.input.records.of(None, address);
-            self.estate.place(address).is_none()
+            self.graph.index(address).is_none()
                 && undeclared
-                    .is_some_and(|it| it.mode == Mode::Managed && !self.estate.open.keeps(it))
+                    .is_some_and(|it| it.mode == Mode::Managed && !self.graph.open.keeps(it))
         };
         let used = record.iter().flat_map(|record| &record.dependencies);
         used.filter(is_removed).cloned().collect()
     }
 
     /// Returns the direct dependencies that an apply has to change first, sorted.
-    pub(super) fn pending_upstream(&self, place: usize) -> Vec<Address> {
-        let upstream = self.estate.graph.upstream(place);
+    pub(super) fn pending_upstream(&self, index: usize) -> Vec<Address> {
+        let upstream = self.graph.graph.upstream(index);
         let is_pending = |node: &NodeEvalState| node.is_pending() || node.waits;
         let pending = upstream.iter().filter(|up| is_pending(&self.nodes[**up]));
         let mut addresses: Vec<Address> = pending
-            .map(|up| self.estate.graph.address(*up).clone())
+            .map(|up| self.graph.graph.address(*up).clone())
             .collect();
         addresses.sort();
         addresses
@@ -279,23 +279,24 @@ fn untouched(causes: &[Reason], read: Option<&ReadCause>) -> Option<NodeDecision
 
 /// Returns the current facts about a declared node.
 pub(super) fn present<'a>(
-    estate: &'a Estate,
-    (place, record): (usize, Option<&Record>),
+    graph: &'a ResourceGraph,
+    index: usize,
+    record: Option<&Record>,
     config_hash: Option<&'a str>,
     waits_for: &'a [Address],
 ) -> Present<'a> {
-    let node = &estate.nodes[place];
+    let node = &graph.nodes[index];
     Present {
         mode: node.decl.mode,
-        kind: &node.decl.offered.kind,
-        source: &node.decl.offered.source,
-        provider_key: &node.decl.offered.provider_key,
-        provider_version: estate.version(&node.decl.offered.source),
+        type_name: &node.decl.resource_type.type_name,
+        source: &node.decl.resource_type.source,
+        provider_key: &node.decl.resource_type.provider_key,
+        provider_version: graph.version(&node.decl.resource_type.source),
         schema_version: node.typed.schema.version,
         config_hash,
         waits_for,
         dependencies: &node.dependencies,
-        promises: node.decl.extras.lifecycle.promises(record),
+        recorded_lifecycle: node.decl.extras.lifecycle.recorded_lifecycle(record),
         ignored: &node.ignored,
         triggers: None,
     }

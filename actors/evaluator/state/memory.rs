@@ -4,13 +4,13 @@
 //! result. It includes the identity of the record that it confirms, which only the state holds, so
 //! it reveals nothing to someone without the state.
 
-use super::{EvalState, Settled};
-use crate::estate::Typed;
-use crate::estate::transients::Reader;
+use super::{EvalState, PublishedValue};
+use crate::graph::Typed;
+use crate::graph::ephemerals::Reader;
 use pravo_plan::OutputValue;
 
 use pravo_spec::OutputDecl;
-use pravo_spec::saved::{Configured, Proof, Subject};
+use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_state::{Address, Record, hash, json};
 use sha2::{Digest, Sha256};
 
@@ -25,69 +25,69 @@ impl Tally {
         self
     }
 
-    fn done(self) -> Proof {
+    fn done(self) -> InputDigest {
         self.0.finalize().into()
     }
 }
 
 impl EvalState {
     /// Returns true if the cache shows that a node's configuration has the recorded hash.
-    pub(super) fn is_proved_node(&self, place: usize, record: &Record) -> bool {
-        let saved = self.spec.proof(Subject::Node(place));
-        saved.is_some() && saved == self.proof(place, record, &record.config_hash)
+    pub(super) fn is_cached_node(&self, index: usize, record: &Record) -> bool {
+        let saved = self.spec.cached_digest(Subject::Node(index));
+        saved.is_some() && saved == self.cached_digest(index, record, &record.config_hash)
     }
 
     /// Caches that a node's configuration has this hash.
-    pub(super) fn prove(&mut self, place: usize, hash: &str) {
-        let Some(record) = self.record(place) else {
+    pub(super) fn cache_digest(&mut self, index: usize, hash: &str) {
+        let Some(record) = self.record(index) else {
             return;
         };
         if record.config_hash == hash
-            && let Some(proof) = self.proof(place, record, hash)
+            && let Some(digest) = self.cached_digest(index, record, hash)
         {
-            self.spec.prove(Subject::Node(place), proof);
+            self.spec.cache_digest(Subject::Node(index), digest);
         }
     }
 
     /// Returns the digest that links a node's inputs to the hash of its configuration.
-    fn proof(&self, place: usize, record: &Record, hash: &str) -> Option<Proof> {
+    fn cached_digest(&self, index: usize, record: &Record, hash: &str) -> Option<InputDigest> {
         let mut tally = Tally::default();
-        tally.add(&self.nodes[place].inputs?);
+        tally.add(&self.nodes[index].inputs?);
         identity(&mut tally, record);
         tally.add(hash.as_bytes());
         Some(tally.done())
     }
 
     /// Returns the digest of all inputs of a node, or `None` while one of them waits for an apply.
-    pub(super) fn inputs(&self, place: usize) -> Option<Proof> {
-        let node = &self.estate.nodes[place];
-        let mut upstream = self.estate.graph.upstream(place).iter();
-        if self.estate.transients.is_volatile(Reader::Node(place))
+    pub(super) fn inputs(&self, index: usize) -> Option<InputDigest> {
+        let node = &self.graph.nodes[index];
+        let mut upstream = self.graph.graph.upstream(index).iter();
+        if self.graph.ephemerals.is_volatile(Reader::Node(index))
             || upstream.any(|up| self.nodes[*up].is_pending())
         {
             return None;
         }
         let mut tally = Tally::default();
         tally.add(node.typed.digest());
-        self.add_values(&mut tally, self.estate.graph.upstream(place))?;
+        self.add_values(&mut tally, self.graph.graph.upstream(index))?;
         Some(tally.done())
     }
 
     /// Hashes the values of nodes, and their own inputs.
-    fn add_values(&self, tally: &mut Tally, places: &[usize]) -> Option<()> {
-        for up in places {
+    fn add_values(&self, tally: &mut Tally, indexes: &[usize]) -> Option<()> {
+        for up in indexes {
             let state = &self.nodes[*up];
-            let node = &self.estate.nodes[*up];
+            let node = &self.graph.nodes[*up];
             tally.add(node.decl.address.as_str().as_bytes());
             tally.add(&state.inputs?);
-            match &state.settled {
-                Settled::Same => {
+            match &state.published {
+                PublishedValue::Same => {
                     let record = self.record(*up)?;
                     identity(tally, record);
                     tally.add(record.attributes.text().as_bytes());
                     tally.add(&record.schema_version.to_le_bytes());
                 }
-                Settled::Planned {
+                PublishedValue::Planned {
                     object,
                     pending: false,
                 } => {
@@ -100,18 +100,18 @@ impl EvalState {
         Some(())
     }
 
-    fn inputs_of(&self, typed: Option<&Typed>, addresses: &[Address]) -> Option<Proof> {
-        let places: Option<Vec<usize>> = addresses.iter().map(|a| self.estate.place(a)).collect();
+    fn inputs_of(&self, typed: Option<&Typed>, addresses: &[Address]) -> Option<InputDigest> {
+        let indexes: Option<Vec<usize>> = addresses.iter().map(|a| self.graph.index(a)).collect();
         let mut tally = Tally::default();
         if let Some(typed) = typed {
             tally.add(typed.digest());
         }
-        self.add_values(&mut tally, &places?)?;
+        self.add_values(&mut tally, &indexes?)?;
         Some(tally.done())
     }
 
     /// Returns the cached configuration digest of a provider instance, if its inputs are unchanged.
-    pub(super) fn remembered_provider(&self, key: &str) -> Option<Configured> {
+    pub(super) fn cached_provider(&self, key: &str) -> Option<Configured> {
         let inputs = self.instance_inputs(key)?;
         self.spec
             .configured(key)
@@ -125,39 +125,39 @@ impl EvalState {
         }
     }
 
-    fn instance_inputs(&self, key: &str) -> Option<Proof> {
-        let instance = self.estate.instances.get(key)?;
-        if self.estate.transients.is_volatile(Reader::Instance(key)) {
+    fn instance_inputs(&self, key: &str) -> Option<InputDigest> {
+        let instance = self.graph.instances.get(key)?;
+        if self.graph.ephemerals.is_volatile(Reader::Instance(key)) {
             return None;
         }
         self.inputs_of(Some(&instance.config), &instance.dependencies)
     }
 
     /// Returns true if the cache shows that an output has its recorded value.
-    pub(super) fn is_proved(&self, decl: &OutputDecl, recorded: &OutputValue) -> bool {
-        let proof = self.output_proof(decl, recorded);
+    pub(super) fn is_cached(&self, decl: &OutputDecl, recorded: &OutputValue) -> bool {
+        let digest = self.output_digest(decl, recorded);
         let name = decl.address.as_str();
-        proof.is_some() && self.spec.proof(Subject::Output(name)) == proof
+        digest.is_some() && self.spec.cached_digest(Subject::Output(name)) == digest
     }
 
     /// Caches that an output has this value.
-    pub(super) fn prove_output(&mut self, decl: &OutputDecl, output: &OutputValue) {
-        if let Some(proof) = self.output_proof(decl, output) {
+    pub(super) fn cache_output_digest(&mut self, decl: &OutputDecl, output: &OutputValue) {
+        if let Some(digest) = self.output_digest(decl, output) {
             let name = decl.address.as_str();
-            self.spec.prove(Subject::Output(name), proof);
+            self.spec.cache_digest(Subject::Output(name), digest);
         }
     }
 
     /// Returns the digest that links an output's inputs to its value. A secret that is written in
     /// the specification gets none, because no record would salt it.
-    fn output_proof(&self, decl: &OutputDecl, output: &OutputValue) -> Option<Proof> {
+    fn output_digest(&self, decl: &OutputDecl, output: &OutputValue) -> Option<InputDigest> {
         if output.sensitive && decl.dependencies.is_empty() {
             return None;
         }
-        if !self.estate.transients.list.is_empty() {
-            let mut outputs = self.estate.outputs.iter();
-            let place = outputs.position(|output| output.address == decl.address)?;
-            if self.estate.transients.is_volatile(Reader::Output(place)) {
+        if !self.graph.ephemerals.list.is_empty() {
+            let mut outputs = self.graph.outputs.iter();
+            let index = outputs.position(|output| output.address == decl.address)?;
+            if self.graph.ephemerals.is_volatile(Reader::Output(index)) {
                 return None;
             }
         }

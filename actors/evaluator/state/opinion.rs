@@ -1,7 +1,7 @@
 //! The second opinion: checks what a plan or an apply claims against a plain evaluation.
 
 use super::EvalState;
-use crate::estate::transients::Reader;
+use crate::graph::ephemerals::Reader;
 use crate::run::RunError;
 use pravo_plan::normal::{canonical, without_write_only};
 use pravo_spec::{Answer, PlainEvaluation};
@@ -55,7 +55,7 @@ pub(crate) struct Opinion {
 impl EvalState {
     /// Evaluates the specification plainly with the values that the nodes have now, and compares.
     pub(crate) fn second_opinion(&mut self, claims: &Claims) -> Result<Opinion, RunError> {
-        let answers = (0..self.nodes.len()).filter_map(|place| self.answer(place));
+        let answers = (0..self.nodes.len()).filter_map(|index| self.answer(index));
         let plain = self.spec.plain_evaluation(answers.collect());
         let Some(mut plain) = self.discreet(plain)? else {
             return Ok(Opinion::default());
@@ -77,14 +77,14 @@ impl EvalState {
     }
 
     /// Returns the values of a node: the known ones of this run, else the recorded ones.
-    fn answer(&self, place: usize) -> Option<Answer> {
-        let mut object = self.value(place).ok()??;
+    fn answer(&self, index: usize) -> Option<Answer> {
+        let mut object = self.value(index).ok()??;
         if !object.is_wholly_known()
-            && let Ok(Some(recorded)) = self.recorded(place)
+            && let Ok(Some(recorded)) = self.recorded(index)
         {
             complete(Arc::make_mut(&mut object), &recorded);
         }
-        let node = &self.estate.nodes[place];
+        let node = &self.graph.nodes[index];
         Some(Answer {
             address: node.decl.address.clone(),
             block: Arc::clone(&node.typed.block),
@@ -93,7 +93,7 @@ impl EvalState {
     }
 
     fn compare(&self, plain: &mut PlainEvaluation, claims: &Claims) -> Opinion {
-        let (estate, found) = (&self.estate, plain.nodes());
+        let (graph, found) = (&self.graph, plain.nodes());
         let nodes: FxHashSet<&Address> = found.iter().collect();
         let mut opinion = Opinion::default();
         for address in &claims.absent {
@@ -106,53 +106,53 @@ impl EvalState {
             }
         }
         let unchecked = self.reading_calls();
-        for (place, claimed) in claims.hashes.iter().filter(|(at, _)| !unchecked[*at]) {
-            let address = estate.graph.address(*place);
+        for (index, claimed) in claims.hashes.iter().filter(|(at, _)| !unchecked[*at]) {
+            let address = graph.graph.address(*index);
             if !nodes.contains(address) {
                 let is_certain = !plain.is_uncertain(address);
                 opinion.note(address, is_certain.then_some(false), Objection::NotDeclared);
-            } else if let Some(claimed) = claimed.as_ref().or(self.recorded_hash(*place)) {
-                let agrees = self.plain_hash(plain, *place).map(|hash| hash == *claimed);
+            } else if let Some(claimed) = claimed.as_ref().or(self.recorded_hash(*index)) {
+                let agrees = self.plain_hash(plain, *index).map(|hash| hash == *claimed);
                 opinion.note(address, agrees, Objection::Differs);
             }
         }
-        for (at, output) in estate.outputs.iter().enumerate() {
+        for (at, output) in graph.outputs.iter().enumerate() {
             let claimed = claims
                 .outputs
                 .binary_search_by_key(&&output.address, |(address, _)| address);
-            let mut read = output.dependencies.iter().filter_map(|a| estate.place(a));
+            let mut read = output.dependencies.iter().filter_map(|a| graph.index(a));
             if let Ok(claimed) = claimed
                 && !self.reads_call(Reader::Output(at))
-                && !read.any(|place| unchecked[place])
+                && !read.any(|index| unchecked[index])
             {
                 let value = plain.output(&output.address);
                 let agrees = value.map(|value| value == claims.outputs[claimed].1);
                 opinion.note(&output.address, agrees, Objection::Differs);
             }
         }
-        for address in found.iter().filter(|node| estate.place(node).is_none()) {
-            if estate.open.contains(address.as_str()) {
+        for address in found.iter().filter(|node| graph.index(node).is_none()) {
+            if graph.open.contains(address.as_str()) {
                 opinion.in_open_containers.push(address.clone());
             } else if claims.has_all_nodes {
                 opinion.note(address, Some(false), Objection::Missed);
             }
         }
-        let declared: FxHashSet<&Address> = estate.outputs.iter().map(|o| &o.address).collect();
-        let is_new = |at: &Address| !declared.contains(at) && estate.open.contains(at.as_str());
+        let declared: FxHashSet<&Address> = graph.outputs.iter().map(|o| &o.address).collect();
+        let is_new = |at: &Address| !declared.contains(at) && graph.open.contains(at.as_str());
         let outputs = plain.outputs().into_iter().filter(is_new);
         opinion.in_open_containers.extend(outputs);
         // Only the exact answers show what an open container holds.
-        opinion.has_doubts |= claims.has_all_nodes && !estate.open.containers.is_empty();
+        opinion.has_doubts |= claims.has_all_nodes && !graph.open.containers.is_empty();
         opinion
     }
 
-    fn recorded_hash(&self, place: usize) -> Option<&String> {
-        self.record(place).map(|record| &record.config_hash)
+    fn recorded_hash(&self, index: usize) -> Option<&String> {
+        self.record(index).map(|record| &record.config_hash)
     }
 
     /// Returns the hash of a configuration in the plain evaluation, if it is known there.
-    fn plain_hash(&self, plain: &mut PlainEvaluation, place: usize) -> Option<String> {
-        let node = &self.estate.nodes[place];
+    fn plain_hash(&self, plain: &mut PlainEvaluation, index: usize) -> Option<String> {
+        let node = &self.graph.nodes[index];
         let block = &node.typed.schema.block;
         let config = plain.config(&node.decl.address, block)?;
         let (config, _) = without_write_only(block, canonical(block, config));
@@ -163,13 +163,13 @@ impl EvalState {
     /// provider, so it can't check these nodes.
     fn reading_calls(&self) -> Vec<bool> {
         let readers = (0..self.nodes.len()).filter(|at| self.reads_call(Reader::Node(*at)));
-        self.estate.graph.reachable(readers)
+        self.graph.graph.reachable(readers)
     }
 
     fn reads_call(&self, reader: Reader<'_>) -> bool {
-        let transients = &self.estate.transients;
-        let mut read = transients.of(reader).iter();
-        read.any(|place| transients.list[*place].is_call())
+        let ephemerals = &self.graph.ephemerals;
+        let mut read = ephemerals.of(reader).iter();
+        read.any(|index| ephemerals.list[*index].is_call())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Computes the outcome that a planned node sends to its dependents.
 
-use super::{EvalState, Settled};
+use super::{EvalState, PublishedValue};
 use pravo_plan::decide::differing;
 use pravo_plan::propagation::Outcome;
 use pravo_state::{Attribute, AttributeKind, Type};
@@ -8,25 +8,30 @@ use pravo_state::{Attribute, AttributeKind, Type};
 impl EvalState {
     /// Publishes the values of a node, and returns the changes that its dependents may see.
     /// `reached` is true if something that the node reads has changed.
-    pub(crate) fn settle(&mut self, place: usize, settled: Settled, reached: bool) -> Outcome {
-        let outcome = self.outcome(place, &settled, reached);
-        self.enter(place, settled);
+    pub(crate) fn publish(
+        &mut self,
+        index: usize,
+        published: PublishedValue,
+        reached: bool,
+    ) -> Outcome {
+        let outcome = self.outcome(index, &published, reached);
+        self.enter(index, published);
         outcome
     }
 
-    fn outcome(&self, place: usize, settled: &Settled, reached: bool) -> Outcome {
-        let attributes = match settled {
-            Settled::Failed => return Outcome::Failed,
-            Settled::Held => return Outcome::New,
-            Settled::Same if !reached => return Outcome::Same,
-            Settled::Same => Vec::new(),
-            Settled::Planned { object, .. } => match self.recorded(place) {
+    fn outcome(&self, index: usize, published: &PublishedValue, reached: bool) -> Outcome {
+        let attributes = match published {
+            PublishedValue::Failed => return Outcome::Failed,
+            PublishedValue::Held => return Outcome::New,
+            PublishedValue::Same if !reached => return Outcome::Same,
+            PublishedValue::Same => Vec::new(),
+            PublishedValue::Planned { object, .. } => match self.recorded(index) {
                 Ok(Some(recorded)) => differing(&recorded, object),
                 Ok(None) | Err(_) => return Outcome::New,
             },
         };
         let uncertain = if reached {
-            self.rewritten(place).collect()
+            self.rewritten(index).collect()
         } else {
             Vec::new()
         };
@@ -39,9 +44,9 @@ impl EvalState {
     /// Returns the attributes whose expressions may have changed although the object has not.
     /// Dependents see the expression's value, because the object only fills in what the
     /// specification leaves open.
-    fn rewritten(&self, place: usize) -> impl Iterator<Item = String> {
-        let node = &self.estate.nodes[place];
-        let is_hashed = self.nodes[place].as_recorded && node.ignored.is_empty();
+    fn rewritten(&self, index: usize) -> impl Iterator<Item = String> {
+        let node = &self.graph.nodes[index];
+        let is_hashed = self.nodes[index].as_recorded && node.ignored.is_empty();
         // The hash covers neither the order of a set nor write-only values.
         let is_same = move |attribute: &Attribute| {
             let plain = matches!(

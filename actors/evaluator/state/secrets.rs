@@ -1,7 +1,7 @@
 //! The secrets that a run knows, and which of them went into each node and provider.
 
 use super::EvalState;
-use crate::estate::Estate;
+use crate::graph::ResourceGraph;
 use crate::secrets::{NodeSecrets, Secrets, strings};
 use pravo_spec::{Marked, SensitiveInputs, SpecErrors};
 use pravo_state::{Address, Block, Data, Record};
@@ -36,10 +36,10 @@ pub(super) struct SecretFlow {
 
 impl SecretFlow {
     /// Looks for sensitive variables and schemas in the estate of a round.
-    pub(super) fn add_sources(&mut self, estate: &Estate) {
-        let mut providers = estate.instances.values();
-        self.has_sources |= !estate.with_secrets.is_empty()
-            || !estate.transients.list.is_empty()
+    pub(super) fn add_sources(&mut self, graph: &ResourceGraph) {
+        let mut providers = graph.instances.values();
+        self.has_sources |= !graph.with_secrets.is_empty()
+            || !graph.ephemerals.list.is_empty()
             || providers.any(|instance| instance.config.has_secrets);
     }
 }
@@ -52,15 +52,15 @@ impl EvalState {
             return Arc::clone(secrets);
         }
         let mut secrets = self.hidden.clone();
-        for place in self.estate.with_secrets.iter().copied() {
-            if let Ok(Some(object)) = self.value(place) {
-                secrets.take(&self.estate.nodes[place].typed.schema.block, &object);
+        for index in self.graph.with_secrets.iter().copied() {
+            if let Ok(Some(object)) = self.value(index) {
+                secrets.take(&self.graph.nodes[index].typed.schema.block, &object);
             }
         }
         let records = &self.input.records;
-        let declared = records.with_secrets().filter_map(|place| records.at(place));
+        let declared = records.with_secrets().filter_map(|index| records.at(index));
         for record in declared.chain(records.undeclared()) {
-            if let Some(typed) = self.estate.type_of(record)
+            if let Some(typed) = self.graph.type_of(record)
                 && (typed.has_secrets || !record.extras.sensitive.is_empty())
                 && let Ok(object) = typed.object(record)
             {
@@ -99,7 +99,7 @@ impl EvalState {
         if !self.has_secrets() || nodes.is_empty() {
             return Ok(());
         }
-        for node in &self.estate.nodes {
+        for node in &self.graph.nodes {
             self.spec.know(&node.decl.address, &node.typed.schema);
         }
         let checked = self.spec.check_labels(nodes);
@@ -111,18 +111,15 @@ impl EvalState {
     }
 
     /// Notes the secrets in the configuration of a node, which has just been evaluated.
-    pub(super) fn note_config(&mut self, place: usize, config: &Data) -> Result<(), SpecErrors> {
+    pub(super) fn note_config(&mut self, index: usize, config: &Data) -> Result<(), SpecErrors> {
         if !self.has_secrets() {
             return Ok(());
         }
-        let estate = Arc::clone(&self.estate);
-        let (address, block) = (
-            estate.graph.address(place),
-            &estate.nodes[place].typed.block,
-        );
+        let graph = Arc::clone(&self.graph);
+        let (address, block) = (graph.graph.address(index), &graph.nodes[index].typed.block);
         let inputs = self.sensitive_inputs(address)?;
         let mut secrets = self.hide_inputs(block, config, inputs);
-        if let Some((record, object)) = self.record_with_secrets(place) {
+        if let Some((record, object)) = self.record_with_secrets(index) {
             secrets.add_record(block, record, &object);
         }
         self.flow.nodes.insert(address.clone(), Arc::new(secrets));
@@ -131,18 +128,18 @@ impl EvalState {
 
     /// Returns true if the configuration of a node, which has just been evaluated, makes a recorded
     /// value sensitive that the record does not mark.
-    pub(super) fn lacks_marks(&self, place: usize) -> bool {
-        let secrets = self.flow.nodes.get(self.estate.graph.address(place));
+    pub(super) fn lacks_marks(&self, index: usize) -> bool {
+        let secrets = self.flow.nodes.get(self.graph.graph.address(index));
         let secrets = secrets.filter(|secrets| !secrets.is_empty());
-        let Some((secrets, record)) = secrets.zip(self.record(place)) else {
+        let Some((secrets, record)) = secrets.zip(self.record(index)) else {
             return false;
         };
-        let object = self.recorded(place).ok().flatten();
+        let object = self.recorded(index).ok().flatten();
         object.is_some_and(|object| secrets.has_unmarked_part(record, &object))
     }
 
     /// Notes the secrets in the configuration of an ephemeral resource or a function call.
-    pub(super) fn note_transient_config(
+    pub(super) fn note_ephemeral_config(
         &mut self,
         address: &Address,
         block: &Block,
@@ -177,16 +174,16 @@ impl EvalState {
     }
 
     /// Notes which parts of an object are sensitive for the nodes that read it.
-    pub(super) fn note_answer(&mut self, place: usize, object: &Data) {
+    pub(super) fn note_answer(&mut self, index: usize, object: &Data) {
         if !self.has_secrets() {
             return;
         }
-        let node = &self.estate.nodes[place];
+        let node = &self.graph.nodes[index];
         let (address, block) = (&node.decl.address, &node.typed.block);
-        let given = self.given_secrets(address, &node.decl.offered.provider_key);
+        let given = self.given_secrets(address, &node.decl.resource_type.provider_key);
         let is_complete = given.node.is_some();
         let secrets = given.node.or_else(|| {
-            let (record, recorded) = self.record_with_secrets(place)?;
+            let (record, recorded) = self.record_with_secrets(index)?;
             Some(Arc::new(NodeSecrets::of_record(block, record, &recorded)))
         });
         let mut paths = Vec::new();
@@ -208,8 +205,8 @@ impl EvalState {
     }
 
     /// Masks the sensitive attributes of an object from now on.
-    pub(super) fn learn(&mut self, place: usize, object: &Data) {
-        let typed = Arc::clone(&self.estate.nodes[place].typed);
+    pub(super) fn learn(&mut self, index: usize, object: &Data) {
+        let typed = Arc::clone(&self.graph.nodes[index].typed);
         if typed.has_secrets {
             self.hide(|secrets| secrets.take(&typed.block, object));
         }
@@ -268,11 +265,11 @@ impl EvalState {
     }
 
     /// Returns the record of a node with its object, if that may hold a secret.
-    fn record_with_secrets(&self, place: usize) -> Option<(&Record, Data)> {
-        let record = self.record(place)?;
-        if record.extras.sensitive.is_empty() && !self.estate.nodes[place].typed.has_secrets {
+    fn record_with_secrets(&self, index: usize) -> Option<(&Record, Data)> {
+        let record = self.record(index)?;
+        if record.extras.sensitive.is_empty() && !self.graph.nodes[index].typed.has_secrets {
             return None;
         }
-        Some((record, self.recorded(place).ok()??))
+        Some((record, self.recorded(index).ok()??))
     }
 }

@@ -1,9 +1,9 @@
 //! Steps that change objects: create, update, replace, delete.
 
 use super::{Run, Stopped};
-use crate::estate::Declared;
-use crate::estate::Wanted;
 use crate::evaluator::state::ProviderNow;
+use crate::graph::Declared;
+use crate::graph::Wanted;
 use crate::lock::NoteRecorded;
 use crate::node::ask::{Asked, Object, Proposal, identity_of};
 use crate::node::instance::instance_of;
@@ -11,11 +11,11 @@ use crate::node::plan::shown_id;
 use crate::node::record::Succession;
 use crate::node::stored::{Stored, shown_pair};
 use crate::plugin::Problem;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use crate::transaction::Write;
 use pravo_plan::normal::canonical;
 use pravo_plan::{Action, Order, Path};
-use pravo_provider::contract::{check_result, settle};
+use pravo_provider::contract::{check_applied, check_result};
 use pravo_provider::{Applied, ApplyRequest};
 use pravo_state::{Action as Done, Attributes, Data, Diagnostic, Operation, Touched};
 use std::sync::Arc;
@@ -31,17 +31,28 @@ pub(super) struct Made {
     pub(super) error: Option<RunError>,
 }
 
+/// The values from which an object is created or updated.
+#[derive(Clone, Copy)]
+struct Inputs<'a> {
+    config: &'a Data,
+    /// The digest of `config`.
+    hash: &'a str,
+    provider: &'a ProviderNow,
+    /// True if the new object replaces an old one.
+    replaces: bool,
+}
+
 impl Run<'_> {
     /// Creates, updates or replaces an object.
     pub(super) async fn change(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let (config, hash) = self.desired(node).await?;
-        let offered = &node.decl.offered;
-        let provider = self.instance(&offered.provider_key).await?;
-        let plugin = self.plugin(&provider, &offered.source).await?;
-        let named = self.context.estate.named(&offered.source);
+        let (config, hash) = self.evaluate_config(node).await?;
+        let resource_type = &node.decl.resource_type;
+        let provider = self.instance(&resource_type.provider_key).await?;
+        let plugin = self.plugin(&provider, &resource_type.source).await?;
+        let named = self.context.graph.named(&resource_type.source);
         let asked = Asked {
             plugin: &plugin,
-            kind: &offered.kind,
+            type_name: &resource_type.type_name,
             typed: &node.typed,
             named,
         };
@@ -49,15 +60,19 @@ impl Run<'_> {
         let replaces = self.work.subject.is_replaced();
         if replaces && !self.work.subject.ends_first() {
             let prior = self.prior();
-            if self.is_settled(node, &asked, &prior, &provider).await? {
+            if self
+                .needs_no_change(node, &asked, &prior, &provider)
+                .await?
+            {
                 return Ok(());
             }
         }
-        let (agreed, prior) = match replaces {
-            true => (Action::Create, Object::default()),
-            false => (self.work.subject.change.action, self.prior()),
+        let (agreed, prior) = if replaces {
+            (Action::Create, Object::default())
+        } else {
+            (self.work.subject.change.action, self.prior())
         };
-        let tainted = self.work.subject.frozen.tainted && !replaces;
+        let tainted = self.work.subject.planned_states.tainted && !replaces;
         let proposed = asked.propose(&prior, tainted, node.wants(&config, false));
         let operation = match agreed {
             Action::Update => Operation::Update,
@@ -68,15 +83,19 @@ impl Run<'_> {
             .progress
             .with_heartbeat(self.address, operation, proposed);
         let proposal = proposed.await.map_err(|problem| self.problem(problem))?;
-        self.told(proposal.warnings.clone());
+        self.annotate(proposal.warnings.clone());
         if self.compare(node, agreed, &prior, &proposal)? {
             return self.nothing_left(node, &prior, &provider, &hash).await;
         }
-        self.admit(&proposal.planned).await?;
+        self.enforce(&proposal.planned).await?;
         self.confirm().await?;
-        let what = (&config, hash.as_str(), &provider);
-        self.make(node, &asked, (prior, proposal), what, replaces)
-            .await
+        let inputs = Inputs {
+            config: &config,
+            hash: &hash,
+            provider: &provider,
+            replaces,
+        };
+        self.make(node, &asked, prior, proposal, inputs).await
     }
 
     /// Stops the apply of a saved plan if an object exists that the plan found gone. The plan may
@@ -107,12 +126,12 @@ impl Run<'_> {
 
     /// Returns the object that the plan started from.
     fn prior(&self) -> Object {
-        let frozen = &self.work.subject.frozen;
+        let planned_states = &self.work.subject.planned_states;
         let identity = self.recorded().and_then(identity_of);
         Object {
-            identity: identity.filter(|_| !frozen.prior.is_null()),
-            data: Data::clone(&frozen.prior),
-            private: frozen.private.to_vec(),
+            identity: identity.filter(|_| !planned_states.prior.is_null()),
+            data: Data::clone(&planned_states.prior),
+            private: planned_states.private.to_vec(),
         }
     }
 
@@ -126,7 +145,7 @@ impl Run<'_> {
     ) -> Result<bool, Stopped> {
         let block = &node.typed.schema.block;
         let found = now.action;
-        let planned = &self.work.subject.frozen.planned;
+        let planned = &self.work.subject.planned_states.planned;
         if found == Action::NoOp && agreed != Action::Create {
             let violations = check_result(node.typed.contract(), planned, &prior.data);
             return match violations.first() {
@@ -172,7 +191,7 @@ impl Run<'_> {
         let old = self.recorded();
         let made = self
             .writer()
-            .record(node, prior, provider, hash, (old, Succession::Goes));
+            .record(node, prior, provider, hash, old, Succession::Goes);
         let mut record = made.map_err(|error| self.unkept(&error))?;
         record.applied_at = old.and_then(|old| old.applied_at);
         record.refreshed_at = old.and_then(|old| old.refreshed_at);
@@ -200,10 +219,13 @@ impl Run<'_> {
         &mut self,
         node: &Declared,
         asked: &Asked<'_>,
-        (prior, proposal): (Object, Proposal),
-        (config, hash, provider): (&Data, &str, &ProviderNow),
-        replaces: bool,
+        prior: Object,
+        proposal: Proposal,
+        inputs: Inputs<'_>,
     ) -> Result<(), Stopped> {
+        let Inputs {
+            config, replaces, ..
+        } = inputs;
         let create = prior.data.is_null();
         let operation = match (create, replaces) {
             (true, true) => Operation::Replace,
@@ -211,7 +233,7 @@ impl Run<'_> {
             (false, _) => Operation::Update,
         };
         let question = ApplyRequest {
-            kind: asked.kind.to_owned(),
+            type_name: asked.type_name.to_owned(),
             prior: prior.data.clone(),
             planned: proposal.planned.clone(),
             config: config.clone(),
@@ -224,9 +246,10 @@ impl Run<'_> {
             Err(problem) => {
                 let unknown = problem.is_lost() || self.cancellation().is_interrupted();
                 let stopped = self.problem(problem);
-                return Err(match unknown {
-                    true => self.outcome_unknown(create, replaces, stopped).await,
-                    false => stopped,
+                return Err(if unknown {
+                    self.outcome_unknown(create, replaces, stopped).await
+                } else {
+                    stopped
                 });
             }
         };
@@ -234,7 +257,7 @@ impl Run<'_> {
         // a kill can leave in doubt.
         let permit = self.permit.take().filter(|_| create);
         self.release_permit();
-        let mut made = self.judge(asked, &proposal.planned, answer);
+        let mut made = self.check_result(asked, &proposal.planned, answer);
         // A provider that was interrupted may have created something without reporting it.
         if made.object.data.is_null()
             && self.cancellation().is_interrupted()
@@ -244,13 +267,11 @@ impl Run<'_> {
             return Err(self.outcome_unknown(create, replaces, stopped).await);
         }
         let sensitive = &self.work.subject.change.extras.sensitive;
-        let values = (config, &made.object.data);
         let block = &asked.typed.schema.block;
-        let stored = Stored::find(block, values, &made.otherwise, sensitive);
+        let stored = Stored::find(block, config, &made.object.data, &made.otherwise, sensitive);
         made.configured = stored.configured;
         let object = (!stored.lines.is_empty()).then(|| made.object.clone());
-        self.keep(node, (made, prior), hash, provider, (create, replaces))
-            .await?;
+        self.keep(node, made, prior, inputs).await?;
         drop(permit);
         if let Some(object) = object {
             self.warn_of_stored(asked, node.wants(config, false), &object, &stored.lines)
@@ -322,18 +343,23 @@ impl Run<'_> {
 
     /// Checks that a result has no unknown or write-only values and matches the plan. A violation
     /// is reported like an error of the provider.
-    pub(super) fn judge(&mut self, asked: &Asked<'_>, planned: &Data, answer: Applied) -> Made {
+    pub(super) fn check_result(
+        &mut self,
+        asked: &Asked<'_>,
+        planned: &Data,
+        answer: Applied,
+    ) -> Made {
         let block = &asked.typed.schema.block;
-        let settled = settle(asked.typed.contract(), planned, &answer);
-        for violation in &settled.tolerated {
-            tracing::debug!(address = %self.address, %violation, "an old plugin answers freely");
+        let checked = check_applied(asked.typed.contract(), planned, &answer);
+        for violation in &checked.tolerated {
+            tracing::debug!(address = %self.address, %violation, "a legacy plugin returned an inconsistent result");
         }
-        let otherwise = settled.tolerated.into_iter().map(|v| v.path).collect();
-        let mut error = self.told(answer.diagnostics);
-        if !settled.errors.is_empty() {
+        let otherwise = checked.tolerated.into_iter().map(|v| v.path).collect();
+        let mut error = self.annotate(answer.diagnostics);
+        if !checked.errors.is_empty() {
             let sensitive = &self.work.subject.change.extras.sensitive;
-            let lines = settled.errors.iter().map(|v| {
-                match shown_pair(block, [planned, &settled.state], &v.path, sensitive) {
+            let lines = checked.errors.iter().map(|v| {
+                match shown_pair(block, [planned, &checked.state], &v.path, sensitive) {
                     Some((old, new)) if old != new => {
                         format!("  - {v} (planned {old}, returned {new})")
                     }
@@ -347,13 +373,13 @@ impl Run<'_> {
                 self.address, asked.named
             ));
             wrong.detail = lines.join("\n");
-            let found = RunError::of(Class::Failed, wrong);
+            let found = RunError::of(ErrorKind::Failed, wrong);
             match &mut error {
                 Some(error) => error.join(found),
                 None => error = Some(found),
             }
         }
-        let data = canonical(block, settled.state);
+        let data = canonical(block, checked.state);
         let object = Object {
             data,
             private: answer.private,
@@ -372,11 +398,17 @@ impl Run<'_> {
     async fn keep(
         &mut self,
         node: &Declared,
-        (made, prior): (Made, Object),
-        hash: &str,
-        provider: &ProviderNow,
-        (create, replaces): (bool, bool),
+        made: Made,
+        prior: Object,
+        inputs: Inputs<'_>,
     ) -> Result<(), Stopped> {
+        let Inputs {
+            hash,
+            provider,
+            replaces,
+            ..
+        } = inputs;
+        let create = prior.data.is_null();
         let old = self.work.subject.record.clone();
         let old_record = old.as_ref().map(|old| &old.value);
         if made.object.data.is_null() {
@@ -397,7 +429,7 @@ impl Run<'_> {
         let hash = if made.error.is_some() { "" } else { hash };
         let written = self
             .writer()
-            .record(node, &object, provider, hash, (old_record, succession));
+            .record(node, &object, provider, hash, old_record, succession);
         let mut record = written.map_err(|error| self.unkept(&error))?;
         record.extras.configured = made.configured;
         record.tainted = create && made.error.is_some();
@@ -416,9 +448,10 @@ impl Run<'_> {
             (false, false) => Done::Update,
         };
         let touched = self.touched(done, record.revision);
-        let version = match self.work.subject.ends_first() {
-            true => None,
-            false => self.version(),
+        let version = if self.work.subject.ends_first() {
+            None
+        } else {
+            self.version()
         };
         self.append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
@@ -462,7 +495,7 @@ impl Run<'_> {
             return stopped;
         };
         error.join(RunError::of(
-            error.class,
+            error.error_kind,
             Diagnostic::warning(format!(
                 "{}: whether the object was created is not known; look for an object nobody \
                  manages",
@@ -496,10 +529,10 @@ impl Run<'_> {
         let Some(kept) = self.work.subject.record.clone() else {
             return Ok(());
         };
-        let Some(typed) = self.context.estate.type_of(&kept).cloned() else {
+        let Some(typed) = self.context.graph.type_of(&kept).cloned() else {
             return Err(self.fail(format!(
                 "the provider {} has no {}",
-                kept.origin.provider, kept.origin.kind
+                kept.origin.provider, kept.origin.type_name
             )));
         };
         let provider = match instance_of(self.context, &kept).await {
@@ -517,23 +550,26 @@ impl Run<'_> {
             }
         };
         let plugin = self.plugin(&provider, &kept.origin.provider).await?;
-        let named = self.context.estate.named(&kept.origin.provider);
+        let named = self.context.graph.named(&kept.origin.provider);
         let asked = Asked {
             plugin: &plugin,
-            kind: &kept.origin.kind,
+            type_name: &kept.origin.type_name,
             typed: &typed,
             named,
         };
-        let frozen = Arc::clone(&self.work.subject.frozen);
+        let planned_states = Arc::clone(&self.work.subject.planned_states);
         let prior = self.prior();
-        let mut private = frozen.planned_private.to_vec();
+        let mut private = planned_states.planned_private.to_vec();
         let mut operation = Operation::Delete;
         if let Some(node) = successor {
-            if self.is_settled(node, &asked, &prior, &provider).await? {
+            if self
+                .needs_no_change(node, &asked, &prior, &provider)
+                .await?
+            {
                 return Ok(());
             }
             operation = Operation::DeleteForReplacement;
-            if frozen.tainted {
+            if planned_states.tainted {
                 // The plan started from a null object, so it lacks this object's private data.
                 private = prior.private.clone();
             }
@@ -548,12 +584,12 @@ impl Run<'_> {
             self.kept_delete().await?;
         }
         self.report.destroyed = true;
-        self.check_heir().await
+        self.check_successor().await
     }
 
     /// Returns true if an object that was to be replaced needs no change after all. This is only
     /// checked if its configuration is fully known by now.
-    async fn is_settled(
+    async fn needs_no_change(
         &mut self,
         node: &Declared,
         asked: &Asked<'_>,
@@ -563,19 +599,19 @@ impl Run<'_> {
         let (config, Some(hash)) = self.configuration(node).await? else {
             return Ok(false);
         };
-        let tainted = self.work.subject.frozen.tainted;
+        let tainted = self.work.subject.planned_states.tainted;
         let proposed = asked
             .propose(prior, tainted, node.wants(&config, self.is_forced()))
             .await;
         let proposal = proposed.map_err(|problem| self.problem(problem))?;
         if !self.compare(node, Action::Replace, prior, &proposal)? {
             // A refusal of the new object has to come while the old one is still there.
-            self.admit(&proposal.planned).await?;
+            self.enforce(&proposal.planned).await?;
             return Ok(false);
         }
-        self.told(proposal.warnings);
+        self.annotate(proposal.warnings);
         self.nothing_left(node, prior, provider, &hash).await?;
-        self.report.settled = true;
+        self.report.is_unchanged = true;
         Ok(true)
     }
 
@@ -589,7 +625,7 @@ impl Run<'_> {
         operation: Operation,
     ) -> Result<(), Stopped> {
         let question = ApplyRequest {
-            kind: asked.kind.to_owned(),
+            type_name: asked.type_name.to_owned(),
             prior: prior.data.clone(),
             planned: Data::Null,
             config: Data::Null,
@@ -607,7 +643,7 @@ impl Run<'_> {
                 return Err(stopped);
             }
         };
-        let made = self.judge(asked, &Data::Null, answer);
+        let made = self.check_result(asked, &Data::Null, answer);
         let Some(error) = made.error else {
             return Ok(());
         };

@@ -1,8 +1,8 @@
 //! Destroys deposed objects.
 
 use super::{Run, Stopped};
-use crate::estate::Typed;
 use crate::evaluator::state::ProviderNow;
+use crate::graph::Typed;
 use crate::node::ask::{Asked, Object, kept_identity};
 use crate::node::instance::{instance_of, instance_of_deposed};
 use crate::node::plan::shown_id;
@@ -14,7 +14,7 @@ use pravo_plan::decide::same;
 use pravo_plan::drift::{Found, ReadBack, read_back};
 use pravo_provider::ApplyRequest;
 use pravo_state::{Action as Done, Address, Data, Deposed, Diagnostic, Operation, Record, Touched};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::sync::Arc;
 
 /// `state rm` would forget the new object too.
@@ -23,7 +23,7 @@ const KEEP_DEPOSED: &str =
 
 /// The result of handling a deposed object: it was either kept or destroyed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Fate {
+enum DeposedOutcome {
     Left,
     Destroyed,
     /// The deposed object had the same `id` as the new object, so destroying it may have
@@ -38,8 +38,8 @@ impl Run<'_> {
         while let Some(kept) = self.work.subject.record.clone()
             && let Some(old) = kept.extras.deposed.first()
         {
-            let fate = if self.work.subject.change.extras.spared.contains(&old.key) {
-                Fate::Left
+            let outcome = if self.work.subject.change.extras.spared.contains(&old.key) {
+                DeposedOutcome::Left
             } else {
                 self.destroy_deposed(&kept, old).await?
             };
@@ -51,7 +51,7 @@ impl Run<'_> {
                 let writer = self.writer();
                 writer.stamp(&mut record, Some(&kept.value), Succession::Goes);
             }
-            let done = if fate == Fate::Left {
+            let done = if outcome == DeposedOutcome::Left {
                 Done::Forget
             } else {
                 Done::Delete
@@ -62,13 +62,13 @@ impl Run<'_> {
             // The write released the permit, and more provider calls may follow.
             self.permit = self.context.permits.acquire().await.ok();
             self.work.subject.record = version.map(|version| {
-                Box::new(Kept {
+                Box::new(Versioned {
                     value: record,
                     version,
                 })
             });
-            self.report.cleared += usize::from(fate != Fate::Left);
-            if fate == Fate::DestroyedWithDoubt && !self.work.subject.change.removed {
+            self.report.cleared += usize::from(outcome != DeposedOutcome::Left);
+            if outcome == DeposedOutcome::DestroyedWithDoubt && !self.work.subject.change.removed {
                 self.check_survivor(self.address).await?;
             }
         }
@@ -76,7 +76,11 @@ impl Run<'_> {
     }
 
     /// Destroys one deposed object, unless it turns out to be the current one.
-    async fn destroy_deposed(&mut self, present: &Record, old: &Deposed) -> Result<Fate, Stopped> {
+    async fn destroy_deposed(
+        &mut self,
+        present: &Record,
+        old: &Deposed,
+    ) -> Result<DeposedOutcome, Stopped> {
         let record = present.of_deposed(old);
         let instance = instance_of_deposed(self.context, present, old).await;
         let within = self.reach(&record, instance).await?;
@@ -97,7 +101,7 @@ impl Run<'_> {
             );
             let text = self.context.evaluator.mask(&text).await;
             self.report.warnings.push(Diagnostic::warning(text));
-            return Ok(Fate::Left);
+            return Ok(DeposedOutcome::Left);
         }
         let typed = &within.typed;
         let new = typed.object(present).map_err(|error| self.unkept(&error))?;
@@ -114,14 +118,14 @@ impl Run<'_> {
                 "{}: the old object turned into the new one, so it is not destroyed",
                 self.address
             )));
-            return Ok(Fate::Left);
+            return Ok(DeposedOutcome::Left);
         }
-        let fate = if pair.may_be_one_object() {
-            Fate::DestroyedWithDoubt
+        let outcome = if pair.may_be_one_object() {
+            DeposedOutcome::DestroyedWithDoubt
         } else {
-            Fate::Destroyed
+            DeposedOutcome::Destroyed
         };
-        self.end(&asked, found).await.map(|()| fate)
+        self.end(&asked, found).await.map(|()| outcome)
     }
 
     /// Finds the provider of a recorded object.
@@ -130,8 +134,8 @@ impl Run<'_> {
         record: &Record,
         instance: Result<ProviderNow, Option<RunError>>,
     ) -> Result<Within, Stopped> {
-        let Some(typed) = self.context.estate.type_of(record).cloned() else {
-            return Err(self.fail(format!("its provider has no {}", record.origin.kind)));
+        let Some(typed) = self.context.graph.type_of(record).cloned() else {
+            return Err(self.fail(format!("its provider has no {}", record.origin.type_name)));
         };
         let provider = match instance {
             Ok(provider) if provider.is_known() => provider,
@@ -145,30 +149,26 @@ impl Run<'_> {
         };
         Ok(Within {
             plugin: self.plugin(&provider, &record.origin.provider).await?,
-            named: self
-                .context
-                .estate
-                .named(&record.origin.provider)
-                .to_owned(),
+            named: self.context.graph.named(&record.origin.provider).to_owned(),
             typed,
             provider,
         })
     }
 
     /// Checks the successor of the object that was just destroyed, if that was created earlier.
-    pub(super) async fn check_heir(&mut self) -> Result<(), Stopped> {
-        match self.work.subject.change.extras.heir.clone() {
-            Some(heir) => self.check_survivor(&heir).await,
+    pub(super) async fn check_successor(&mut self) -> Result<(), Stopped> {
+        match self.work.subject.change.extras.successor.clone() {
+            Some(successor) => self.check_survivor(&successor).await,
             None => Ok(()),
         }
     }
 
     /// Reads an object that may be the one that was destroyed just now. If it is gone, its record
     /// says so from now on, and the step fails.
-    async fn check_survivor(&mut self, heir: &Address) -> Result<(), Stopped> {
-        let found = self.context.locker.state().record(heir).await;
+    async fn check_survivor(&mut self, successor: &Address) -> Result<(), Stopped> {
+        let found = self.context.locker.state().record(successor).await;
         let found = found.map_err(|error| Stopped::Failed(error.into()))?;
-        let is_made = |kept: &Kept<Record>| {
+        let is_made = |kept: &Versioned<Record>| {
             // An earlier part of a saved plan may have made it.
             let is_alike = |own: &Record| own.config_hash == kept.config_hash;
             let is_of_earlier_part = self.work.is_saved && self.recorded().is_some_and(is_alike);
@@ -197,27 +197,26 @@ impl Run<'_> {
             private: &[],
             provider_config: within.provider.digest.as_deref(),
             identity: None,
-            now: self.context.outside.now(),
+            now: self.context.clock.now(),
             txn: &self.work.txn,
         };
         let next = read_back(&kept, &within.typed.schema, &read);
         let next = next.map_err(|error| self.unkept(&error))?;
-        let touched = Touched::new(heir.clone(), Done::Drift, kept.revision, next.revision);
+        let touched = Touched::new(successor.clone(), Done::Drift, kept.revision, next.revision);
         let write = Write::Put(Box::new(next), Some(kept.version));
         self.append(write, Some(touched)).await?;
         Err(self.fail(format!(
-            "the object of {heir} went with it, as both were one; run \"pravo apply\" again to make it \
-             anew"
+            "the object of {successor} was destroyed too, because both were the same object; run \"pravo apply\" again to create it"
         )))
     }
 
     async fn end(&mut self, asked: &Asked<'_>, object: Object) -> Result<(), Stopped> {
         let proposed = asked.propose_delete(&object).await;
         let proposal = proposed.map_err(|problem| self.problem(problem))?;
-        self.told(proposal.warnings);
+        self.annotate(proposal.warnings);
         self.confirm().await?;
         let question = ApplyRequest {
-            kind: asked.kind.to_owned(),
+            type_name: asked.type_name.to_owned(),
             prior: object.data,
             planned: Data::Null,
             config: Data::Null,
@@ -226,7 +225,7 @@ impl Run<'_> {
         };
         let answer = self.call(asked, &question, Operation::Delete).await;
         let answer = answer.map_err(|problem| self.problem(problem))?;
-        match self.judge(asked, &Data::Null, answer).error {
+        match self.check_result(asked, &Data::Null, answer).error {
             Some(error) => Err(Stopped::Failed(error.with_advice(KEEP_DEPOSED))),
             None => Ok(()),
         }
@@ -245,7 +244,7 @@ impl Within {
     fn asked<'a>(&'a self, record: &'a Record) -> Asked<'a> {
         Asked {
             plugin: &self.plugin,
-            kind: &record.origin.kind,
+            type_name: &record.origin.type_name,
             typed: &self.typed,
             named: &self.named,
         }

@@ -2,23 +2,23 @@
 
 use super::{Run, Stopped};
 use crate::diagnostics::{about, not_ready};
-use crate::estate::Declared;
-use crate::estate::transients::Reader;
 use crate::evaluator::state::ProviderNow;
 use crate::evaluator::{CheckAnswer, Configure, EvaluateConfig, EvaluateTriggers, PublishValue};
+use crate::graph::Declared;
+use crate::graph::ephemerals::Reader;
 use crate::node::ask::{Asked, Object, identity_of};
 use crate::node::plan::shown_id;
 use crate::node::record::{Succession, Writer};
 use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Append, Write};
 use pravo_plan::{ReadKind, Reason, Triggers};
 use pravo_spec::SpecErrors;
 use pravo_state::{
     Action as Done, Data, Diagnostic, Operation, Record, Revision, Severity, Touched, hash, json,
 };
-use pravo_store::{Kept, Version};
+use pravo_store::{Version, Versioned};
 use std::sync::Arc;
 
 impl Run<'_> {
@@ -27,7 +27,7 @@ impl Run<'_> {
     }
 
     /// Adds the node's address to a provider's errors. Warnings are saved for the end.
-    pub(super) fn told(&mut self, diagnostics: Vec<Diagnostic>) -> Option<RunError> {
+    pub(super) fn annotate(&mut self, diagnostics: Vec<Diagnostic>) -> Option<RunError> {
         let (errors, warnings): (Vec<_>, Vec<_>) = diagnostics
             .into_iter()
             .partition(|d| d.severity == Severity::Error);
@@ -35,13 +35,13 @@ impl Run<'_> {
         self.report.warnings.extend(warnings.into_iter().map(named));
         let diagnostics: Vec<Diagnostic> = errors.into_iter().map(named).collect();
         (!diagnostics.is_empty()).then_some(RunError {
-            class: Class::Failed,
+            error_kind: ErrorKind::Failed,
             diagnostics,
         })
     }
 
     pub(super) fn problem(&mut self, problem: Problem) -> Stopped {
-        match self.told(problem.diagnostics()) {
+        match self.annotate(problem.diagnostics()) {
             Some(error) => Stopped::Failed(error),
             None => self.fail("its provider failed without saying why"),
         }
@@ -73,7 +73,7 @@ impl Run<'_> {
         &self,
         node: &Declared,
     ) -> Result<(Data, Option<String>), Stopped> {
-        self.provide_ephemerals(self.context.estate.place(self.address).map(Reader::Node))
+        self.provide_ephemerals(self.context.graph.index(self.address).map(Reader::Node))
             .await?;
         let asked = self
             .context
@@ -90,10 +90,10 @@ impl Run<'_> {
     }
 
     /// Returns the configuration with known values, and its hash.
-    pub(super) async fn desired(&self, node: &Declared) -> Result<(Data, String), Stopped> {
+    pub(super) async fn evaluate_config(&self, node: &Declared) -> Result<(Data, String), Stopped> {
         match self.configuration(node).await? {
             (config, Some(hash)) => Ok((config, hash)),
-            (_, None) if self.context.estate.open.has_waiting_data() => Err(Stopped::Postponed),
+            (_, None) if self.context.graph.open.has_waiting_data() => Err(Stopped::Postponed),
             (_, None) => Err(self.fail(
                 "its configuration is still not known, although everything it reads is applied",
             )),
@@ -101,8 +101,8 @@ impl Run<'_> {
     }
 
     pub(super) async fn evaluate_triggers(&self, node: &Declared) -> Result<Triggers, Stopped> {
-        let place = self.context.estate.place(self.address);
-        self.provide_ephemerals(place.map(Reader::Node)).await?;
+        let index = self.context.graph.index(self.address);
+        self.provide_ephemerals(index.map(Reader::Node)).await?;
         let asked = EvaluateTriggers(node.decl.address.clone());
         let asked = self.context.evaluator.ask(asked).await;
         asked
@@ -153,9 +153,9 @@ impl Run<'_> {
 
     pub(super) fn writer(&self) -> Writer<'_> {
         Writer {
-            estate: &self.context.estate,
+            graph: &self.context.graph,
             txn: &self.work.txn,
-            now: self.context.outside.now(),
+            now: self.context.clock.now(),
             sensitive: &self.work.subject.change.extras.sensitive,
             triggers: &self.triggers,
             protects: self.work.subject.change.gains_protection(),
@@ -202,7 +202,7 @@ impl Run<'_> {
         self.report.touched = true;
         self.report.logged |= touched.is_some();
         let next = match &write {
-            Write::Put(record, _) if self.work.subject.renews() => Some(record.clone()),
+            Write::Put(record, _) if self.work.subject.creates_first() => Some(record.clone()),
             _ => None,
         };
         match self
@@ -217,7 +217,7 @@ impl Run<'_> {
         {
             Ok(Ok(version)) => {
                 let kept = next.zip(version.clone());
-                let kept = kept.map(|(value, version)| Kept {
+                let kept = kept.map(|(value, version)| Versioned {
                     value: *value,
                     version,
                 });
@@ -239,8 +239,8 @@ impl Run<'_> {
     /// Gives the evaluator the values, so that dependents can read them.
     pub(super) async fn publish(&self, object: &Data) -> Result<(), Stopped> {
         let object = Arc::new(object.clone());
-        if let Some(place) = self.context.estate.place(self.address) {
-            let check = CheckAnswer(place, Some(Arc::clone(&object)));
+        if let Some(index) = self.context.graph.index(self.address) {
+            let check = CheckAnswer(index, Some(Arc::clone(&object)));
             let checked = self
                 .context
                 .evaluator
@@ -290,27 +290,27 @@ impl Run<'_> {
     /// Rewrites a record whose object is unchanged, to update its hash, dependencies, versions or
     /// drift mark.
     pub(super) async fn rewrite(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let provider = self.instance(&node.decl.offered.provider_key).await?;
-        let frozen = Arc::clone(&self.work.subject.frozen);
-        let hash = match &frozen.config_hash {
+        let provider = self.instance(&node.decl.resource_type.provider_key).await?;
+        let planned_states = Arc::clone(&self.work.subject.planned_states);
+        let hash = match &planned_states.config_hash {
             Some(hash) => hash.to_string(),
-            None => self.desired(node).await?.1,
+            None => self.evaluate_config(node).await?.1,
         };
         let old = self.recorded();
         let object = Object {
-            data: Data::clone(&frozen.planned),
-            private: frozen.planned_private.to_vec(),
+            data: Data::clone(&planned_states.planned),
+            private: planned_states.planned_private.to_vec(),
             identity: old.and_then(identity_of),
         };
         let made = self
             .writer()
-            .record(node, &object, &provider, &hash, (old, Succession::Goes));
+            .record(node, &object, &provider, &hash, old, Succession::Goes);
         let mut record = made.map_err(|error| self.unkept(&error))?;
         // The object itself was neither changed nor read by this run.
         record.applied_at = old.and_then(|old| old.applied_at);
         record.refreshed_at = old.and_then(|old| old.refreshed_at);
         if node.decl.mode == pravo_state::Mode::Data {
-            record.refreshed_at = Some(self.context.outside.now());
+            record.refreshed_at = Some(self.context.clock.now());
         } else if let Some(old) = old.filter(|old| !old.is_from_tfstate()) {
             // A provider configuration that only this apply made known has yet to be planned.
             let reasons = &self.work.subject.change.reasons;
@@ -338,11 +338,11 @@ impl Run<'_> {
 
     /// Records the result of a data source, reading it now if the plan deferred that.
     pub(super) async fn read(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let provider = self.instance(&node.decl.offered.provider_key).await?;
-        let frozen = Arc::clone(&self.work.subject.frozen);
+        let provider = self.instance(&node.decl.resource_type.provider_key).await?;
+        let planned_states = Arc::clone(&self.work.subject.planned_states);
         let deferred = self.work.subject.change.read == Some(ReadKind::Deferred);
-        let (answer, hash) = match (&frozen.config_hash, deferred) {
-            (Some(hash), false) => (Data::clone(&frozen.planned), hash.to_string()),
+        let (answer, hash) = match (&planned_states.config_hash, deferred) {
+            (Some(hash), false) => (Data::clone(&planned_states.planned), hash.to_string()),
             _ => self.look_up(node, &provider).await?,
         };
         let object = Object {
@@ -352,7 +352,7 @@ impl Run<'_> {
         let old = self.recorded();
         let made = self
             .writer()
-            .record(node, &object, &provider, &hash, (old, Succession::Goes));
+            .record(node, &object, &provider, &hash, old, Succession::Goes);
         let mut record = made.map_err(|error| self.unkept(&error))?;
         let same = old.is_some_and(|old| {
             old.attributes == record.attributes
@@ -379,12 +379,14 @@ impl Run<'_> {
         node: &Declared,
         provider: &ProviderNow,
     ) -> Result<(Data, String), Stopped> {
-        let (config, hash) = self.desired(node).await?;
-        let plugin = self.plugin(provider, &node.decl.offered.source).await?;
-        let named = self.context.estate.named(&node.decl.offered.source);
+        let (config, hash) = self.evaluate_config(node).await?;
+        let plugin = self
+            .plugin(provider, &node.decl.resource_type.source)
+            .await?;
+        let named = self.context.graph.named(&node.decl.resource_type.source);
         let asked = Asked {
             plugin: &plugin,
-            kind: &node.decl.offered.kind,
+            type_name: &node.decl.resource_type.type_name,
             typed: &node.typed,
             named,
         };
@@ -401,7 +403,7 @@ impl Run<'_> {
             )
             .await;
         let (answer, warnings) = answered.map_err(|problem| self.problem(problem))?;
-        self.told(warnings);
+        self.annotate(warnings);
         Ok((answer, hash))
     }
 }

@@ -3,15 +3,15 @@
 //! The record is updated in memory only. The first write of the step saves it to the state.
 
 use super::{Part, Run, Stopped};
-use crate::estate::Declared;
-use crate::estate::is_foreign;
+use crate::graph::Declared;
+use crate::graph::is_foreign;
 use crate::node::ask::{Asked, kept_identity};
 use crate::node::instance::{instance_of, instance_of_replaced};
 use pravo_state::{Attributes, Mode, Name, Opaque};
 
 impl Run<'_> {
     pub(super) async fn update_origin(&mut self, node: &Declared) -> Result<(), Stopped> {
-        let (subject, offered) = (&self.work.subject, &node.decl.offered);
+        let (subject, resource_type) = (&self.work.subject, &node.decl.resource_type);
         let Some(kept) = subject.record.as_ref().filter(|_| !subject.change.removed) else {
             return Ok(());
         };
@@ -19,7 +19,7 @@ impl Run<'_> {
         if is_foreign(kept, &node.decl) {
             return Box::pin(self.convert_record(node)).await;
         }
-        if kept.origin.provider_key != offered.provider_key {
+        if kept.origin.provider_key != resource_type.provider_key {
             Box::pin(self.follow_instance()).await;
         }
         Ok(())
@@ -54,22 +54,23 @@ impl Run<'_> {
     async fn convert_record(&mut self, node: &Declared) -> Result<(), Stopped> {
         let subject = &self.work.subject;
         let is_destroyed = subject.ends_first() && self.part == Part::Make;
-        let has_object = !subject.frozen.prior.is_null() && !is_destroyed;
+        let has_object = !subject.planned_states.prior.is_null() && !is_destroyed;
         let foreign = subject
             .record
             .as_ref()
             .filter(|kept| has_object && kept.mode == Mode::Managed);
-        let (Some(mut kept), frozen) = (foreign.cloned(), subject.frozen.clone()) else {
+        let (Some(mut kept), planned_states) = (foreign.cloned(), subject.planned_states.clone())
+        else {
             return Ok(());
         };
-        let offered = &node.decl.offered;
-        let provider = self.instance(&offered.provider_key).await?;
-        let plugin = self.plugin(&provider, &offered.source).await?;
+        let resource_type = &node.decl.resource_type;
+        let provider = self.instance(&resource_type.provider_key).await?;
+        let plugin = self.plugin(&provider, &resource_type.source).await?;
         let asked = Asked {
             plugin: &plugin,
-            kind: &offered.kind,
+            type_name: &resource_type.type_name,
             typed: &node.typed,
-            named: self.context.estate.named(&offered.source),
+            named: self.context.graph.named(&resource_type.source),
         };
         // A plan holds no identities, and some providers give one only when they read.
         let read = async {
@@ -78,12 +79,12 @@ impl Run<'_> {
                 .await
         };
         let (object, _) = read.await.map_err(|problem| self.problem(problem))?;
-        let attributes = Attributes::from_data(&frozen.prior, &node.typed.kind);
+        let attributes = Attributes::from_data(&planned_states.prior, &node.typed.kind);
         let record = &mut kept.value;
         record.attributes = attributes.map_err(|error| self.unkept(&error))?;
         record.schema_version = node.typed.schema.version;
         record.config_hash.clear();
-        record.extras.private = Opaque::new(frozen.private.to_vec());
+        record.extras.private = Opaque::new(planned_states.private.to_vec());
         record.extras.provider_config = provider.digest.clone();
         record.extras.configured = None;
         (
@@ -91,10 +92,10 @@ impl Run<'_> {
             record.extras.identity_schema_version,
         ) = kept_identity(object.identity.as_ref()).unzip();
         let origin = record.origin_mut();
-        origin.kind = offered.kind.clone();
-        origin.provider = offered.source.clone();
-        origin.provider_key = offered.provider_key.clone();
-        origin.provider_version = self.context.estate.version(&offered.source).into();
+        origin.type_name = resource_type.type_name.clone();
+        origin.provider = resource_type.source.clone();
+        origin.provider_key = resource_type.provider_key.clone();
+        origin.provider_version = self.context.graph.version(&resource_type.source).into();
         self.work.subject.record = Some(kept);
         // The step acquires its own guard.
         self.applying = None;

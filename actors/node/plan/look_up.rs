@@ -9,7 +9,7 @@ use crate::plugin::Problem;
 use crate::transaction::ClearLock;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
-use pravo_plan::{Action, Age, Frozen, ReadKind, Reason};
+use pravo_plan::{Action, Age, PlannedState, ReadKind, Reason};
 use pravo_state::{Action as Done, Data, Diagnostic, Mode, Operation, Rare};
 use std::sync::Arc;
 
@@ -22,11 +22,7 @@ pub(super) async fn look_up(
 ) -> Result<Planned, Problem> {
     let foreign = work.foreign_record(context);
     if let Some((record, decl)) = foreign.filter(|(record, _)| record.mode == Mode::Managed) {
-        let error = refusal(
-            record,
-            decl,
-            "a data source would take the place of its object",
-        );
+        let error = refusal(record, decl, "a data source would replace its object");
         return Err(Problem::Refused(vec![error]));
     }
     let id_of = |(answer, _): &(Data, Vec<Diagnostic>)| shown_id(&work.typed, answer);
@@ -78,11 +74,7 @@ pub(super) async fn look_up(
     };
     reasons.sort();
     Ok(Planned::Entry(Box::new(answered(
-        work,
-        task,
-        (recorded, answer),
-        reasons,
-        read,
+        work, task, recorded, answer, reasons, read,
     ))))
 }
 
@@ -115,7 +107,8 @@ fn note_read(work: &PlanWork, task: &Task, refreshed: &mut Refreshed) {
 fn answered(
     work: &PlanWork,
     task: &Task,
-    (recorded, answer): (Option<Data>, Data),
+    recorded: Option<Data>,
+    answer: Data,
     reasons: Vec<Reason>,
     read: Option<ReadKind>,
 ) -> Entry {
@@ -133,11 +126,11 @@ fn answered(
         read,
         gone: false,
         drifted: false,
-        frozen: Box::new(Frozen {
+        planned_states: Box::new(PlannedState {
             planned: answer,
             schema_version: work.typed.schema.version,
             config_hash: task.hash.as_deref().map(Box::from),
-            ..Frozen::default()
+            ..PlannedState::default()
         }),
     }
 }

@@ -73,11 +73,17 @@ impl Prior {
             Aim::Declared(task) => Some(&task.config),
             Aim::Read(_) | Aim::Input(_) | Aim::Delete { .. } => None,
         };
-        let (block, objects) = (&work.typed.schema.block, (&stored.data, &object.data));
-        let found = match Found::judge(record, &stored.data, &object.data) {
+        let block = &work.typed.schema.block;
+        let found = match Found::classify(record, &stored.data, &object.data) {
             found if found.is_news() && work.has_other_provider_config() => Found::UnderOtherConfig,
             Found::Differs
-                if differs_only_there(block, objects, config, ignored(context, work)) =>
+                if differs_only_there(
+                    block,
+                    &stored.data,
+                    &object.data,
+                    config,
+                    ignored(context, work),
+                ) =>
             {
                 Found::Ignored
             }
@@ -147,8 +153,11 @@ impl Prior {
             now: work.now,
             txn: &work.txn,
         };
-        let mut next = read_back(kept, &work.typed.schema, &read)
-            .map_err(|error| Problem::refused(format!("what was read can't be kept: {error}")))?;
+        let mut next = read_back(kept, &work.typed.schema, &read).map_err(|error| {
+            Problem::refused(format!(
+                "could not record the object that was read: {error}"
+            ))
+        })?;
         if found == Found::Differs {
             note_attributes(&mut next, recorded, &object.data);
         }

@@ -1,7 +1,7 @@
 //! The input and the report of a node's provider calls in a plan.
 
-use crate::estate::Typed;
 use crate::evaluator::state::{ProviderNow, Task};
+use crate::graph::Typed;
 use crate::node::context::NodeContext;
 use crate::provider::ProviderRef;
 use crate::run::RunError;
@@ -9,23 +9,23 @@ use crate::transaction::Transaction;
 use actix::Addr;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::{ReadCause, has_other_provider_config};
-use pravo_plan::{Action, Age, ChangeExtras, Frozen, ReadKind, Reason};
+use pravo_plan::{Action, Age, ChangeExtras, PlannedState, ReadKind, Reason};
 use pravo_spec::NodeDecl;
 use pravo_state::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::sync::Arc;
 
 /// The provider calls that one node has to make.
 pub(crate) struct PlanWork {
     pub(crate) address: Address,
     /// The index of the node, if it is declared.
-    pub(crate) place: Option<usize>,
+    pub(crate) index: Option<usize>,
     pub(crate) mode: Mode,
-    pub(crate) kind: Name,
+    pub(crate) type_name: Name,
     pub(crate) source: Name,
     pub(crate) typed: Arc<Typed>,
     pub(crate) age: Arc<Age>,
-    pub(crate) record: Option<Arc<Kept<Record>>>,
+    pub(crate) record: Option<Arc<Versioned<Record>>>,
     /// The reason and the result, if an earlier pass of this plan has read the record.
     pub(crate) earlier: Option<(ReadCause, Found)>,
     pub(crate) aim: Aim,
@@ -51,12 +51,12 @@ impl PlanWork {
     ) -> Option<(&'a Record, &'a NodeDecl)> {
         let (record, decl) = (
             &self.record.as_ref()?.value,
-            &context.estate.nodes[self.place?].decl,
+            &context.graph.nodes[self.index?].decl,
         );
         // A destroy and a drift check take the record as it is.
         let origin = &record.origin;
-        let is_own =
-            (self.mode, &self.kind, &self.source) == (record.mode, &origin.kind, &origin.provider);
+        let is_own = (self.mode, &self.type_name, &self.source)
+            == (record.mode, &origin.type_name, &origin.provider);
         (!is_own).then_some((record, decl))
     }
 
@@ -68,8 +68,8 @@ impl PlanWork {
 
 /// The facts that the planner gives a declared node when it starts its actor.
 pub(crate) struct NodeInput {
-    pub(crate) place: usize,
-    pub(crate) record: Option<Arc<Kept<Record>>>,
+    pub(crate) index: usize,
+    pub(crate) record: Option<Arc<Versioned<Record>>>,
     pub(crate) earlier: Option<(ReadCause, Found)>,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
@@ -79,20 +79,20 @@ pub(crate) struct NodeInput {
 impl NodeInput {
     /// Builds the work for the node, given its aim.
     pub(crate) fn work(self, context: &NodeContext, aim: Aim) -> PlanWork {
-        let node = &context.estate.nodes[self.place];
+        let node = &context.graph.nodes[self.index];
         PlanWork {
             address: node.decl.address.clone(),
-            place: Some(self.place),
+            index: Some(self.index),
             mode: node.decl.mode,
-            kind: node.decl.offered.kind.clone(),
-            source: node.decl.offered.source.clone(),
+            type_name: node.decl.resource_type.type_name.clone(),
+            source: node.decl.resource_type.source.clone(),
             typed: Arc::clone(&node.typed),
             age: Arc::clone(&node.age),
             record: self.record,
             earlier: self.earlier,
             provider: context
                 .providers
-                .of_instance(aim.provider(), &node.decl.offered.source),
+                .of_instance(aim.provider(), &node.decl.resource_type.source),
             aim,
             transaction: self.transaction,
             txn: self.txn,
@@ -150,7 +150,7 @@ pub(crate) struct Report {
     /// The configuration that was generated from it.
     pub(crate) written: Option<Data>,
     /// The record as a read left it, where it was written.
-    pub(crate) kept: Option<Arc<Kept<Record>>>,
+    pub(crate) kept: Option<Arc<Versioned<Record>>>,
     pub(crate) warnings: Vec<String>,
     /// The error, if the result of the refresh could not be written.
     pub(crate) unrecorded: Option<String>,
@@ -182,7 +182,7 @@ pub(crate) struct Entry {
     pub(crate) read: Option<ReadKind>,
     pub(crate) gone: bool,
     pub(crate) drifted: bool,
-    pub(crate) frozen: Box<Frozen>,
+    pub(crate) planned_states: Box<PlannedState>,
 }
 
 impl Entry {

@@ -7,15 +7,15 @@ use crate::transaction::{Back, WriteBack};
 use pravo_plan::Age;
 use pravo_plan::reach::ReadCause;
 use pravo_state::{Action as Done, Record, Touched};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::sync::Arc;
 
 impl Refreshed {
     /// Notes the record that a read gives. The plan goes on with it even if it can't be written; if
     /// the read changed its revision, the apply then finds the plan stale.
-    pub(super) fn update_record(&mut self, read: &Kept<Record>, next: Record, done: Done) {
+    pub(super) fn update_record(&mut self, read: &Versioned<Record>, next: Record, done: Done) {
         let version = read.version.clone();
-        self.kept = Some(Arc::new(Kept {
+        self.kept = Some(Arc::new(Versioned {
             value: next,
             version,
         }));
@@ -47,7 +47,7 @@ impl Refreshed {
             return Ok(());
         };
         let message = WriteBack {
-            read: Kept::clone(read),
+            read: Versioned::clone(read),
             touched: Touched::new(stored.addr.clone(), done, read.revision, next.revision),
             next: stored,
         };
@@ -55,7 +55,7 @@ impl Refreshed {
         match written.map_err(|_| RunError::failed("the transaction ended"))? {
             Ok(Back::Written(kept)) => {
                 let (value, version) = (next.value.clone(), kept.version);
-                self.kept = Some(Arc::new(Kept { value, version }));
+                self.kept = Some(Arc::new(Versioned { value, version }));
             }
             Ok(Back::Held) => {}
             Ok(Back::Moved) => self.warnings.push(format!(

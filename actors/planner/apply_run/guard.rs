@@ -37,32 +37,32 @@ impl ApplyRun<'_> {
             let Some(record) = records.get(&change.address) else {
                 continue;
             };
-            let mut verdicts = Vec::new();
+            let mut decisions = Vec::new();
             if change.destroys_object() && change.removed {
-                verdicts.push(gate.removal(record));
+                decisions.push(gate.removal(record));
             } else if change.destroys_object() {
-                verdicts.push(gate.replacement(record));
+                decisions.push(gate.replacement(record));
             }
             for old in &record.extras.deposed {
                 if !(change.extras.deposed.is_empty() || change.extras.spared.contains(&old.key)) {
-                    verdicts.push(gate.deposed(record, old));
+                    decisions.push(gate.deposed(record, old));
                 }
             }
-            let why = verdicts.iter().find_map(|decision| decision.objection());
+            let why = decisions.iter().find_map(|decision| decision.objection());
             lines.extend(why.map(|why| format!("{} would be destroyed, but {why}", record.addr)));
         }
         lines
     }
 
     fn gate(&self, records: &Records) -> Gate {
-        let (estate, is_destroy) = (&self.context.estate, self.plan.is_destroy());
+        let (graph, is_destroy) = (&self.context.graph, self.plan.is_destroy());
         let removed = self.changes().filter(|change| change.removed);
-        let is_removed = |address: &&Address| is_destroy || estate.place(address).is_none();
+        let is_removed = |address: &&Address| is_destroy || graph.index(address).is_none();
         let going = removed
             .map(|change| &change.address)
             .chain(self.later.iter().filter(is_removed));
-        let known = Known::new(estate, records.clone());
-        let mut gate = Gate::new(estate, known, is_destroy, going.cloned().collect());
+        let known = Known::new(graph, records.clone());
+        let mut gate = Gate::new(graph, known, is_destroy, going.cloned().collect());
         let all = records.values().map(|kept| &kept.value);
         let found = new_dependents(&self.plan, self.changes(), &self.later, all).into_iter();
         gate.new_dependents = found.map(|(used, by)| (used.clone(), by.clone())).collect();

@@ -5,7 +5,7 @@ use crate::lock::{HandOver, Lock};
 use crate::run::RunError;
 use pravo_plan::{Action, Plan};
 use pravo_state::Event;
-use pravo_store::{Ending, Inherit, Intent, Purpose, Refusal};
+use pravo_store::{Ending, Inherit, Intent, LockError, Purpose};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -42,7 +42,7 @@ impl ApplyRun<'_> {
         let purpose = Purpose {
             txn: Some(self.txn.clone()),
             inherit: Inherit::Only(self.plan.stopped.clone()),
-            patience: lock_timeout,
+            timeout: lock_timeout,
             stopped: context.cancellation.flag(),
             intent: Arc::clone(&self.intent),
         };
@@ -52,14 +52,14 @@ impl ApplyRun<'_> {
             context.nodes.providers.stop_all().await;
         }
         let held = held.map_err(|refusal| match refusal {
-            Refusal::Left { .. } => RunError::stale(self.is_saved, &[refusal]),
+            LockError::Left { .. } => RunError::stale(self.is_saved, &[refusal]),
             _ => RunError::rejected("apply", &refusal),
         })?;
         context
             .progress
             .emit(Event::LocksAcquired { count: held.len() });
-        let (locker, outside) = (context.locker.clone(), Arc::clone(&context.nodes.outside));
-        self.locks = Lock::start_all(held, locker, outside, context.lost_locks.clone());
+        let (locker, clock) = (context.locker.clone(), Arc::clone(&context.nodes.clock));
+        self.locks = Lock::start_all(held, locker, clock, context.lost_locks.clone());
         Ok(())
     }
 

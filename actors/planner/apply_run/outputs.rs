@@ -13,9 +13,10 @@ impl ApplyRun<'_> {
     /// Records the outputs that the plan changes. One whose inputs are not all applied keeps its
     /// value.
     pub(super) async fn outputs(&self) -> Result<Outputs, RunError> {
-        let changes = match self.plan.is_destroy() {
-            true => self.destroyed(),
-            false => self.changed().await?,
+        let changes = if self.plan.is_destroy() {
+            self.destroyed()
+        } else {
+            self.changed().await?
         };
         Ok(self.context.locker.state().merge_outputs(&changes).await?)
     }
@@ -29,7 +30,7 @@ impl ApplyRun<'_> {
             .filter(|job| job.report.as_ref().is_some_and(|report| report.destroyed))
             .map(|job| &job.address)
             .collect();
-        let outputs = self.context.estate.outputs.iter();
+        let outputs = self.context.graph.outputs.iter();
         let readers: HashSet<&str> = outputs
             .filter(|output| output.dependencies.iter().any(|a| gone.contains(a)))
             .map(|output| output.address.as_str())
@@ -78,16 +79,14 @@ impl ApplyRun<'_> {
 
     /// Returns the outputs that read something this apply did not finish.
     fn held(&self) -> HashSet<String> {
-        let estate = &self.context.estate;
-        let places = self
-            .unfinished()
-            .filter_map(|address| estate.place(address));
-        let reached = estate.graph.reachable(places);
-        let is_open = |address: &Address| estate.place(address).is_some_and(|place| reached[place]);
-        let outputs = estate.outputs.iter();
+        let graph = &self.context.graph;
+        let indexes = self.unfinished().filter_map(|address| graph.index(address));
+        let reached = graph.graph.reachable(indexes);
+        let is_open = |address: &Address| graph.index(address).is_some_and(|index| reached[index]);
+        let outputs = graph.outputs.iter();
         let held = outputs.filter(|output| output.dependencies.iter().any(is_open));
         let held = held.map(|output| output.address.to_string());
-        held.chain(estate.open.outputs.iter().cloned()).collect()
+        held.chain(graph.open.outputs.iter().cloned()).collect()
     }
 }
 

@@ -18,9 +18,10 @@ impl ApplyRun<'_> {
         let reasons: Vec<String> = changes
             .filter_map(|change| change.conflict(recorded.get(&change.addr)))
             .collect();
-        match reasons.is_empty() {
-            true => Ok(()),
-            false => Err(RunError::stale(self.is_saved, &reasons)),
+        if reasons.is_empty() {
+            Ok(())
+        } else {
+            Err(RunError::stale(self.is_saved, &reasons))
         }
     }
 
@@ -29,7 +30,7 @@ impl ApplyRun<'_> {
             self.context
                 .locker
                 .state()
-                .change_policy(change, &self.txn, self.context.nodes.outside.now())
+                .change_policy(change, &self.txn, self.context.nodes.clock.now())
                 .await?;
             let after = if change.after.is_some() {
                 change.version + 1

@@ -26,11 +26,11 @@ impl ApplyRun<'_> {
     }
 
     async fn findings(&self, applied: &mut Applied) -> Result<Vec<Diagnostic>, RunError> {
-        let estate = &self.context.estate;
+        let graph = &self.context.graph;
         let changed = self.jobs.iter().map(|job| &job.address);
-        let reached = estate
+        let reached = graph
             .graph
-            .reachable(changed.filter_map(|node| estate.place(node)));
+            .reachable(changed.filter_map(|node| graph.index(node)));
         let claims = self.claims(applied, &reached)?;
         let mut opinion = self
             .context
@@ -39,7 +39,7 @@ impl ApplyRun<'_> {
             .await??;
         // Other applies may have run since a saved plan was made.
         let is_of_others = |(address, _): &mut (Address, Objection)| {
-            self.is_saved && estate.place(address).is_some_and(|place| !reached[place])
+            self.is_saved && graph.index(address).is_some_and(|index| !reached[index])
         };
         let outdated = Vec::from_iter(opinion.objections.extract_if(.., is_of_others));
         let mut warnings = Vec::new();
@@ -72,9 +72,10 @@ impl ApplyRun<'_> {
                 .evaluator
                 .mask(&some_of(&Vec::from_iter(left)))
                 .await;
-            let advice = match self.plan.open.is_empty() {
-                true => "; the plan could not know them, so run \"pravo apply\" again",
-                false => "",
+            let advice = if self.plan.open.is_empty() {
+                "; the plan could not know them, so run \"pravo apply\" again"
+            } else {
+                ""
             };
             warnings.push(Diagnostic::warning(format!(
                 "left for the next apply: {names}{advice}"
@@ -92,14 +93,14 @@ impl ApplyRun<'_> {
             .iter()
             .filter_map(|job| Some((&job.address, job.report.as_ref()?.config_hash.as_ref()?)))
             .collect();
-        let claim = |place: usize| {
-            let hash = written.get(self.context.estate.graph.address(place));
-            (place, hash.map(|hash| (*hash).clone()))
+        let claim = |index: usize| {
+            let hash = written.get(self.context.graph.graph.address(index));
+            (index, hash.map(|hash| (*hash).clone()))
         };
-        let places = (0..checked.len()).filter(|place| checked[*place]);
+        let indexes = (0..checked.len()).filter(|index| checked[*index]);
         Ok(Claims {
             absent: Vec::new(),
-            hashes: places.map(claim).collect(),
+            hashes: indexes.map(claim).collect(),
             outputs: self.checked_outputs(applied, reached)?,
             has_all_nodes: self.unfinished().next().is_none(),
         })
@@ -107,11 +108,11 @@ impl ApplyRun<'_> {
 
     /// Returns, for each node, if it should be up to date after the apply.
     fn checked_nodes(&self) -> Vec<bool> {
-        let estate = &self.context.estate;
-        let later = estate
+        let graph = &self.context.graph;
+        let later = graph
             .graph
-            .reachable(self.unfinished().filter_map(|node| estate.place(node)));
-        let is_checked = |place: usize| !later[place] && !estate.open.holds(place);
+            .reachable(self.unfinished().filter_map(|node| graph.index(node)));
+        let is_checked = |index: usize| !later[index] && !graph.open.holds(index);
         (0..later.len()).map(is_checked).collect()
     }
 
@@ -121,20 +122,20 @@ impl ApplyRun<'_> {
         applied: &Applied,
         reached: &[bool],
     ) -> Result<Vec<(Address, Data)>, RunError> {
-        let estate = &self.context.estate;
+        let graph = &self.context.graph;
         let mut recorded = recorded_outputs(Some(&applied.outputs))?;
         let mut outputs = Vec::new();
         if self.unfinished().next().is_some() {
             return Ok(outputs);
         }
-        for output in &estate.outputs {
+        for output in &graph.outputs {
             let name = output.address.as_str();
-            let mut read = output.dependencies.iter().filter_map(|a| estate.place(a));
+            let mut read = output.dependencies.iter().filter_map(|a| graph.index(a));
             // An overlapping apply may have written an output that this one does not reach.
             let is_ours = self.plan.outputs.contains_key(name)
-                || !self.is_saved && read.any(|place| reached[place]);
+                || !self.is_saved && read.any(|index| reached[index]);
             if is_ours
-                && !estate.open.outputs.contains(name)
+                && !graph.open.outputs.contains(name)
                 && let Some(value) = recorded.remove(name)
             {
                 outputs.push((output.address.clone(), value.value));

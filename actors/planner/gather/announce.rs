@@ -1,6 +1,6 @@
 //! The warnings of a plan.
 
-use crate::estate::Estate;
+use crate::graph::ResourceGraph;
 use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
@@ -15,7 +15,7 @@ pub(in crate::planner) async fn stopped_creates(
     context: &RunContext,
     findings: &mut Findings,
 ) -> Vec<Lock> {
-    let mut settled = Vec::new();
+    let mut finished = Vec::new();
     for lock in &findings.locks {
         if context.locker.trace(lock).is_none() {
             continue;
@@ -30,7 +30,7 @@ pub(in crate::planner) async fn stopped_creates(
         // A lock with an unknown writer may have had a mark, so assume that it did.
         if !is_marked && lock.holder.pid_start.is_some() {
             // Nothing was begun there, or its object is gone and so is its record.
-            settled.push(lock.value.clone());
+            finished.push(lock.value.clone());
             continue;
         }
         findings
@@ -39,7 +39,7 @@ pub(in crate::planner) async fn stopped_creates(
             .or_default()
             .push(lock.cut_off_create());
     }
-    settled
+    finished
 }
 
 /// Warns of records that can't be trusted without a refresh, when refreshing is off.
@@ -50,7 +50,7 @@ pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
         .filter(|lock| context.locker.trace(lock).is_some())
         .map(|lock| (&lock.addr, &lock.value))
         .collect();
-    for (_, record) in findings.records.placed() {
+    for (_, record) in findings.records.indexed() {
         if let Some(doubt) = reach::doubt(record, left.get(&record.addr).copied()) {
             let text = format!("{} was not read, although {doubt}", record.addr);
             let all = findings.warnings.entry(record.addr.clone()).or_default();
@@ -115,12 +115,12 @@ pub(super) fn partial(findings: &Findings) -> Option<String> {
 
 /// Returns a warning if a plan destroys everything because nothing is declared.
 pub(super) fn nothing_declared(
-    estate: &Estate,
+    graph: &ResourceGraph,
     changes: &[Change],
     input: &Options,
 ) -> Option<String> {
     let gone = changes.iter().filter(|change| change.is_change()).count();
-    (!input.destroy && estate.nodes.is_empty() && gone > 0).then(|| {
+    (!input.destroy && graph.nodes.is_empty() && gone > 0).then(|| {
         let what = match gone {
             1 => "the one resource of the state".to_owned(),
             n => format!("all {n} resources of the state"),

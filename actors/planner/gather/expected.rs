@@ -1,6 +1,6 @@
 //! Lists the revisions that a plan depends on.
 
-use crate::estate::Estate;
+use crate::graph::ResourceGraph;
 use crate::options::Options;
 use crate::planner::findings::Findings;
 use pravo_state::{Address, Revision};
@@ -16,33 +16,33 @@ pub(super) struct Expected {
 }
 
 /// Makes the lists. The findings must still have their entries.
-pub(super) fn list(estate: &Estate, findings: &Findings, options: &Options) -> Expected {
-    let graph = &estate.graph;
-    let staying: Vec<usize> = findings.entries.places().collect();
-    let revision = |(place, address): (Option<usize>, &Address)| {
-        let record = findings.records.of(place, address);
+pub(super) fn list(resources: &ResourceGraph, findings: &Findings, options: &Options) -> Expected {
+    let graph = &resources.graph;
+    let staying: Vec<usize> = findings.entries.indexes().collect();
+    let revision = |(index, address): (Option<usize>, &Address)| {
+        let record = findings.records.of(index, address);
         let at = record.map_or_else(Revision::none, |kept| kept.at());
         (address.clone(), at)
     };
-    let declared = |place: usize| (Some(place), graph.address(place));
+    let declared = |index: usize| (Some(index), graph.address(index));
     let gone = findings.gone.keys();
-    let gone = gone.map(|address| (graph.place(address), address));
+    let gone = gone.map(|address| (graph.index(address), address));
     let changed = staying.iter().copied().map(declared).chain(gone);
-    let places = || changed.clone().filter_map(|(place, _)| place);
+    let indexes = || changed.clone().filter_map(|(index, _)| index);
     // A resource that has left a container is deleted because of the nodes that decide it.
     let left = findings.gone.keys();
     let deciders = left.flat_map(|address| findings.deciders.around(address.as_str()).flatten());
-    let deciders = deciders.filter_map(|node| graph.place(node));
+    let deciders = deciders.filter_map(|node| graph.index(node));
     let mut named = graph.needed(staying.iter().copied().chain(deciders));
-    places().for_each(|place| named[place] = false);
-    let read = (0..named.len()).filter(|place| named[*place]);
+    indexes().for_each(|index| named[index] = false);
+    let read = (0..named.len()).filter(|index| named[*index]);
     let reads = read.map(declared).map(revision).collect();
-    places().for_each(|place| named[place] = true);
-    let is_listed = |place: &usize| !options.destroy && (options.lists_all() || named[*place]);
+    indexes().for_each(|index| named[index] = true);
+    let is_listed = |index: &usize| !options.destroy && (options.lists_all() || named[*index]);
     let listed = (0..named.len()).filter(is_listed);
     Expected {
         expects: changed.map(revision).collect(),
         reads,
-        order: listed.map(|place| graph.address(place).clone()).collect(),
+        order: listed.map(|index| graph.address(index).clone()).collect(),
     }
 }

@@ -1,7 +1,7 @@
 //! Finds the changes of a saved plan that must be applied together.
 
 use super::renamed::may_be_one_object;
-use crate::estate::Estate;
+use crate::graph::ResourceGraph;
 use crate::planner::findings::Findings;
 use pravo_plan::{Order, Plan};
 use pravo_state::Address;
@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 /// Returns, for each node that is changed or read, the nodes whose changes must not come in a later
 /// part.
 pub(super) fn find(
-    estate: &Estate,
+    graph: &ResourceGraph,
     findings: &Findings,
     plan: &Plan,
 ) -> BTreeMap<Address, Vec<Address>> {
@@ -22,13 +22,13 @@ pub(super) fn find(
         .map(|change| &change.address)
         .chain(plan.reads.keys())
     {
-        let node = estate.place(address).map(|place| &estate.nodes[place]);
+        let node = graph.index(address).map(|index| &graph.nodes[index]);
         for dependency in node.into_iter().flat_map(|node| node.dependencies.iter()) {
             add(address, dependency);
         }
     }
-    for (forgotten, heir) in &findings.protection_heirs {
-        add(forgotten, heir);
+    for (forgotten, successor) in &findings.protection_successors {
+        add(forgotten, successor);
     }
     // These destroy an object that its users have to leave first.
     let ending = plan
@@ -55,10 +55,14 @@ pub(super) fn find(
                 .flatten()
                 .for_each(|node| add(&change.address, node));
         }
-        if let Some(heir) = change.extras.heir.as_ref().and_then(|at| changes.get(at))
-            && may_be_one_object(change, heir)
+        if let Some(successor) = change
+            .extras
+            .successor
+            .as_ref()
+            .and_then(|at| changes.get(at))
+            && may_be_one_object(change, successor)
         {
-            add(&heir.address, &change.address);
+            add(&successor.address, &change.address);
         }
     }
     needs

@@ -1,16 +1,16 @@
 //! The edges that the state records. Most are the declared ones, so only the others are collected.
 
-use crate::estate::Estate;
+use crate::graph::ResourceGraph;
 use crate::known::Known;
 use crate::planner::findings::Findings;
 use pravo_state::Address;
 use std::collections::{HashMap, HashSet};
 
 /// A node or record: its index if it is declared, and its address.
-pub(super) type Placed<'a> = (Option<usize>, &'a Address);
+pub(super) type Indexed<'a> = (Option<usize>, &'a Address);
 
 pub(super) struct RecordedEdges<'a> {
-    estate: &'a Estate,
+    graph: &'a ResourceGraph,
     records: &'a Known,
     /// For each node, true if it has no record, or its recorded dependencies differ from the
     /// declared ones.
@@ -20,23 +20,23 @@ pub(super) struct RecordedEdges<'a> {
 }
 
 impl<'a> RecordedEdges<'a> {
-    pub(super) fn new(estate: &'a Estate, findings: &'a Findings) -> Self {
+    pub(super) fn new(graph: &'a ResourceGraph, findings: &'a Findings) -> Self {
         let records = &findings.records;
         // A node with a missing record or other dependencies is always dirty.
-        let mut places = findings
+        let mut indexes = findings
             .dirty
             .clone()
-            .unwrap_or_else(|| (0..estate.nodes.len()).collect());
-        places.retain(|place| {
-            let declared = &estate.nodes[*place].dependencies;
+            .unwrap_or_else(|| (0..graph.nodes.len()).collect());
+        indexes.retain(|index| {
+            let declared = &graph.nodes[*index].dependencies;
             records
-                .at(*place)
+                .at(*index)
                 .is_none_or(|record| *record.dependencies != **declared)
         });
-        let mut differs = vec![false; estate.nodes.len()];
-        places.iter().for_each(|place| differs[*place] = true);
+        let mut differs = vec![false; graph.nodes.len()];
+        indexes.iter().for_each(|index| differs[*index] = true);
         let mut others = HashMap::<_, Vec<_>>::new();
-        let differing = places.into_iter().filter_map(|place| records.at(place));
+        let differing = indexes.into_iter().filter_map(|index| records.at(index));
         for record in differing.chain(records.undeclared()) {
             for above in record
                 .dependencies
@@ -47,7 +47,7 @@ impl<'a> RecordedEdges<'a> {
             }
         }
         Self {
-            estate,
+            graph,
             records,
             differs,
             others,
@@ -55,34 +55,32 @@ impl<'a> RecordedEdges<'a> {
     }
 
     /// Returns the records that depend directly on a record.
-    pub(super) fn dependents(
-        &self,
-        (place, address): Placed<'_>,
-    ) -> impl Iterator<Item = Placed<'a>> {
-        let graph = &self.estate.graph;
-        let below = place.map_or(&[][..], |place| graph.downstream(place));
+    pub(super) fn dependents(&self, node: Indexed<'_>) -> impl Iterator<Item = Indexed<'a>> {
+        let (index, address) = node;
+        let graph = &self.graph.graph;
+        let below = index.map_or(&[][..], |index| graph.downstream(index));
         let declared = below
             .iter()
-            .filter(|place| !self.differs[**place])
-            .map(|place| (Some(*place), graph.address(*place)));
+            .filter(|index| !self.differs[**index])
+            .map(|index| (Some(*index), graph.address(*index)));
         let others = self.others.get(address).into_iter().flatten();
-        declared.chain(others.map(|other| (graph.place(other), *other)))
+        declared.chain(others.map(|other| (graph.index(other), *other)))
     }
 
     /// Counts these nodes and every record that depends on theirs, directly or not.
-    pub(super) fn blast_radius(&self, changed: impl Iterator<Item = Placed<'a>>) -> usize {
+    pub(super) fn blast_radius(&self, changed: impl Iterator<Item = Indexed<'a>>) -> usize {
         let (mut declared, mut undeclared) = (vec![false; self.differs.len()], HashSet::new());
-        let mut is_new = |(place, address): &Placed<'a>| match place {
-            Some(place) => !std::mem::replace(&mut declared[*place], true),
+        let mut is_new = |(index, address): &Indexed<'a>| match index {
+            Some(index) => !std::mem::replace(&mut declared[*index], true),
             None => undeclared.insert(*address),
         };
         let (mut count, mut open) = (0, Vec::new());
-        for node @ (place, address) in changed {
+        for node @ (index, address) in changed {
             if !is_new(&node) {
                 continue;
             }
             count += 1;
-            open.extend(self.records.of(place, address).map(|_| node));
+            open.extend(self.records.of(index, address).map(|_| node));
             while let Some(node) = open.pop() {
                 let before = open.len();
                 open.extend(self.dependents(node).filter(&mut is_new));

@@ -3,11 +3,11 @@
 mod namesakes;
 
 use super::Entries;
-use crate::estate::{Declared, Estate};
+use crate::graph::{Declared, ResourceGraph};
 use crate::planner::findings::Findings;
 use pravo_plan::decide::same::is_named;
-use pravo_plan::order::{Heir, Making, Turn, heirs};
-use pravo_plan::{Action, Change, Frozen};
+use pravo_plan::order::{Making, ObjectChange, Successor, successors};
+use pravo_plan::{Action, Change, PlannedState};
 use pravo_state::Address;
 use pravo_state::diagnostic::{few, shell_word};
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,27 +17,41 @@ const MOST_NAMED: usize = 5;
 
 /// Notes which destroyed objects have a successor. Returns warnings about those that `state mv`
 /// would keep.
-pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) -> Vec<String> {
+pub(super) fn note(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    entries: &mut Entries,
+) -> Vec<String> {
     if !entries.changes.iter().any(Change::destroys_object) {
         return Vec::new();
     }
-    let turns = entries.placed().zip(&entries.frozen);
-    let turns = turns.map(|((place, change), frozen)| Turn {
+    let turns = entries.indexed().zip(&entries.planned_states);
+    let turns = turns.map(|((index, change), planned_states)| ObjectChange {
         address: &change.address,
-        old: old(findings, place, change),
-        new: place.and_then(|place| new(&estate.nodes[place], frozen, change)),
+        old: old(findings, index, change),
+        new: index.and_then(|index| new(&graph.nodes[index], planned_states, change)),
     });
-    let mut heirs = heirs(turns.enumerate());
+    let mut successors = successors(turns.enumerate());
     let changes = &mut entries.changes;
-    let alike = heirs.len();
-    heirs.extend(namesakes::find(changes, &heirs));
-    let is = |place: usize, action: Action| changes[place].action == action;
-    let moves = |heir: &&Heir| is(heir.old, Action::Delete) && is(heir.new, Action::Create);
-    let named = heirs[alike..].iter().filter(|heir| heir.renamed);
-    let named: Vec<&Heir> = named.filter(moves).collect();
-    let moved = heirs[..alike].iter().filter(moves);
-    let (sure, unsure): (Vec<&Heir>, Vec<&Heir>) = moved.partition(|heir| heir.renamed);
-    let pair = |heir: &&Heir| (&changes[heir.old].address, &changes[heir.new].address);
+    let alike = successors.len();
+    successors.extend(namesakes::find(changes, &successors));
+    let is = |index: usize, action: Action| changes[index].action == action;
+    let moves = |successor: &&Successor| {
+        is(successor.old, Action::Delete) && is(successor.new, Action::Create)
+    };
+    let named = successors[alike..]
+        .iter()
+        .filter(|successor| successor.renamed);
+    let named: Vec<&Successor> = named.filter(moves).collect();
+    let moved = successors[..alike].iter().filter(moves);
+    let (sure, unsure): (Vec<&Successor>, Vec<&Successor>) =
+        moved.partition(|successor| successor.renamed);
+    let pair = |successor: &&Successor| {
+        (
+            &changes[successor.old].address,
+            &changes[successor.new].address,
+        )
+    };
     let sure: Vec<Pair<'_>> = sure.iter().map(pair).collect();
     let unsure = unsure.iter().map(pair);
     let taken: BTreeSet<&Address> = sure.iter().map(|pair| pair.1).collect();
@@ -51,11 +65,12 @@ pub(super) fn note(estate: &Estate, findings: &Findings, entries: &mut Entries) 
         perhaps_renamed(&unsure),
     ];
     let warnings = warnings.into_iter().flatten().collect();
-    for heir in heirs {
+    for successor in successors {
         // `create_before_destroy` says that there can be a second one.
-        let is_made_first = entries.places[heir.new].is_some_and(|place| estate.renewed[place]);
-        if !is_made_first || may_be_one_object(&changes[heir.old], &changes[heir.new]) {
-            changes[heir.old].extras.heir = Some(changes[heir.new].address.clone());
+        let is_made_first =
+            entries.indexes[successor.new].is_some_and(|index| graph.renewed[index]);
+        if !is_made_first || may_be_one_object(&changes[successor.old], &changes[successor.new]) {
+            changes[successor.old].extras.successor = Some(changes[successor.new].address.clone());
         }
     }
     warnings
@@ -77,24 +92,28 @@ fn makes(change: &Change) -> bool {
 }
 
 /// Describes the object that a change destroys: its provider, type and configuration.
-fn old<'a>(findings: &'a Findings, place: Option<usize>, change: &Change) -> Option<Making<'a>> {
-    let record = findings.records.of(place, &change.address);
+fn old<'a>(findings: &'a Findings, index: Option<usize>, change: &Change) -> Option<Making<'a>> {
+    let record = findings.records.of(index, &change.address);
     let record = record.filter(|_| change.destroys_object())?;
     // A record without a hash comes from an apply that did not finish.
     (!record.config_hash.is_empty()).then_some(Making {
         provider: &record.origin.provider,
-        kind: &record.origin.kind,
+        type_name: &record.origin.type_name,
         config_hash: &record.config_hash,
     })
 }
 
 /// Describes the object that a change makes, where its configuration is wholly known.
-fn new<'a>(node: &'a Declared, frozen: &'a Frozen, change: &Change) -> Option<Making<'a>> {
-    let config_hash = frozen.config_hash.as_deref()?;
+fn new<'a>(
+    node: &'a Declared,
+    planned_states: &'a PlannedState,
+    change: &Change,
+) -> Option<Making<'a>> {
+    let config_hash = planned_states.config_hash.as_deref()?;
     // The hash of a node with ignored attributes omits what may distinguish it from others.
     (makes(change) && node.ignored.is_empty()).then_some(Making {
-        provider: &node.decl.offered.source,
-        kind: &node.decl.offered.kind,
+        provider: &node.decl.resource_type.source,
+        type_name: &node.decl.resource_type.type_name,
         config_hash,
     })
 }

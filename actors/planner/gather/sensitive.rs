@@ -32,8 +32,8 @@ pub(in crate::planner) async fn mark(
         {
             recorded = NodeSecrets::of_record(block, record, object);
             // After a conversion the secrets of the record may be in other attributes.
-            if let Some(typed) = context.estate.type_of(record)
-                && record.origin.kind != change.type_name
+            if let Some(typed) = context.graph.type_of(record)
+                && record.origin.type_name != change.type_name
                 && let Ok(old) = typed.object(record)
             {
                 recorded = NodeSecrets::of_record(&typed.block, record, &old);

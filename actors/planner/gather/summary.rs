@@ -1,7 +1,7 @@
 //! The counts of a plan.
 
-use crate::estate::Estate;
-use crate::estate::open::{name_of, path_of, prefixes};
+use crate::graph::ResourceGraph;
+use crate::graph::open::{name_of, path_of, prefixes};
 use crate::options::Options;
 use crate::planner::findings::Findings;
 use pravo_plan::drift::Found;
@@ -12,7 +12,7 @@ use pravo_state::{Address, Mode};
 use std::collections::BTreeSet;
 
 pub(super) fn count(
-    estate: &Estate,
+    graph: &ResourceGraph,
     findings: &Findings,
     changes: &[Change],
     held: usize,
@@ -28,8 +28,8 @@ pub(super) fn count(
     }
     let mut undeclared = 0;
 
-    for (place, record) in findings.records.placed() {
-        undeclared += usize::from(place.is_none());
+    for (index, record) in findings.records.indexed() {
+        undeclared += usize::from(index.is_none());
         let managed = record.mode == Mode::Managed;
         summary.resources += usize::from(managed);
         if findings.imported.contains(&record.addr) {
@@ -44,25 +44,23 @@ pub(super) fn count(
             summary.drifted += usize::from(marked);
             continue;
         }
-        let age = place.map_or(&estate.default_age, |place| &estate.nodes[place].age);
+        let age = index.map_or(&graph.default_age, |index| &graph.nodes[index].age);
         if age.is_older(record.refreshed_at, findings.now) {
             summary.not_read += 1;
         } else {
             summary.within_refresh_age += 1;
         }
     }
-    summary.total = match input.destroy {
-        true => findings.records.placed().count(),
-        false => estate.nodes.len() + undeclared,
+    summary.total = if input.destroy {
+        findings.records.indexed().count()
+    } else {
+        graph.nodes.len() + undeclared
     };
     let is_counted = |address: &&Address| !input.destroy || findings.records.get(address).is_some();
     summary.left_out = findings.left_out.iter().filter(is_counted).count();
     summary.held = held;
     let selected = summary.total.saturating_sub(summary.left_out + held);
-    summary.planned = match input.full {
-        true => selected,
-        false => changes.len(),
-    };
+    summary.planned = if input.full { selected } else { changes.len() };
     summary.skipped = selected.saturating_sub(summary.planned);
     summary
 }

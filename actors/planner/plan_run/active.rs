@@ -61,7 +61,7 @@ impl<'a> ActiveNodes<'a> {
 
     /// Returns true if another node may begin its work. More nodes work than may call providers,
     /// because a node needs no permit while it is compared with its record.
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_capacity(&self) -> bool {
         self.working.len() < self.context.parallelism.saturating_add(MAX_WITHOUT_PERMIT)
     }
 
@@ -80,9 +80,9 @@ impl<'a> ActiveNodes<'a> {
     }
 
     /// Takes the waiting actor of a declared node, or starts one.
-    fn take_or_spawn(&mut self, place: usize) -> (ActorId, Addr<Node>) {
-        let waiting = self.waiting.remove(&place);
-        waiting.unwrap_or_else(|| self.spawn(self.context.estate.graph.address(place).clone()))
+    fn take_or_spawn(&mut self, index: usize) -> (ActorId, Addr<Node>) {
+        let waiting = self.waiting.remove(&index);
+        waiting.unwrap_or_else(|| self.spawn(self.context.graph.graph.address(index).clone()))
     }
 
     /// Delivers a message along an edge. The first one starts the actor of the dependent.
@@ -95,14 +95,14 @@ impl<'a> ActiveNodes<'a> {
     }
 
     /// Returns true if something that a node reads may have changed.
-    pub(super) fn has_uncertain_messages(&self, place: usize) -> bool {
-        self.uncertain.contains_key(&place)
+    pub(super) fn has_uncertain_messages(&self, index: usize) -> bool {
+        self.uncertain.contains_key(&index)
     }
 
     fn post_change(&mut self, message: Message) {
         let (id, node) = self.take_or_spawn(message.to);
         let changed = DependencyChanged {
-            dependency: self.context.estate.graph.address(message.from).clone(),
+            dependency: self.context.graph.graph.address(message.from).clone(),
             attributes: message.attributes,
         };
         post(&node, changed);
@@ -111,11 +111,11 @@ impl<'a> ActiveNodes<'a> {
 
     /// Lets a declared node plan itself.
     pub(super) fn plan_node(&mut self, input: NodeInput) {
-        for message in self.uncertain.remove(&input.place).unwrap_or_default() {
+        for message in self.uncertain.remove(&input.index).unwrap_or_default() {
             self.post_change(message);
         }
-        let (id, node) = self.take_or_spawn(input.place);
-        self.working.insert(id, Role::Visit(input.place));
+        let (id, node) = self.take_or_spawn(input.index);
+        self.working.insert(id, Role::Visit(input.index));
         post(&node, PlanNode(input));
     }
 

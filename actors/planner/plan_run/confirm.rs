@@ -3,7 +3,7 @@
 use super::PlanRun;
 use crate::evaluator::rounds::AskSecondOpinion;
 use crate::evaluator::state::{Claims, Objection};
-use crate::run::{Class, RunError};
+use crate::run::{ErrorKind, RunError};
 use pravo_plan::Action;
 use pravo_state::{Address, Diagnostic, Mode};
 
@@ -16,15 +16,15 @@ impl PlanRun<'_> {
             let record = findings.records.get(address);
             record.is_some_and(|record| record.mode == Mode::Managed)
         };
-        let replaced = |place: usize| {
-            let entry = findings.entries.get(place)?;
-            let hash = entry.frozen.config_hash.as_deref();
+        let replaced = |index: usize| {
+            let entry = findings.entries.get(index)?;
+            let hash = entry.planned_states.config_hash.as_deref();
             let hash = hash.filter(|_| entry.action == Action::Replace)?;
-            Some((place, Some(hash.to_owned())))
+            Some((index, Some(hash.to_owned())))
         };
         let claims = Claims {
             absent: findings.gone.keys().filter(is_resource).cloned().collect(),
-            hashes: findings.entries.places().filter_map(replaced).collect(),
+            hashes: findings.entries.indexes().filter_map(replaced).collect(),
             ..Claims::default()
         };
         if claims.absent.is_empty() && claims.hashes.is_empty() {
@@ -36,9 +36,8 @@ impl PlanRun<'_> {
     /// Fails if a plain evaluation finds a node that an empty plan has missed. Only a specification
     /// with undecided containers can hide one.
     pub(super) async fn confirm_no_changes(&self) -> Result<(), RunError> {
-        let estate = &self.context.estate;
-        if !estate.has_answers && estate.open.containers.is_empty() && estate.open.stuck.is_empty()
-        {
+        let graph = &self.context.graph;
+        if !graph.has_answers && graph.open.containers.is_empty() && graph.open.stuck.is_empty() {
             return Ok(());
         }
         let claims = Claims {
@@ -66,7 +65,7 @@ impl PlanRun<'_> {
             "  This is a bug in pravo; please report it. To go on, write the values that these \
              resources depend on into the specification.",
         );
-        Err(RunError::of(Class::Failed, error))
+        Err(RunError::of(ErrorKind::Failed, error))
     }
 }
 

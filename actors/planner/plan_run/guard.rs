@@ -6,8 +6,8 @@ use crate::node::instance::missing;
 use crate::node::plan::Entry;
 use crate::planner::findings::Spared;
 use crate::planner::gate::{Gate, advice};
-use crate::run::{Class, RunError};
-use pravo_plan::decide::destroy::{Objection, Verdict};
+use crate::run::{ErrorKind, RunError};
+use pravo_plan::decide::destroy::{DestroyDecision, Objection};
 use pravo_plan::{Action, Path, Reason};
 use pravo_state::{Address, Deposed, Diagnostic, Record};
 use std::collections::BTreeSet;
@@ -16,21 +16,21 @@ impl PlanRun<'_> {
     /// Returns the gate of a plan that removes these records.
     pub(super) fn gate(&self, going: BTreeSet<Address>) -> Gate {
         let records = self.findings.records.clone();
-        Gate::new(&self.context.estate, records, self.options.destroy, going)
+        Gate::new(&self.context.graph, records, self.options.destroy, going)
     }
 
     /// Notes which old objects are spared, and which must not be destroyed.
     pub(super) async fn guard_old_objects(&mut self, gate: &Gate) {
         let records = self.findings.records.clone();
-        for place in Vec::from_iter(self.findings.entries.places()) {
-            let (Some(record), Some(entry)) = (records.at(place), self.findings.entries.get(place))
+        for index in Vec::from_iter(self.findings.entries.indexes()) {
+            let (Some(record), Some(entry)) = (records.at(index), self.findings.entries.get(index))
             else {
                 continue;
             };
             match self.guard_replacement(gate, record, entry).await {
                 Ok(false) => {}
                 Ok(true) => self.spared(record).object = true,
-                Err(error) => self.errors.push((place, error)),
+                Err(error) => self.errors.push((index, error)),
             }
             self.guard_deposed(gate, record).await;
             self.warn_of_twins(gate, record);
@@ -54,9 +54,11 @@ impl PlanRun<'_> {
             return Ok(false);
         }
         match gate.replacement(record) {
-            Verdict::Destroy => Ok(false),
-            Verdict::Leave(_) => Ok(true),
-            Verdict::Refuse(why) => Err(self.refuse_replacement(&record.addr, entry, &why).await),
+            DestroyDecision::Destroy => Ok(false),
+            DestroyDecision::Leave(_) => Ok(true),
+            DestroyDecision::Refuse(why) => {
+                Err(self.refuse_replacement(&record.addr, entry, &why).await)
+            }
         }
     }
 
@@ -64,18 +66,19 @@ impl PlanRun<'_> {
         let address = &record.addr;
         for old in &record.extras.deposed {
             match gate.deposed(record, old) {
-                Verdict::Destroy => self.check_instance_of_deposed(record, old).await,
-                Verdict::Leave(why) => {
+                DestroyDecision::Destroy => self.check_instance_of_deposed(record, old).await,
+                DestroyDecision::Leave(why) => {
                     self.spared(record).deposed.push(old.key.clone());
                     let text = format!("{address}: a deposed object is forgotten, because {why}");
                     self.findings.warn(address, text);
                 }
-                Verdict::Refuse(why) => {
+                DestroyDecision::Refuse(why) => {
                     let mut error = Diagnostic::error(format!(
                         "{address}: a deposed object would be destroyed, but {why}"
                     ));
                     error.detail = format!("  {}", advice(address, &why));
-                    self.errors.push((LAST, RunError::of(Class::Failed, error)));
+                    self.errors
+                        .push((LAST, RunError::of(ErrorKind::Failed, error)));
                 }
             }
         }
@@ -89,7 +92,7 @@ impl PlanRun<'_> {
         }
         if let Err(error) = instance_of_deposed(&self.context.nodes, record, old).await {
             let (source, addresses) = (&record.origin.provider, [record.addr.clone()]);
-            let absent = || missing(&self.context.estate, key, source, &addresses);
+            let absent = || missing(&self.context.graph, key, source, &addresses);
             self.errors.push((LAST, error.unwrap_or_else(absent)));
         }
     }
@@ -101,43 +104,47 @@ impl PlanRun<'_> {
         record: &Record,
         why: &Objection,
     ) -> Result<(), RunError> {
-        let (estate, records) = (&self.context.estate, self.findings.records.clone());
-        let promises = estate.promises(estate.place(&record.addr), record);
-        let Objection::AlsoHeld(heir) = why else {
+        let (graph, records) = (&self.context.graph, self.findings.records.clone());
+        let recorded_lifecycle = graph.recorded_lifecycle(graph.index(&record.addr), record);
+        let Objection::AlsoHeld(successor) = why else {
             return Ok(());
         };
-        let Some(kept) = records.get(heir).filter(|_| promises.prevent_destroy) else {
+        let Some(kept) = records
+            .get(successor)
+            .filter(|_| recorded_lifecycle.prevent_destroy)
+        else {
             return Ok(());
         };
-        let place = estate.place(heir);
-        if kept.prevent_destroy || self.options.destroy && place.is_none() {
+        let index = graph.index(successor);
+        if kept.prevent_destroy || self.options.destroy && index.is_none() {
             return Ok(());
         }
-        let is_planned = |at: &usize| !self.is_left_out(*at) && !estate.open.holds(*at);
-        let Some(place) = place.filter(is_planned).filter(|_| !self.options.destroy) else {
+        let is_planned = |at: &usize| !self.is_left_out(*at) && !graph.open.holds(*at);
+        let Some(index) = index.filter(is_planned).filter(|_| !self.options.destroy) else {
             return Err(gate.refusal(record, &Objection::Protected));
         };
         let mut protected = kept.value.clone();
         protected.prevent_destroy = true;
-        let now = estate.promises(Some(place), &protected);
+        let now = graph.recorded_lifecycle(Some(index), &protected);
         // The successor's source may remove the protection, which policies have to see.
-        let was = match now.prevent_destroy {
-            true => kept.promises(),
-            false => protected.promises(),
+        let was = if now.prevent_destroy {
+            kept.recorded_lifecycle()
+        } else {
+            protected.recorded_lifecycle()
         };
         let reason = Reason::LifecycleChanged(was, now);
-        match self.findings.entries.remove(place) {
+        match self.findings.entries.remove(index) {
             Some(mut entry) => {
                 let is_lifecycle = |it: &Reason| matches!(it, Reason::LifecycleChanged(..));
                 entry.reasons.retain(|other| !is_lifecycle(other));
                 entry.reasons.push(reason);
                 entry.reasons.sort();
-                self.findings.entries.insert(place, entry);
+                self.findings.entries.insert(index, entry);
             }
-            None => self.findings.rewrite(estate, place, vec![reason])?,
+            None => self.findings.rewrite(graph, index, vec![reason])?,
         }
-        let heirs = &mut self.findings.protection_heirs;
-        heirs.push((record.addr.clone(), heir.clone()));
+        let successors = &mut self.findings.protection_successors;
+        successors.push((record.addr.clone(), successor.clone()));
         Ok(())
     }
 
@@ -194,12 +201,12 @@ impl PlanRun<'_> {
         ));
         let mut lines = Vec::new();
         for path in forcing {
-            let place = self
+            let index = self
                 .context
                 .evaluator
                 .position_of(address, path.clone())
                 .await;
-            lines.extend(place.map(|at| format!("    {at}")));
+            lines.extend(index.map(|at| format!("    {at}")));
         }
         lines.dedup();
         lines.push(match why {
@@ -209,6 +216,6 @@ impl PlanRun<'_> {
             _ => format!("  {}", advice(address, why)),
         });
         error.detail = lines.join("\n");
-        RunError::of(Class::Failed, error)
+        RunError::of(ErrorKind::Failed, error)
     }
 }

@@ -1,7 +1,7 @@
 //! Moves records to the addresses that this specification has for them.
 
 use super::PlanRun;
-use crate::estate::is_foreign;
+use crate::graph::is_foreign;
 use crate::known::Known;
 use crate::node::convert::{convert, is_of_fork};
 use crate::plugin::Problem;
@@ -12,11 +12,11 @@ use pravo_plan::decide::same::is_copy;
 use pravo_spec::{NodeDecl, SpecErrors};
 use pravo_state::record::Moves;
 use pravo_state::{Address, Diagnostic, Mode, Record};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::collections::{HashMap, HashSet};
 
 /// A record and its new address.
-pub(super) type Move = (Kept<Record>, Address);
+pub(super) type Move = (Versioned<Record>, Address);
 
 impl PlanRun<'_> {
     /// Moves the records that `$from` names.
@@ -32,16 +32,22 @@ impl PlanRun<'_> {
 
     /// Refuses the moves to another type or provider that can't take the object over.
     async fn check_conversions(&self, moves: &[Move]) -> Result<(), SpecErrors> {
-        let (estate, mut errors) = (&self.context.estate, SpecErrors::default());
+        let (graph, mut errors) = (&self.context.graph, SpecErrors::default());
         for (record, to) in moves {
-            let decl = estate.place(to).map(|place| &estate.nodes[place].decl);
+            let decl = graph.index(to).map(|index| &graph.nodes[index].decl);
             let Some(decl) =
                 decl.filter(|decl| is_foreign(record, decl) && !is_of_fork(record, decl))
             else {
                 continue;
             };
             // A plugin that breaks down has not refused. The plan of the node reports it.
-            let Ok(plugin) = self.context.nodes.providers.any(&decl.offered.source).await else {
+            let Ok(plugin) = self
+                .context
+                .nodes
+                .providers
+                .any(&decl.resource_type.source)
+                .await
+            else {
                 continue;
             };
             if let Err(Problem::Refused(all)) = convert(&plugin, record, decl).await {
@@ -71,7 +77,7 @@ impl PlanRun<'_> {
             let moves = Moves::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
             let records = self.findings.records.all();
             let records = self.context.nodes.unwritten.move_records(&moves, records);
-            self.findings.records = Known::new(&self.context.estate, records);
+            self.findings.records = Known::new(&self.context.graph, records);
             return Ok(());
         }
         let lock_timeout = self.options.lock_timeout;
@@ -82,7 +88,7 @@ impl PlanRun<'_> {
         let moved = moved.await;
         moved.map_err(|_| RunError::failed("the transaction ended"))??;
         self.findings.records = Known::new(
-            &self.context.estate,
+            &self.context.graph,
             self.context.locker.state().records().await?,
         );
         self.findings.locks = self.context.locker.state().locks().await?;
@@ -91,30 +97,30 @@ impl PlanRun<'_> {
 
     /// Returns the records that `$from` names, each with its new address.
     pub(super) fn moves(&self, is_wanted: impl Fn(usize) -> bool) -> Result<Vec<Move>, SpecErrors> {
-        let (estate, records) = (&self.context.estate, &self.findings.records);
+        let (graph, records) = (&self.context.graph, &self.findings.records);
         let mut by_former = HashMap::new();
-        for (_, record) in records.placed() {
+        for (_, record) in records.indexed() {
             by_former.extend(record.extras.moved_from.iter().map(|from| (from, record)));
         }
         let find = |from| Some((from, records.get(from).or(by_former.get(from).copied())?));
         let mut claimed = HashMap::new();
         let (mut moves, mut errors) = (Vec::new(), SpecErrors::default());
-        for (place, decl) in estate.nodes.iter().map(|node| &node.decl).enumerate() {
+        for (index, decl) in graph.nodes.iter().map(|node| &node.decl).enumerate() {
             let Some((from, record)) = decl.extras.from.iter().find_map(find) else {
                 continue;
             };
-            if records.at(place).is_some() || self.is_left_out(place) {
+            if records.at(index).is_some() || self.is_left_out(index) {
                 continue;
             }
-            let holder = estate.asks_for_move(record).then_some(&record.addr);
-            let problem = if *from == record.addr && estate.place(from).is_some() {
+            let holder = graph.asks_for_move(record).then_some(&record.addr);
+            let problem = if *from == record.addr && graph.index(from).is_some() {
                 format!("{from} is still declared; remove it, or this line")
             } else if let Some(other) = claimed.insert(&record.addr, &decl.address).or(holder) {
                 format!("{other} comes from {from} too; one record can move to one address")
             } else if let Some(misfit) = misfit(record, decl) {
                 misfit
             } else {
-                moves.extend(is_wanted(place).then(|| (record.clone(), decl.address.clone())));
+                moves.extend(is_wanted(index).then(|| (record.clone(), decl.address.clone())));
                 continue;
             };
             errors.append(wrong(decl, &problem));
@@ -125,31 +131,31 @@ impl PlanRun<'_> {
     /// Deals with each `$from` that names a record although its own address is taken. That is an
     /// error, unless the old address may just have been used again after the move.
     pub(super) fn check_occupied(&mut self, moves: &[Move]) -> Result<(), SpecErrors> {
-        let (estate, records) = (&self.context.estate, self.findings.records.clone());
+        let (graph, records) = (&self.context.graph, self.findings.records.clone());
         let leaving: HashSet<&Address> = moves.iter().map(|(from, _)| &from.addr).collect();
         let arriving: HashMap<_, _> = moves.iter().map(|(from, to)| (to, from)).collect();
-        let named = |place: usize| {
-            let decl = &estate.nodes[place].decl;
+        let named = |index: usize| {
+            let decl = &graph.nodes[index].decl;
             let from = decl.extras.from.iter();
             let from = from.filter(|from| **from != decl.address && !leaving.contains(from));
             let mut found = from.filter_map(|from| records.get(from));
             let first = found.find(|record| record.mode == Mode::Managed)?;
-            let own = records.at(place).or(arriving.get(&decl.address).copied())?;
+            let own = records.at(index).or(arriving.get(&decl.address).copied())?;
             (!is_copy(own, first)).then_some(first)
         };
         let mut errors = SpecErrors::default();
-        for place in 0..estate.nodes.len() {
-            let Some(record) = named(place).filter(|_| !self.is_left_out(place)) else {
+        for index in 0..graph.nodes.len() {
+            let Some(record) = named(index).filter(|_| !self.is_left_out(index)) else {
                 continue;
             };
-            let (decl, from) = (&estate.nodes[place].decl, &record.addr);
+            let (decl, from) = (&graph.nodes[index].decl, &record.addr);
             let to = &decl.address;
             let both = format!("{from} cannot move here, because {to} has a record too");
-            let problem = match estate.place(from) {
+            let problem = match graph.index(from) {
                 Some(source) if named(source).is_some() => format!(
                     "{both}; swap or shift records with \"pravo state mv\", and remove this line"
                 ),
-                None if !record.forget && !estate.open.keeps(record) => format!(
+                None if !record.forget && !graph.open.keeps(record) => format!(
                     "{both}; forget one of the two with \"pravo state rm\", or remove this line \
                      to have {from} destroyed"
                 ),
@@ -176,15 +182,15 @@ fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
     if (record.mode, decl.mode) == (Mode::Managed, Mode::Managed) {
         return None;
     }
-    let (was, is) = if record.origin.kind != decl.offered.kind {
+    let (was, is) = if record.origin.type_name != decl.resource_type.type_name {
         (
-            format!("a {}", record.origin.kind),
-            format!("a {}", decl.offered.kind),
+            format!("a {}", record.origin.type_name),
+            format!("a {}", decl.resource_type.type_name),
         )
-    } else if record.origin.provider != decl.offered.source {
+    } else if record.origin.provider != decl.resource_type.source {
         (
             format!("of {}", record.origin.provider),
-            format!("of {}", decl.offered.source),
+            format!("of {}", decl.resource_type.source),
         )
     } else if record.mode != decl.mode {
         (record.mode.to_string(), decl.mode.to_string())

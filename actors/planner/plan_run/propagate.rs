@@ -3,9 +3,9 @@
 
 use super::PlanRun;
 use super::active::Role;
-use crate::estate::transients::Reader;
 use crate::evaluator::state::NodeDecision;
 use crate::evaluator::{Check, Configure, FindChanged};
+use crate::graph::ephemerals::Reader;
 use crate::node::plan::{Aim, Planned};
 use crate::node::visit::Finding;
 use crate::run::RunError;
@@ -50,11 +50,11 @@ impl Queue {
         }
     }
 
-    fn add_visit(&mut self, place: usize) {
+    fn add_visit(&mut self, index: usize) {
         if self.has_begun {
-            self.later.push(Reverse(place));
+            self.later.push(Reverse(index));
         } else {
-            self.first.push_back(place);
+            self.first.push_back(index);
         }
     }
 
@@ -63,30 +63,30 @@ impl Queue {
         self.first.pop_front().or_else(|| Some(self.later.pop()?.0))
     }
 
-    fn add_inputs(&mut self, places: &[usize]) {
-        let is_new = |place: &usize| !std::mem::replace(&mut self.seen[*place], true);
-        self.inputs.extend(places.iter().copied().filter(is_new));
+    fn add_inputs(&mut self, indexes: &[usize]) {
+        let is_new = |index: &usize| !std::mem::replace(&mut self.seen[*index], true);
+        self.inputs.extend(indexes.iter().copied().filter(is_new));
     }
 }
 
 impl PlanRun<'_> {
     /// Plans the nodes of `scope` that no earlier round has planned. It includes all dependencies.
     pub(super) async fn propagate(&mut self, scope: &[bool]) -> Result<Ending, RunError> {
-        let estate = &self.context.estate;
-        let mut propagation = Propagation::of_nodes(&estate.graph);
-        let mut places = estate.sorted.clone();
-        places.retain(|place| scope[*place] && !self.answered[*place]);
+        let graph = &self.context.graph;
+        let mut propagation = Propagation::of_nodes(&graph.graph);
+        let mut indexes = graph.sorted.clone();
+        indexes.retain(|index| scope[*index] && !self.answered[*index]);
         let (mut changed, earlier_messages) = (Vec::new(), self.messages);
         loop {
-            places.retain(|place| !self.is_left_out(*place));
+            indexes.retain(|index| !self.is_left_out(*index));
             let mut dirty = self
                 .context
                 .evaluator
-                .ask(FindChanged(self.input(), places))
+                .ask(FindChanged(self.input(), indexes))
                 .await?;
             if self.options.refresh == Refresh::Expired {
-                dirty.sort_by_cached_key(|(place, _)| {
-                    let record = self.findings.records.get(estate.graph.address(*place));
+                dirty.sort_by_cached_key(|(index, _)| {
+                    let record = self.findings.records.get(graph.graph.address(*index));
                     record.and_then(|record| record.refreshed_at)
                 });
             }
@@ -95,8 +95,8 @@ impl PlanRun<'_> {
                     .findings
                     .left_out
                     .iter()
-                    .filter_map(|at| estate.place(at));
-                let all = dirty.iter().map(|(place, _)| *place).chain(unseen);
+                    .filter_map(|at| graph.index(at));
+                let all = dirty.iter().map(|(index, _)| *index).chain(unseen);
                 self.findings.dirty = Some(all.collect());
             }
             let messages = propagation.begin(&dirty, &changed);
@@ -108,26 +108,26 @@ impl PlanRun<'_> {
             if changed.is_empty() || self.context.cancellation.is_set() {
                 return Ok(Ending::Done);
             }
-            if changed.iter().any(|place| self.answered[*place]) {
+            if changed.iter().any(|index| self.answered[*index]) {
                 return Ok(Ending::Outdated);
             }
             // No record is read twice, so this ends.
-            let again = estate.graph.reachable(changed.iter().copied());
-            self.errors.retain(|(place, _)| !again[*place]);
-            places = estate
+            let again = graph.graph.reachable(changed.iter().copied());
+            self.errors.retain(|(index, _)| !again[*index]);
+            indexes = graph
                 .sorted
                 .iter()
                 .copied()
-                .filter(|place| again[*place] && scope[*place])
+                .filter(|index| again[*index] && scope[*index])
                 .collect();
-            self.findings.forget(estate, &places);
+            self.findings.forget(graph, &indexes);
         }
     }
 
-    pub(super) fn is_left_out(&self, place: usize) -> bool {
+    pub(super) fn is_left_out(&self, index: usize) -> bool {
         self.findings
             .left_out
-            .contains(self.context.estate.graph.address(place))
+            .contains(self.context.graph.graph.address(index))
     }
 
     /// Runs one pass to its end. Returns the dependencies that were not as recorded.
@@ -136,8 +136,8 @@ impl PlanRun<'_> {
         propagation: &mut Propagation<'_>,
         scope: &[bool],
     ) -> Result<Vec<usize>, RunError> {
-        let estate = &self.context.estate;
-        let (mut queue, mut changed) = (Queue::new(estate.nodes.len()), Vec::new());
+        let graph = &self.context.graph;
+        let (mut queue, mut changed) = (Queue::new(graph.nodes.len()), Vec::new());
         loop {
             self.queue_ready(propagation, scope, &mut queue).await?;
             self.start_waiting(&mut queue).await;
@@ -145,18 +145,18 @@ impl PlanRun<'_> {
                 return Ok(changed);
             }
             match self.active.next_report().await? {
-                (Role::Visit(place), report) => {
-                    self.pass_on(propagation, place, &report.outcome, scope);
-                    if self.take_finding(place, report.finding)? {
-                        queue.add_inputs(estate.graph.upstream(place));
+                (Role::Visit(index), report) => {
+                    self.pass_on(propagation, index, &report.outcome, scope);
+                    if self.take_finding(index, report.finding)? {
+                        queue.add_inputs(graph.graph.upstream(index));
                     }
                 }
-                (Role::Input(place), report) => {
+                (Role::Input(index), report) => {
                     let is_planned = matches!(&report.finding, Finding::Asked(r) if r.planned);
-                    self.take_answer(place, report.finding);
-                    let read = self.findings.reads.get(estate.graph.address(place));
+                    self.take_answer(index, report.finding);
+                    let read = self.findings.reads.get(graph.graph.address(index));
                     if is_planned || read.is_some_and(|(_, found)| found.is_news()) {
-                        changed.push(place);
+                        changed.push(index);
                     }
                 }
                 (Role::Record, _) => unreachable!("records are worked on after the passes"),
@@ -168,13 +168,13 @@ impl PlanRun<'_> {
     fn pass_on(
         &mut self,
         propagation: &mut Propagation<'_>,
-        place: usize,
+        index: usize,
         outcome: &Outcome,
         scope: &[bool],
     ) {
-        let estate = &self.context.estate;
-        let reads = |dependent, changed: &[String]| estate.reads(dependent, place, changed);
-        self.deliver(propagation.finish(place, outcome, reads), scope);
+        let graph = &self.context.graph;
+        let reads = |dependent, changed: &[String]| graph.reads(dependent, index, changed);
+        self.deliver(propagation.finish(index, outcome, reads), scope);
     }
 
     /// Sends messages to their nodes, except to those that this round does not plan.
@@ -195,39 +195,39 @@ impl PlanRun<'_> {
     ) -> Result<(), RunError> {
         loop {
             let mut unchecked = Vec::new();
-            while let Some((place, visit)) = propagation.next_visit() {
+            while let Some((index, visit)) = propagation.next_visit() {
                 match visit {
-                    Visit::Blocked => propagation.finish_failed(place),
-                    _ if !scope[place] => {}
-                    _ if self.is_left_out(place) => propagation.finish_unchanged(place),
+                    Visit::Blocked => propagation.finish_failed(index),
+                    _ if !scope[index] => {}
+                    _ if self.is_left_out(index) => propagation.finish_unchanged(index),
                     Visit::Check => {
-                        unchecked.push((place, self.active.has_uncertain_messages(place)))
+                        unchecked.push((index, self.active.has_uncertain_messages(index)))
                     }
-                    Visit::Work => queue.add_visit(place),
+                    Visit::Work => queue.add_visit(index),
                 }
             }
             if unchecked.is_empty() {
                 return Ok(());
             }
             let outcomes = self.context.evaluator.ask(Check(unchecked.clone())).await?;
-            for ((place, _), outcome) in unchecked.into_iter().zip(outcomes) {
+            for ((index, _), outcome) in unchecked.into_iter().zip(outcomes) {
                 match outcome {
-                    Some(outcome) => self.pass_on(propagation, place, &outcome, scope),
-                    None => queue.add_visit(place),
+                    Some(outcome) => self.pass_on(propagation, index, &outcome, scope),
+                    None => queue.add_visit(index),
                 }
             }
         }
     }
 
     async fn start_waiting(&mut self, queue: &mut Queue) {
-        while self.active.has_room() && !self.context.cancellation.is_set() {
-            if let Some(place) = queue.inputs.pop_front() {
-                if let Some(aim) = self.read_of_input(place).await {
-                    let work = self.node_input(place).work(&self.context.nodes, aim);
-                    self.active.plan_record(Role::Input(place), Box::new(work));
+        while self.active.has_capacity() && !self.context.cancellation.is_set() {
+            if let Some(index) = queue.inputs.pop_front() {
+                if let Some(aim) = self.read_of_input(index).await {
+                    let work = self.node_input(index).work(&self.context.nodes, aim);
+                    self.active.plan_record(Role::Input(index), Box::new(work));
                 }
-            } else if let Some(place) = queue.next_visit() {
-                self.active.plan_node(self.node_input(place));
+            } else if let Some(index) = queue.next_visit() {
+                self.active.plan_node(self.node_input(index));
             } else {
                 return;
             }
@@ -236,8 +236,8 @@ impl PlanRun<'_> {
 
     /// Returns the refresh of a dependency of a planned node, if it is due and its provider is
     /// usable. A record that is not refreshed is counted in the summary.
-    async fn read_of_input(&self, place: usize) -> Option<Aim> {
-        let node = &self.context.estate.nodes[place];
+    async fn read_of_input(&self, index: usize) -> Option<Aim> {
+        let node = &self.context.graph.nodes[index];
         let address = &node.decl.address;
         if node.decl.mode == Mode::Data || self.findings.is_read(address) {
             return None;
@@ -250,8 +250,8 @@ impl PlanRun<'_> {
             lock: None,
             provider_config: None,
         };
-        read_cause(self.findings.records.at(place)?, &look, self.findings.now)?;
-        let key = &node.decl.offered.provider_key;
+        read_cause(self.findings.records.at(index)?, &look, self.findings.now)?;
+        let key = &node.decl.resource_type.provider_key;
         self.context
             .nodes
             .ephemerals
@@ -274,9 +274,9 @@ impl PlanRun<'_> {
     }
 
     /// Notes what a node found. Returns true if the plan looks at its inputs.
-    fn take_finding(&mut self, place: usize, finding: Finding) -> Result<bool, RunError> {
-        let estate = &self.context.estate;
-        let decl = &estate.nodes[place].decl;
+    fn take_finding(&mut self, index: usize, finding: Finding) -> Result<bool, RunError> {
+        let graph = &self.context.graph;
+        let decl = &graph.nodes[index].decl;
         let looks = match &finding {
             Finding::Asked(report) => report.planned,
             other => matches!(other, Finding::Decided(NodeDecision::Deferred { .. })),
@@ -286,26 +286,27 @@ impl PlanRun<'_> {
                 self.findings.held.insert(decl.address.clone());
             }
             Finding::Decided(NodeDecision::Rewrite(causes)) => {
-                self.findings.rewrite(estate, place, causes)?
+                self.findings.rewrite(graph, index, causes)?
             }
             Finding::Decided(NodeDecision::Answered { hash, answer }) => {
-                self.findings.answered(estate, place, (hash, answer))
+                self.findings.answered(graph, index, hash, answer)
             }
             Finding::Decided(NodeDecision::Deferred { planned, causes }) => {
-                self.findings.deferred(estate, place, (planned, causes))
+                self.findings.deferred(graph, index, planned, causes)
             }
-            other => match self.take_answer(place, other) {
+            other => match self.take_answer(index, other) {
                 Some((_, Planned::Same { reasons, .. })) => {
-                    self.findings.same.insert(place, reasons);
+                    self.findings.same.insert(index, reasons);
                 }
                 Some((address, Planned::Entry(entry))) => {
-                    if let (Mode::Data, Some(hash)) = (decl.mode, &entry.frozen.config_hash) {
+                    if let (Mode::Data, Some(hash)) = (decl.mode, &entry.planned_states.config_hash)
+                    {
                         self.answers.insert(
                             address,
-                            (hash.to_string(), Arc::clone(&entry.frozen.planned)),
+                            (hash.to_string(), Arc::clone(&entry.planned_states.planned)),
                         );
                     }
-                    self.findings.entries.insert(place, entry);
+                    self.findings.entries.insert(index, entry);
                 }
                 None => {}
             },

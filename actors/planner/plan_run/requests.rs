@@ -2,15 +2,18 @@
 
 use super::PlanRun;
 use super::moves::Move;
-use crate::estate::Estate;
+use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use pravo_state::{Address, Mode};
 use pravo_store::Records;
 
 /// Returns the resources that `-replace` names. A module or a loop stands for those in it.
-pub(super) fn replaced(names: &[Address], estate: &Estate, records: &Records) -> Vec<Address> {
-    let is_declared =
-        |at: &Address| estate.place(at).is_some() || estate.open.contains(at.as_str());
+pub(super) fn replaced(
+    names: &[Address],
+    graph: &ResourceGraph,
+    records: &Records,
+) -> Vec<Address> {
+    let is_declared = |at: &Address| graph.index(at).is_some() || graph.open.contains(at.as_str());
     let mut all = Vec::new();
     for name in names {
         let resources = records.values().filter(|it| it.mode == Mode::Managed);
@@ -39,22 +42,22 @@ impl PlanRun<'_> {
 
     /// Moves the records of the nodes in one round.
     pub(super) async fn take_requests_of(&mut self, scope: &[bool]) -> Result<(), RunError> {
-        self.move_records(self.moves(|place| scope[place])?).await
+        self.move_records(self.moves(|index| scope[index])?).await
     }
 
     fn check_replacement(&self, address: &Address, moves: &[Move]) -> Result<(), RunError> {
-        let estate = &self.context.estate;
+        let graph = &self.context.graph;
         let is_recorded = self.findings.records.get(address).is_some()
             || moves.iter().any(|(_, to)| to == address);
-        let problem = match estate
-            .place(address)
-            .map(|place| estate.nodes[place].decl.mode)
+        let problem = match graph
+            .index(address)
+            .map(|index| graph.nodes[index].decl.mode)
         {
             Some(Mode::Managed) if is_recorded => return Ok(()),
             Some(Mode::Managed) => "it does not exist yet, and is created without the flag",
             Some(Mode::Data) => "it is a data source; only resources are replaced",
             // It is refused as held.
-            None if is_recorded && estate.open.contains(address.as_str()) => return Ok(()),
+            None if is_recorded && graph.open.contains(address.as_str()) => return Ok(()),
             None if is_recorded => "it is not in the specification any more",
             None => "there is no such resource; \"pravo state list\" names them",
         };

@@ -19,8 +19,8 @@ impl PlanRun<'_> {
     pub(super) async fn declared(&mut self) -> Result<Vec<String>, RunError> {
         loop {
             self.decide_nodes().await?;
-            let warnings = self.check_stuck_places()?;
-            let all = vec![true; self.context.estate.nodes.len()];
+            let warnings = self.check_stuck_containers()?;
+            let all = vec![true; self.context.graph.nodes.len()];
             self.take_requests().await?;
             if self.propagate(&all).await? == Ending::Done {
                 return Ok(warnings);
@@ -30,7 +30,7 @@ impl PlanRun<'_> {
 
     /// Runs rounds until every container is decided or waits for an apply.
     pub(super) async fn decide_nodes(&mut self) -> Result<(), RunError> {
-        if self.context.estate.has_answers {
+        if self.context.graph.has_answers {
             self.start_over().await?;
         }
         let mut round = 0;
@@ -51,33 +51,33 @@ impl PlanRun<'_> {
 
     /// Returns the planned values that a saved plan needs to find the same nodes again.
     pub(super) fn deciding_values(&self) -> BTreeMap<Address, DecidingValue> {
-        let value = |place: usize| {
-            let object = self.findings.entries.get(place)?.after.as_deref()?;
-            let decl = &self.context.estate.nodes[place].decl;
+        let value = |index: usize| {
+            let object = self.findings.entries.get(index)?.after.as_deref()?;
+            let decl = &self.context.graph.nodes[index].decl;
             let value = DecidingValue {
                 mode: decl.mode,
-                source: decl.offered.source.to_string(),
-                type_name: decl.offered.kind.to_string(),
+                source: decl.resource_type.source.to_string(),
+                type_name: decl.resource_type.type_name.to_string(),
                 object: object.clone(),
             };
             Some((decl.address.clone(), value))
         };
-        let places = (0..self.answered.len()).filter(|at| self.options.save && self.answered[*at]);
-        places.filter_map(value).collect()
+        let indexes = (0..self.answered.len()).filter(|at| self.options.save && self.answered[*at]);
+        indexes.filter_map(value).collect()
     }
 
     /// Returns, for each node, if the round includes it. Returns `None` if every node that a
     /// container waits for is planned, held or left out.
     async fn next_round(&mut self, round: usize) -> Result<Option<Vec<bool>>, RunError> {
         self.undo_unconfirmed().await?;
-        let estate = Arc::clone(&self.context.estate);
-        self.findings.deciders.add(&estate.open.containers);
+        let graph = Arc::clone(&self.context.graph);
+        self.findings.deciders.add(&graph.open.containers);
         self.select()?;
         let deciders = self.findings.deciders.all();
-        let needed = estate
+        let needed = graph
             .graph
-            .needed(deciders.filter_map(|node| estate.place(node)));
-        let is_possible = |at: usize| !estate.open.holds(at) && !self.is_left_out(at);
+            .needed(deciders.filter_map(|node| graph.index(node)));
+        let is_possible = |at: usize| !graph.open.holds(at) && !self.is_left_out(at);
         let is_new = |at: usize| needed[at] && !self.answered[at] && is_possible(at);
         let is_wanted = |at: usize| needed[at] || self.answered[at] || round >= NARROW_ROUNDS;
         let scope = (0..needed.len()).map(|at| is_wanted(at) && is_possible(at));
@@ -94,10 +94,10 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    fn continue_with(&mut self, Discovered { estate, planned }: Discovered) {
-        self.findings.renumber(&estate, &planned);
+    fn continue_with(&mut self, Discovered { graph, planned }: Discovered) {
+        self.findings.renumber(&graph, &planned);
         self.answered = planned.iter().map(Option::is_some).collect();
-        self.context.nodes.ephemerals.renumber(&estate);
-        self.context.estate.replace(estate);
+        self.context.nodes.ephemerals.renumber(&graph);
+        self.context.graph.replace(graph);
     }
 }

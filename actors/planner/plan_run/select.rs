@@ -49,8 +49,8 @@ impl PlanRun<'_> {
                     .collect()
             };
         // What an earlier round has planned stays in the plan.
-        let estate = &self.context.estate;
-        left_out.retain(|node| estate.place(node).is_none_or(|place| !self.answered[place]));
+        let graph = &self.context.graph;
+        left_out.retain(|node| graph.index(node).is_none_or(|index| !self.answered[index]));
         if let Some(address) = self
             .options
             .replace
@@ -67,7 +67,7 @@ impl PlanRun<'_> {
 
     /// Returns every node and record, each with those that have to be planned together with it.
     fn needs(&self) -> BTreeMap<Address, Vec<Address>> {
-        let (estate, records) = (&self.context.estate, &self.findings.records);
+        let (graph, records) = (&self.context.graph, &self.findings.records);
         let destroy = self.options.destroy;
         let mut needs = BTreeMap::<Address, Vec<Address>>::new();
         let mut add = |node: &Address, needed: &[Address]| {
@@ -77,9 +77,9 @@ impl PlanRun<'_> {
                 .extend_from_slice(needed);
         };
         let is_deleted = |address: &Address| {
-            records.get(address).is_some() && (destroy || estate.place(address).is_none())
+            records.get(address).is_some() && (destroy || graph.index(address).is_none())
         };
-        for node in &estate.nodes {
+        for node in &graph.nodes {
             add(
                 &node.decl.address,
                 if destroy { &[] } else { &node.dependencies },
@@ -87,18 +87,20 @@ impl PlanRun<'_> {
         }
         let gate = self.gate(BTreeSet::new());
         let mut importing = BTreeMap::<&str, Vec<Address>>::new();
-        for (place, node) in estate.nodes.iter().enumerate() {
-            if node.decl.imports && records.at(place).is_none() {
-                let of_type = importing.entry(&node.decl.offered.kind).or_default();
+        for (index, node) in graph.nodes.iter().enumerate() {
+            if node.decl.imports && records.at(index).is_none() {
+                let of_type = importing
+                    .entry(&node.decl.resource_type.type_name)
+                    .or_default();
                 of_type.push(node.decl.address.clone());
             }
         }
         for record in records.sorted() {
             add(&record.addr, &[]);
             // A record goes with the node that it is about to move to.
-            for place in gate.nodes_naming(record) {
-                if records.at(place).is_none() {
-                    let node = estate.graph.address(place);
+            for index in gate.nodes_naming(record) {
+                if records.at(index).is_none() {
+                    let node = graph.graph.address(index);
                     add(node, std::slice::from_ref(&record.addr));
                     add(&record.addr, std::slice::from_ref(node));
                 }
@@ -108,7 +110,7 @@ impl PlanRun<'_> {
             }
             if !destroy && is_deleted(&record.addr) {
                 // Only the import shows whether it is the same object.
-                let importing = importing.get(record.origin.kind.as_str());
+                let importing = importing.get(record.origin.type_name.as_str());
                 add(&record.addr, importing.map_or(&[], Vec::as_slice));
                 let around = self.findings.deciders.around(record.addr.as_str());
                 around.for_each(|deciders| add(&record.addr, deciders));
@@ -120,15 +122,15 @@ impl PlanRun<'_> {
     /// Fails if the plan makes an object that may be the very one of a record whose delete is left
     /// out. That delete would destroy the new object later.
     pub(super) fn refuse_split_namesakes(&self, plan: &Plan) -> Result<(), RunError> {
-        let (estate, findings) = (&self.context.estate, &self.findings);
+        let (graph, findings) = (&self.context.graph, &self.findings);
         let going = findings.records.undeclared();
         let mut names = BTreeMap::new();
         for record in going.filter(|record| findings.left_out.contains(&record.addr)) {
-            let name = estate.type_of(record).and_then(|typed| {
+            let name = graph.type_of(record).and_then(|typed| {
                 let object = typed.object(record).ok()?;
                 object_name(&typed.block, &object)
             });
-            let origin = (&record.origin.provider_key, &record.origin.kind);
+            let origin = (&record.origin.provider_key, &record.origin.type_name);
             names.extend(name.map(|name| ((origin, name), &record.addr)));
         }
         let made = plan.changes.iter().filter(|it| it.action == Action::Create);

@@ -3,9 +3,9 @@
 //! Such a data source often gives a short-lived token, so its record is of no use.
 
 use super::PlanRun;
-use crate::estate::transients::Reader;
-use crate::evaluator::state::{Settled, Task};
+use crate::evaluator::state::{PublishedValue, Task};
 use crate::evaluator::{Configure, EvaluateConfig, Restore};
+use crate::graph::ephemerals::Reader;
 use crate::node::plan::{self, Aim, Planned};
 use crate::run::RunError;
 use pravo_plan::Refresh;
@@ -18,18 +18,16 @@ impl PlanRun<'_> {
     /// Reads the data sources that these provider instances depend on. Where a read fails, the
     /// record stands in, with a warning.
     pub(super) async fn read_provider_inputs(&mut self, keys: &BTreeSet<String>) {
-        let estate = Arc::clone(&self.context.estate);
-        let instances = keys.iter().filter_map(|key| estate.instances.get(key));
+        let graph = Arc::clone(&self.context.graph);
+        let instances = keys.iter().filter_map(|key| graph.instances.get(key));
         let inputs = instances.flat_map(|instance| &instance.dependencies);
-        let needed = estate
-            .graph
-            .needed(inputs.filter_map(|at| estate.place(at)));
-        for place in estate.sorted.iter().copied().filter(|place| needed[*place]) {
-            let decl = &estate.nodes[place].decl;
-            let is_due = self.options.refresh != Refresh::Nothing && !self.answered[place];
+        let needed = graph.graph.needed(inputs.filter_map(|at| graph.index(at)));
+        for index in graph.sorted.iter().copied().filter(|index| needed[*index]) {
+            let decl = &graph.nodes[index].decl;
+            let is_due = self.options.refresh != Refresh::Nothing && !self.answered[index];
             if decl.mode == Mode::Data
                 && is_due
-                && let Err(error) = self.read_data_source(place).await
+                && let Err(error) = self.read_data_source(index).await
             {
                 let text = format!("{} could not be read again: {error}", decl.address);
                 self.findings.warn(&decl.address, text);
@@ -37,19 +35,19 @@ impl PlanRun<'_> {
         }
     }
 
-    async fn read_data_source(&mut self, place: usize) -> Result<(), RunError> {
-        let estate = Arc::clone(&self.context.estate);
-        let (context, node) = (self.context, &estate.nodes[place]);
+    async fn read_data_source(&mut self, index: usize) -> Result<(), RunError> {
+        let graph = Arc::clone(&self.context.graph);
+        let (context, node) = (self.context, &graph.nodes[index]);
         context
             .nodes
             .ephemerals
-            .provide(Reader::Node(place))
+            .provide(Reader::Node(index))
             .await?;
         let config = context
             .evaluator
             .ask(EvaluateConfig(node.decl.address.clone()))
             .await??;
-        let key = node.decl.offered.provider_key.to_string();
+        let key = node.decl.resource_type.provider_key.to_string();
         let provider = context.evaluator.ask(Configure(key)).await??;
         if !config.is_wholly_known() || !provider.is_known() {
             return Ok(());
@@ -65,7 +63,7 @@ impl PlanRun<'_> {
             provider,
         };
         let work = self
-            .node_input(place)
+            .node_input(index)
             .work(&context.nodes, Aim::Declared(Box::new(task)));
         let report = plan::run(&context.nodes, work).await;
         self.findings.note_read(&report);
@@ -74,10 +72,10 @@ impl PlanRun<'_> {
             Planned::Entry(entry) => entry.after,
         };
         let pending = false;
-        let settled = answer.map(|object| (place, Settled::Planned { object, pending }));
+        let published = answer.map(|object| (index, PublishedValue::Planned { object, pending }));
         context
             .evaluator
-            .ask(Restore(Vec::from_iter(settled)))
+            .ask(Restore(Vec::from_iter(published)))
             .await
     }
 }

@@ -2,7 +2,7 @@
 //! without a value.
 
 use super::PlanRun;
-use crate::estate::open::{path_of, prefixes};
+use crate::graph::open::{path_of, prefixes};
 use crate::run::RunError;
 use pravo_spec::{Obstacle, OpenContainer, SpecErrors, Undecided};
 use std::collections::HashMap;
@@ -10,19 +10,19 @@ use std::collections::HashMap;
 impl PlanRun<'_> {
     /// Fails if such a container may declare a recorded resource or output. Returns warnings about
     /// the others.
-    pub(super) fn check_stuck_places(&self) -> Result<Vec<String>, RunError> {
-        let (estate, findings) = (&self.context.estate, &self.findings);
-        if estate.open.stuck.is_empty() {
+    pub(super) fn check_stuck_containers(&self) -> Result<Vec<String>, RunError> {
+        let (graph, findings) = (&self.context.graph, &self.findings);
+        if graph.open.stuck.is_empty() {
             return Ok(Vec::new());
         }
         let outputs = findings.outputs.iter().flat_map(|outputs| outputs.0.keys());
-        let is_declared = |name: &str| estate.outputs.iter().any(|o| o.address.as_str() == name);
+        let is_declared = |name: &str| graph.outputs.iter().any(|o| o.address.as_str() == name);
         let outputs = outputs.map(String::as_str).filter(|at| !is_declared(at));
         let records = findings.records.undeclared().map(|r| r.addr.as_str());
-        let undeclared = by_place(records.chain(outputs));
-        let all = by_place(findings.records.sorted().map(|r| r.addr.as_str()));
+        let undeclared = by_path(records.chain(outputs));
+        let all = by_path(findings.records.sorted().map(|r| r.addr.as_str()));
         let (mut errors, mut warnings) = (SpecErrors::default(), Vec::new());
-        for container in &estate.open.stuck {
+        for container in &graph.open.stuck {
             let Undecided::Stuck(obstacle) = &container.undecided else {
                 continue;
             };
@@ -43,21 +43,21 @@ impl PlanRun<'_> {
 }
 
 /// Returns, for each path, the first of the addresses that is at or below it.
-fn by_place<'a>(addresses: impl Iterator<Item = &'a str>) -> HashMap<&'a str, &'a str> {
-    let mut places = HashMap::new();
+fn by_path<'a>(addresses: impl Iterator<Item = &'a str>) -> HashMap<&'a str, &'a str> {
+    let mut paths = HashMap::new();
     for address in addresses {
         for path in prefixes(address) {
-            places.entry(path).or_insert(address);
+            paths.entry(path).or_insert(address);
         }
     }
-    places
+    paths
 }
 
 fn warning(container: &OpenContainer, obstacle: &Obstacle) -> String {
-    let place = container.position.as_ref().map(|at| format!(" ({at})"));
+    let container = container.position.as_ref().map(|at| format!(" ({at})"));
     format!(
         "{}{}; any resources in it are not planned",
         obstacle.why,
-        place.unwrap_or_default()
+        container.unwrap_or_default()
     )
 }

@@ -37,13 +37,13 @@ impl PlanRun<'_> {
 
     /// Returns the address at which an apply left a record, if the record has to go back there.
     fn home_of<'r>(&self, record: &'r Record) -> Option<&'r Address> {
-        let (estate, home) = (&self.context.estate, record.extras.moved_from.first()?);
-        let stays = match estate.place(&record.addr) {
-            Some(place) if self.answered[place] => true,
-            _ if self.options.destroy || estate.place(home).is_some() => false,
-            Some(place) => estate.nodes[place].decl.extras.from.contains(home),
+        let (graph, home) = (&self.context.graph, record.extras.moved_from.first()?);
+        let stays = match graph.index(&record.addr) {
+            Some(index) if self.answered[index] => true,
+            _ if self.options.destroy || graph.index(home).is_some() => false,
+            Some(index) => graph.nodes[index].decl.extras.from.contains(home),
             // A later round or apply shows whether the text asks for this move.
-            None => estate.open.contains(record.addr.as_str()),
+            None => graph.open.contains(record.addr.as_str()),
         };
         (!stays).then_some(home)
     }
@@ -51,7 +51,7 @@ impl PlanRun<'_> {
     fn returns(&self) -> Vec<Move> {
         let (records, mut taken) = (&self.findings.records, HashSet::new());
         let mut returns = Vec::new();
-        for (_, record) in records.placed() {
+        for (_, record) in records.indexed() {
             if let Some(home) = self.home_of(record)
                 && records.get(home).is_none()
                 && taken.insert(home)
@@ -65,7 +65,7 @@ impl PlanRun<'_> {
     /// Fails if an unconfirmed import has taken the address of a record that has to go back.
     fn refuse_blocked_returns(&self) -> Result<(), RunError> {
         let records = &self.findings.records;
-        for (_, record) in records.placed() {
+        for (_, record) in records.indexed() {
             let other = self.home_of(record).and_then(|home| records.get(home));
             let is_blocking = |it: &Record| it.extras.imported.is_some() && !is_copy(record, it);
             if let Some(other) = other.filter(|other| is_blocking(other)) {
@@ -83,21 +83,21 @@ impl PlanRun<'_> {
     /// Removes the records that a plan imported for a resource that has no `$import` in this text.
     /// One that no resource claims stays, and the plan shows that it is forgotten.
     async fn undo_imports(&mut self) -> Result<(), RunError> {
-        let (estate, records) = (&self.context.estate, self.findings.records.clone());
-        let planned = records.placed().filter(|(_, record)| {
+        let (graph, records) = (&self.context.graph, self.findings.records.clone());
+        let planned = records.indexed().filter(|(_, record)| {
             record.extras.is_planned_import && record.extras.imported.is_some()
         });
         let planned = Vec::from_iter(planned);
         if planned.is_empty() || self.options.destroy {
             return Ok(());
         }
-        let nodes = estate.nodes.iter();
+        let nodes = graph.nodes.iter();
         let named: HashSet<&Address> = nodes.flat_map(|node| &node.decl.extras.from).collect();
         let mut remaining = records.all();
-        for (place, record) in planned {
-            let is_undone = match place {
-                Some(place) if self.answered[place] || estate.open.holds(place) => false,
-                Some(place) => !estate.nodes[place].decl.imports,
+        for (index, record) in planned {
+            let is_undone = match index {
+                Some(index) if self.answered[index] || graph.open.holds(index) => false,
+                Some(index) => !graph.nodes[index].decl.imports,
                 None => named.contains(&record.addr),
             };
             if !is_undone {
@@ -123,7 +123,7 @@ impl PlanRun<'_> {
             self.findings.warn(&record.addr, text);
             remaining.remove(&record.addr);
         }
-        self.findings.records = Known::new(estate, remaining);
+        self.findings.records = Known::new(graph, remaining);
         Ok(())
     }
 }

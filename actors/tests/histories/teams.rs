@@ -339,8 +339,8 @@ impl History {
         let holders = Vec::from_iter(before.records.values().filter(|it| holds(it, id)));
         let says = declared.map(|it| it.lifecycle.clone()).unwrap_or_default();
         for holder in &holders {
-            let promises = says.promises(Some(holder));
-            let is_lifted = !(promises.prevent_destroy || promises.forget);
+            let recorded_lifecycle = says.recorded_lifecycle(Some(holder));
+            let is_lifted = !(recorded_lifecycle.prevent_destroy || recorded_lifecycle.forget);
             let is_free = !(holder.prevent_destroy || holder.forget);
             // A move that was killed leaves a second record, which says to keep the object.
             let is_left_over = holders.len() > 1 && !holder.prevent_destroy;

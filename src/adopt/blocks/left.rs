@@ -15,7 +15,7 @@ pub fn left_file(job: &Job<'_>, records: &[(String, &Record, String)]) -> File {
     let mut scope = Scope::new(&shared, 0);
     let mut body = "// Terraform would have destroyed these at its next apply. Remove one to let pravo do that.\n".to_owned();
     for (name, record, provider) in records {
-        let (source, kind) = (&record.origin.provider, &record.origin.kind);
+        let (source, kind) = (&record.origin.provider, &record.origin.type_name);
         let schema = (job.schemas)(source, Category::Resource, kind).unwrap_or_default();
         let mut attributes = record.attributes.value();
         for path in &record.extras.sensitive {

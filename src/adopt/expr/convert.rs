@@ -98,12 +98,15 @@ impl Scope<'_> {
                     ..code.clone()
                 };
             }
-            scope.unless_null(code, shape, |source| match is_map {
-                true => format!(
-                    "{{for {key}, {item} in {source} {{({key}): {}}}}}",
-                    changed.text
-                ),
-                false => format!("[for {item} in {source} {{{}}}]", changed.text),
+            scope.unless_null(code, shape, |source| {
+                if is_map {
+                    format!(
+                        "{{for {key}, {item} in {source} {{({key}): {}}}}}",
+                        changed.text
+                    )
+                } else {
+                    format!("[for {item} in {source} {{{}}}]", changed.text)
+                }
             })
         })
     }

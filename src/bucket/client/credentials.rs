@@ -63,9 +63,10 @@ pub(super) async fn provider(
         })
     };
     let own = own_source(location, shared, profiles);
-    let advice = match profiles.uses_login() {
-        true => "run \"aws login\" again",
-        false => GENERAL_ADVICE,
+    let advice = if profiles.uses_login() {
+        "run \"aws login\" again"
+    } else {
+        GENERAL_ADVICE
     };
     let own = explained(own, profiles.problem.clone(), advice.to_owned());
     let Some(role) = &location.assume_role else {

@@ -49,7 +49,7 @@ impl AssumedRole {
         let keys = answer
             .map_err(CredentialsError::provider_error)?
             .credentials;
-        let keys = keys.ok_or_else(|| CredentialsError::unhandled("the answer has no keys"))?;
+        let keys = keys.ok_or_else(|| CredentialsError::unhandled("the response has no keys"))?;
         Ok(Credentials::new(
             keys.access_key_id,
             keys.secret_access_key,

@@ -11,7 +11,7 @@ pub(super) enum Cause {
     /// The credentials have to be read again.
     Expired,
     /// A retry would fail in the same way.
-    Lasting,
+    Durability,
 }
 
 pub(super) struct Failure {
@@ -20,9 +20,9 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    pub(super) fn lasting(text: impl Into<String>) -> Self {
+    pub(super) fn durability(text: impl Into<String>) -> Self {
         Self {
-            cause: Cause::Lasting,
+            cause: Cause::Durability,
             text: text.into(),
         }
     }
@@ -53,44 +53,47 @@ impl Failure {
                 "; the credentials have expired, so renew them",
             ),
             (_, "RequestTimeTooSkewed") => (Cause::Expired, "; set the clock of this machine"),
-            (_, "NoSuchBucket") => (Cause::Lasting, "; create the bucket, as pravo never does"),
+            (_, "NoSuchBucket") => (
+                Cause::Durability,
+                "; create the bucket, as pravo never does",
+            ),
             (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch" | "InvalidToken") => {
-                (Cause::Lasting, "; check the credentials")
+                (Cause::Durability, "; check the credentials")
             }
             (301 | 307, _) | (_, "AuthorizationHeaderMalformed") => {
                 let region = region.unwrap_or("another region");
-                return Self::lasting(format!(
+                return Self::durability(format!(
                     "the bucket is in {region}; set region in the settings of the state"
                 ));
             }
             (_, "KMS.ThrottlingException") => (Cause::Passing, "; try again later"),
             (400..500, _) if is_about_kms => (
-                Cause::Lasting,
+                Cause::Durability,
                 "; pravo needs kms:Decrypt and kms:GenerateDataKey on an enabled key",
             ),
             (403, _) if message.contains("s3:PutObject") && message.contains("explicit deny") => (
-                Cause::Lasting,
+                Cause::Durability,
                 "; if the bucket demands encryption, set encrypt or kms_key_id in the settings of \
                  the state",
             ),
             (401 | 403, _) => (
-                Cause::Lasting,
+                Cause::Durability,
                 "; pravo needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject, and \
                  encrypt or kms_key_id in its settings if the bucket demands encryption",
             ),
             (501, _) if message.contains("KMS") || message.contains("encryption") => (
-                Cause::Lasting,
+                Cause::Durability,
                 "; the store can't encrypt, so set up its key service, or remove encrypt and \
                  kms_key_id from the settings of the state",
             ),
             (501, _) => (
-                Cause::Lasting,
+                Cause::Durability,
                 "; pravo needs a store with If-None-Match and If-Match on PUT",
             ),
             (408 | 429 | 500.., _) | (_, "RequestTimeout" | "SlowDown") => {
                 (Cause::Passing, "; try again later")
             }
-            _ => (Cause::Lasting, "; check endpoint and path_style"),
+            _ => (Cause::Durability, "; check endpoint and path_style"),
         };
         let answer = format!("{status} {code}");
         let said = match message.trim() {
@@ -99,7 +102,7 @@ impl Failure {
         };
         Self {
             cause,
-            text: format!("the store answered {}{said}{advice}", answer.trim_end()),
+            text: format!("the store returned {}{said}{advice}", answer.trim_end()),
         }
     }
 }

@@ -67,7 +67,7 @@ pub trait Resource: Send + Sync {
     fn import(&self, _id: &str) -> Result<Object, Faults> {
         Err(Fault::error(
             "This type of resource cannot be imported",
-            "It has nothing outside the state that could be taken over. Create it anew instead.",
+            "It exists only in the state, so there is nothing to import. Create it instead.",
         )
         .into())
     }

@@ -185,7 +185,7 @@ impl Plugin {
 
     /// Asks calls that wait to end with an error.
     pub fn stop(&self) {
-        self.stop.tell();
+        self.stop.signal();
     }
 
     /// Returns the shape of a managed resource.
@@ -314,7 +314,7 @@ impl Plugin {
                 format!("A record of {name} has version {version}, which is not known here"),
                 format!(
                     "{} {} writes version {} and cannot convert that one. Use the version of \
-                     the provider that wrote it, or import the object anew.",
+                     the provider that wrote it, or import the object again.",
                     self.name, self.version, kind.shape.version
                 ),
             )
@@ -401,7 +401,7 @@ impl Plugin {
         }
         let open = |argument: &Data| argument.is_null() || !argument.is_wholly_known();
         if let Some(position) = arguments.iter().position(open) {
-            let text = format!("{name} takes no null and no unknown argument");
+            let text = format!("{name} does not accept null or unknown arguments");
             return refuse(text, i64::try_from(position).ok());
         }
         function.call(arguments)

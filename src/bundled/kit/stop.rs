@@ -9,7 +9,7 @@ pub struct Stop(Arc<(Mutex<u64>, Condvar)>);
 
 impl Stop {
     /// Ends the waits that go on now; later ones are not concerned.
-    pub fn tell(&self) {
+    pub fn signal(&self) {
         let (told, wakes) = &*self.0;
         *told.lock().unwrap_or_else(PoisonError::into_inner) += 1;
         wakes.notify_all();

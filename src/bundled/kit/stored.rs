@@ -9,7 +9,7 @@ use serde_json::Value;
 /// null, and simple values are converted where their text allows it.
 ///
 /// # Errors
-/// Fails if the JSON is not an object, or an attribute does not fit its type.
+/// Fails if the JSON is not an object, or an attribute does not match its type.
 pub fn read(shape: &Shape, record: &[u8]) -> Result<Object, Faults> {
     let mut value: Value = serde_json::from_slice(record).map_err(|error| {
         Fault::error(
@@ -20,7 +20,7 @@ pub fn read(shape: &Shape, record: &[u8]) -> Result<Object, Faults> {
     json::strip(&mut value, &shape.object);
     let data = json::from_json(&value, &shape.object).map_err(|error| {
         let fault = Fault::error(
-            "The recorded state does not fit its type",
+            "The recorded state does not match its type",
             format!(
                 "The record was changed by hand, or another version of the provider wrote it: \
                  {error}."

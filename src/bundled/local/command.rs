@@ -24,7 +24,7 @@ pub(super) fn shape() -> Shape {
     let mut fields = common_fields();
     fields.extend([
         Field::flag("allow_non_zero_exit_code", Presence::Optional)
-            .about("Whether an exit code other than 0 is an answer and no error."),
+            .about("If true, an exit code other than 0 is returned instead of causing an error."),
         Field::integer("exit_code", Presence::Computed)
             .about("The exit code; -1 when a signal ended the program."),
         Field::text("stdout", Presence::Computed)
@@ -135,7 +135,7 @@ impl Commands {
         output(process, input).map_err(|error| {
             Fault::error(
                 format!("{command:?} cannot be run"),
-                format!("The system says: {error}."),
+                format!("The operating system returned: {error}."),
             )
             .on("command")
         })

@@ -28,7 +28,7 @@ impl Function for DirExists {
         let path = arguments.first().and_then(Data::as_str).unwrap_or_default();
         let place = if path.is_empty() { "." } else { path };
         let refuse = |reason: String| FunctionError {
-            text: format!("{path:?} is no directory: {reason}"),
+            text: format!("{path:?} is not a directory: {reason}"),
             argument: Some(0),
         };
         match std::fs::metadata(place) {

@@ -27,7 +27,7 @@ pub(super) fn shape() -> Shape {
         source("content_base64").about("The bytes of the file in standard base64."),
         source("sensitive_content")
             .sensitive()
-            .deprecated("Use `local_sensitive_file` in its place.")
+            .deprecated("Use `local_sensitive_file` instead.")
             .about("The text of the file, never shown."),
     ]);
     Shape::new("A file on this machine.", one_of(SOURCES, fields))
@@ -71,7 +71,7 @@ fn common_fields(permission: &'static str) -> Vec<Field> {
     fields.extend([
         Field::text("filename", Presence::Required)
             .replace()
-            .about("The path of the file. Directories that are missing are made."),
+            .about("The path of the file. Missing directories are created."),
         Field::text("source", Presence::Optional)
             .replace()
             .about("The path of a file to copy."),
@@ -111,7 +111,7 @@ impl Resource for File {
         write(&planned, filename, &bytes).map_err(|error| {
             Fault::error(
                 format!("{filename:?} cannot be written"),
-                format!("The system says: {error}."),
+                format!("The operating system returned: {error}."),
             )
         })?;
         Ok(digest::with_hashes(planned, &bytes))
@@ -138,7 +138,7 @@ impl Resource for File {
 pub(super) fn unreadable(filename: &str, error: &std::io::Error) -> Fault {
     Fault::error(
         format!("{filename:?} cannot be read"),
-        format!("The system says: {error}."),
+        format!("The operating system returned: {error}."),
     )
 }
 

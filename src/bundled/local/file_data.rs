@@ -27,7 +27,7 @@ pub(super) fn sensitive_shape() -> Shape {
 fn content_fields() -> [Field; 2] {
     [
         Field::text("content", Presence::Computed)
-            .about("The text of the file; bytes that are no UTF-8 are replaced by U+FFFD."),
+            .about("The text of the file; invalid UTF-8 bytes are replaced by U+FFFD."),
         Field::text("content_base64", Presence::Computed)
             .about("The bytes of the file in standard base64."),
     ]

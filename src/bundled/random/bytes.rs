@@ -14,7 +14,7 @@ pub(super) fn shape() -> Shape {
     fields.push(
         Field::text_map("keepers", Presence::Optional)
             .replace()
-            .about("Any texts. A change of them makes new bytes."),
+            .about("Arbitrary strings. Changing them generates new bytes."),
     );
     Shape::new("Random bytes that are a secret.", fields)
 }

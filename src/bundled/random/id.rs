@@ -15,15 +15,15 @@ pub(super) struct Id;
 pub(super) fn shape() -> Shape {
     let spelling = |name, about| Field::text(name, Presence::Computed).keep().about(about);
     Shape::new(
-        "Random bytes to tell things apart by.",
+        "Random bytes for use as a unique identifier.",
         vec![
             keepers_field("keepers"),
             Field::integer("byte_length", Presence::Required)
                 .replace()
-                .about("How many random bytes it is made of."),
+                .about("The number of random bytes."),
             Field::text("prefix", Presence::Optional)
                 .replace()
-                .about("What stands before each spelling but `id`."),
+                .about("A prefix for each encoding except `id`."),
             spelling("b64_url", "The bytes in base64 for URLs, without padding."),
             spelling("b64_std", "The bytes in standard base64, padded."),
             spelling("hex", "The bytes in lower-case hexadecimal."),

@@ -109,8 +109,8 @@ fn matches_hash(stored: &Object) -> Result<bool, Fault> {
     let hash = stored.text("bcrypt_hash").unwrap_or_default();
     bcrypt::verify(hashed_part(text), hash).map_err(|error| {
         Fault::error(
-            "The recorded `bcrypt_hash` is no bcrypt hash",
-            format!("Reading it failed: {error}. Import the password anew."),
+            "The recorded `bcrypt_hash` is not a bcrypt hash",
+            format!("Reading it failed: {error}. Import the password again."),
         )
     })
 }

@@ -28,10 +28,10 @@ pub(super) fn shape() -> Shape {
             Field::text("separator", Presence::OptionalComputed)
                 .default("-")
                 .replace()
-                .about("What stands between the words; `-` unless set."),
+                .about("The separator between the words. The default is `-`."),
             Field::text("prefix", Presence::Optional)
                 .replace()
-                .about("What stands before the words."),
+                .about("A prefix for the name."),
             Field::text("id", Presence::Computed)
                 .keep()
                 .about("The name."),

@@ -56,7 +56,7 @@ pub(super) fn managed_fields() -> Vec<Field> {
         keepers_field("keepers"),
         switch("number")
             .about("The old name of `numeric`.")
-            .deprecated("Use `numeric` in its place.")
+            .deprecated("Use `numeric` instead.")
             .check(Check::Rule(one_switch_on))
             .modifier(Modifier::Compute(paired_with_numeric))
             .replace(),

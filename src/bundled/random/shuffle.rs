@@ -21,7 +21,7 @@ pub(super) fn shape() -> Shape {
                 .about("The texts."),
             Field::integer("result_count", Presence::Optional)
                 .replace()
-                .about("How many to answer; all of them unless set. More repeats them."),
+                .about("The number of results. The default is all items; a larger number repeats them."),
             Field::text("seed", Presence::Optional)
                 .replace()
                 .about("The same seed and texts always give the same order."),

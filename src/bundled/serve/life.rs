@@ -41,7 +41,7 @@ impl Default for Ending {
 
 impl Ending {
     /// Signals the shutdown.
-    pub(super) fn tell(&self) {
+    pub(super) fn signal(&self) {
         self.0.send_replace(true);
     }
 

@@ -70,7 +70,7 @@ impl GrpcBroker for Side {
 #[tonic::async_trait]
 impl GrpcController for Side {
     async fn shutdown(&self, _request: Request<Empty>) -> Result<Response<Empty>, Status> {
-        self.0.tell();
+        self.0.signal();
         Ok(Response::new(Empty {}))
     }
 }

@@ -40,7 +40,7 @@ pub(super) fn data(sent: Option<&DynamicValue>, shape: &Shape) -> Result<Data, F
 pub(super) fn data_of_type(sent: Option<&DynamicValue>, kind: &Type) -> Result<Data, Faults> {
     value::from_wire(sent, kind).map_err(|error| {
         Fault::error(
-            "The host sent a value that does not fit the schema",
+            "The host sent a value that does not match the schema",
             format!("{error}."),
         )
         .into()
@@ -54,7 +54,7 @@ pub(super) fn data_of_type(sent: Option<&DynamicValue>, kind: &Type) -> Result<D
 pub(super) fn sent(data: &Data, kind: &Type) -> Result<DynamicValue, Faults> {
     value::to_wire(data, kind).map_err(|error| {
         Fault::error(
-            "The plugin's answer does not fit its schema",
+            "The plugin's response does not match its schema",
             format!("This is a mistake of the plugin. {error}."),
         )
         .into()

@@ -58,7 +58,9 @@ impl Function for DurationParse {
         ];
         signature(
             "A duration in each unit.",
-            ("duration", Type::String, "Such as `1h30m`."),
+            "duration",
+            Type::String,
+            "Such as `1h30m`.",
             units.map(|unit| (unit, Type::Number)),
         )
     }
@@ -66,7 +68,7 @@ impl Function for DurationParse {
     fn call(&self, arguments: &[Data]) -> Result<Data, FunctionError> {
         let text = arguments.first().and_then(Data::as_str).unwrap_or_default();
         let nanos = duration::parse(text)
-            .ok_or_else(|| refused(format!("{text:?} is no duration such as 1h30m")))?;
+            .ok_or_else(|| refused(format!("{text:?} is not a duration such as 1h30m")))?;
         let whole = |unit: i64| Data::from(nanos / unit);
         let exact = |unit: i64| {
             let value = (nanos / unit) as f64 + (nanos % unit) as f64 / unit as f64;
@@ -86,16 +88,21 @@ impl Function for DurationParse {
 impl Function for Rfc3339Parse {
     fn signature(&self) -> Signature {
         signature(
-            "A time taken apart, in its own zone.",
-            ("timestamp", Type::String, "A time of RFC 3339."),
+            "The parts of a time, in its own zone.",
+            "timestamp",
+            Type::String,
+            "A time of RFC 3339.",
             time_attributes().chain([("unix", Type::Number)]),
         )
     }
 
     fn call(&self, arguments: &[Data]) -> Result<Data, FunctionError> {
         let text = arguments.first().and_then(Data::as_str).unwrap_or_default();
-        let moment = Moment::parse(text)
-            .ok_or_else(|| refused(format!("{text:?} is no time such as 2006-01-02T15:04:05Z")))?;
+        let moment = Moment::parse(text).ok_or_else(|| {
+            refused(format!(
+                "{text:?} is not a time such as 2006-01-02T15:04:05Z"
+            ))
+        })?;
         Ok(taken_apart(moment, ("unix", moment.unix.into())))
     }
 }
@@ -103,8 +110,10 @@ impl Function for Rfc3339Parse {
 impl Function for UnixTimestampParse {
     fn signature(&self) -> Signature {
         signature(
-            "A time taken apart, in UTC.",
-            ("unix_timestamp", Type::Number, "Seconds since 1970."),
+            "The parts of a time, in UTC.",
+            "unix_timestamp",
+            Type::Number,
+            "Seconds since 1970.",
             time_attributes().chain([("rfc3339", Type::String)]),
         )
     }
@@ -130,7 +139,9 @@ fn refused(text: String) -> FunctionError {
 
 fn signature(
     summary: &str,
-    (name, kind, about): (&str, Type, &str),
+    name: &str,
+    kind: Type,
+    about: &str,
     result: impl IntoIterator<Item = (&'static str, Type)>,
 ) -> Signature {
     let result = result

@@ -45,7 +45,7 @@ pub(super) fn time_field(name: &'static str) -> Field {
     let is_time = |value: &Data, _: &Object| {
         Moment::of(value).is_none().then(|| {
             Fault::error(
-                format!("{:?} is no time", value.as_str().unwrap_or_default()),
+                format!("{:?} is not a time", value.as_str().unwrap_or_default()),
                 "It must have the form of RFC 3339, such as 2006-01-02T15:04:05Z.",
             )
         })

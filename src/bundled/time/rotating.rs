@@ -31,13 +31,13 @@ pub(super) fn shape() -> Shape {
             .about("The moment to count from; the present when it is not set."),
         time_field("rotation_rfc3339")
             .modifier(Modifier::ReplaceIf(outdated))
-            .about("When a new object is made."),
+            .about("The time at which the resource is replaced."),
         Field::text("id", Presence::Computed).about("The moment to count from."),
     ];
     fields.extend(ROTATIONS[..5].iter().map(|name| {
         Field::integer(name, Presence::Optional)
             .check(Check::AtLeast(1))
-            .about("How much later a new object is made, in this unit.")
+            .about("The time until the resource is replaced, in this unit.")
     }));
     fields.extend(parts::fields());
     Shape::new("A moment that is replaced some time later.", fields).any_of(&ROTATIONS)

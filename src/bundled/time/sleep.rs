@@ -22,11 +22,11 @@ pub(super) fn shape() -> Shape {
         "A wait.",
         vec![
             triggers(),
-            wait("create_duration").about("How long to wait when it is made, such as `30s`."),
+            wait("create_duration").about("The time to wait on create, such as `30s`."),
             wait("destroy_duration").about("How long to wait when it is removed, such as `30s`."),
             Field::text("id", Presence::Computed)
                 .keep()
-                .about("The moment at which it was made."),
+                .about("The time at which it was created."),
         ],
     )
 }
@@ -43,7 +43,7 @@ fn one_unit(value: &Data, _config: &Object) -> Option<Fault> {
     });
     (!fits).then(|| {
         Fault::error(
-            format!("{text:?} is no duration"),
+            format!("{text:?} is not a duration"),
             "It must be a number followed by ms, s, m or h, such as 30s.",
         )
     })
@@ -61,7 +61,7 @@ impl Sleep {
         };
         let nanos = duration::parse(text).ok_or_else(|| {
             Fault::error(
-                format!("{text:?} is no duration"),
+                format!("{text:?} is not a duration"),
                 "It must be a number with a unit, such as 30s, and less than 292 years.",
             )
             .on(name)

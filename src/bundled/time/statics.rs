@@ -21,7 +21,7 @@ pub(super) fn shape() -> Shape {
             .about("The same."),
     ];
     fields.extend(parts::fields());
-    Shape::new("A moment that stays the same once made.", fields)
+    Shape::new("A timestamp that stays the same once created.", fields)
 }
 
 impl Resource for Static {

@@ -44,7 +44,7 @@ pub(super) fn configured(planned: &Object) -> Result<SubjectAltName, Fault> {
     for text in texts("ip_addresses") {
         let address: IpAddr = text.parse().map_err(|_| {
             Fault::error(
-                format!("{text:?} is no IP address"),
+                format!("{text:?} is not an IP address"),
                 "Each of `ip_addresses` must be one, such as 192.0.2.1 or 2001:db8::1.",
             )
         })?;
@@ -58,7 +58,7 @@ pub(super) fn configured(planned: &Object) -> Result<SubjectAltName, Fault> {
     for text in texts("uris") {
         if !is_reference(text) {
             return Err(Fault::error(
-                format!("{text:?} is no URI"),
+                format!("{text:?} is not a URI"),
                 "Each of `uris` must be one, such as spiffe://example.com/service.",
             ));
         }

@@ -77,7 +77,7 @@ impl DataSource for Certificates {
                 vec![armour::read_labelled(LABEL, text)?]
             }
         };
-        let chain: Result<Vec<_>, _> = chain.iter().rev().map(|der| told(der)).collect();
+        let chain: Result<Vec<_>, _> = chain.iter().rev().map(|der| describe(der)).collect();
         let chain = chain?;
         Ok(config
             .with("verify_chain", verified)
@@ -106,7 +106,7 @@ fn parse(der: &[u8]) -> Result<Certificate, Fault> {
     })
 }
 
-fn told(der: &[u8]) -> Result<Object, Fault> {
+fn describe(der: &[u8]) -> Result<Object, Fault> {
     let certificate = parse(der)?;
     let about = &certificate.tbs_certificate;
     let constraints = about.get::<BasicConstraints>().ok().flatten();
@@ -130,8 +130,8 @@ fn told(der: &[u8]) -> Result<Object, Fault> {
         .with("version", about.version as i64 + 1)
         .with("issuer", name::Parts::of(&about.issuer).shown())
         .with("subject", name::Parts::of(&about.subject).shown())
-        .with("not_before", times::told(about.validity.not_before))
-        .with("not_after", times::told(about.validity.not_after))
+        .with("not_before", times::describe(about.validity.not_before))
+        .with("not_after", times::describe(about.validity.not_after))
         .with("sha1_fingerprint", hex(&Sha1::digest(der)))
         .with("cert_pem", armour::write(LABEL, der.to_vec())))
 }

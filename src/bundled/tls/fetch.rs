@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// The time that a server has to respond.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the host and port of a URL, without a name and password, with one of these schemes;
 /// `None` if it has another or no host.
@@ -84,8 +84,8 @@ fn shake_hands(url: &str, server: &str, config: ClientConfig) -> Result<(), Faul
     let name = ServerName::try_from(name).map_err(|error| failed(url, &error))?;
     let connected = || {
         let mut stream = TcpStream::connect(server)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
-        stream.set_write_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(TIMEOUT))?;
+        stream.set_write_timeout(Some(TIMEOUT))?;
         let mut connection =
             ClientConnection::new(Arc::new(config), name).map_err(std::io::Error::other)?;
         while connection.is_handshaking() {
@@ -103,7 +103,7 @@ fn request(url: &str, config: ClientConfig, proxy: &Proxy) -> Result<(), Fault> 
         .tls_backend_preconfigured(config)
         // A connection that is used again would show no certificates.
         .pool_max_idle_per_host(0)
-        .timeout(PATIENCE);
+        .timeout(TIMEOUT);
     let client = proxy
         .set(client)?
         .build()

@@ -70,7 +70,7 @@ pub(super) fn configured(planned: &Object) -> Result<RdnSequence, Fault> {
     if let Some(address) = block.text("email_address").filter(|text| !text.is_empty()) {
         if !address.is_ascii() {
             return Err(Fault::error(
-                format!("{address:?} is no e-mail address for a certificate"),
+                format!("{address:?} is not an e-mail address for a certificate"),
                 "It must be ASCII.",
             ));
         }

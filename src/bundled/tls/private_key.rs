@@ -49,7 +49,7 @@ fn fields(chosen: fn(Field) -> Field) -> Vec<Field> {
 impl Resource for PrivateKey {
     fn create(&self, planned: Object) -> Result<Object, Faults> {
         let key = made(&planned)?;
-        Ok(told(planned, &key)?.with("id", public_key::id(&key)?))
+        Ok(describe(planned, &key)?.with("id", public_key::id(&key)?))
     }
 
     fn upgrade(&self, version: i64, stored: Object) -> Result<Option<Object>, Faults> {
@@ -61,7 +61,7 @@ impl Resource for PrivateKey {
             .unwrap_or_default()
             .to_owned();
         let key = Key::from_pem(&pem)?;
-        let upgraded = told(stored, &key)?.with("id", public_key::id(&key)?);
+        let upgraded = describe(stored, &key)?.with("id", public_key::id(&key)?);
         Ok(Some(upgraded.with("private_key_pem", pem)))
     }
 }
@@ -69,7 +69,7 @@ impl Resource for PrivateKey {
 impl Ephemeral for PrivateKey {
     fn open(&self, config: Object) -> Result<Object, Faults> {
         let key = made(&config)?;
-        Ok(told(config, &key)?)
+        Ok(describe(config, &key)?)
     }
 }
 
@@ -85,8 +85,8 @@ fn made(planned: &Object) -> Result<Key, Fault> {
     }
 }
 
-fn told(object: Object, key: &Key) -> Result<Object, Fault> {
-    Ok(public_key::told(object, key)?
+fn describe(object: Object, key: &Key) -> Result<Object, Fault> {
+    Ok(public_key::describe(object, key)?
         .with("private_key_pem", key.to_pem()?)
         .with("private_key_pem_pkcs8", key.to_pkcs8()?)
         .with(

@@ -28,7 +28,7 @@ pub(super) fn shape() -> Shape {
             .check(Check::Without("url"))
             .check(Check::Without("username"))
             .check(Check::Without("password"))
-            .about("Whether HTTPS_PROXY and NO_PROXY say which proxy; true when no `url` is set."),
+            .about("If true, HTTPS_PROXY and NO_PROXY select the proxy. The default is true if no `url` is set."),
     ];
     let proxy = Field::blocks("proxy", block)
         .check(Check::AtMostItems(1))

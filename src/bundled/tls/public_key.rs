@@ -51,7 +51,7 @@ pub(super) fn fields_of_public() -> [Field; 4] {
 ///
 /// # Errors
 /// Fails if the key can't be encoded.
-pub(super) fn told(mut object: Object, key: &Key) -> Result<Object, Fault> {
+pub(super) fn describe(mut object: Object, key: &Key) -> Result<Object, Fault> {
     let public = openssh::public(key);
     let or_empty = |make: fn(&[u8]) -> String| public.as_deref().map_or_else(String::new, make);
     object.set("public_key_openssh", or_empty(openssh::public_line));
@@ -88,7 +88,7 @@ impl DataSource for PublicKey {
             Some(text) => openssh::read(text)?,
             None => Key::from_pem(config.text("private_key_pem").unwrap_or_default())?,
         };
-        Ok(told(config, &key)?
+        Ok(describe(config, &key)?
             .with("algorithm", key.algorithm())
             .with("id", id(&key)?))
     }

@@ -22,20 +22,21 @@ pub(super) fn fields() -> Vec<Field> {
         Field::integer("early_renewal_hours", Presence::OptionalComputed)
             .default(0)
             .check(Check::AtLeast(0))
-            .about("How long before its end a new certificate is made."),
+            .about("The number of hours before expiry at which the certificate is renewed."),
         flag("is_ca_certificate").about("Whether it may sign others."),
         Field::integer("max_path_length", Presence::OptionalComputed)
             .check(Check::AtLeast(-1))
             .keep()
             .replace()
             .about("How many authorities may follow below it; -1 is any number."),
-        flag("set_subject_key_id").about("Whether it tells the identifier of its key."),
+        flag("set_subject_key_id")
+            .about("If true, the certificate includes its subject key identifier."),
         Field::flag("ready_for_renewal", Presence::Computed)
             .default(false)
-            .about("Whether the next apply makes a new certificate."),
+            .about("True if the next apply renews the certificate."),
         kept("cert_pem").about("The certificate in PEM."),
         kept("validity_start_time").about("When it begins to be valid."),
-        kept("validity_end_time").about("When it ends to be valid."),
+        kept("validity_end_time").about("The time at which it expires."),
         kept("id").about("Its serial number."),
     ]
 }

@@ -20,7 +20,7 @@ pub(super) fn shape() -> Shape {
         Field::flag("set_authority_key_id", Presence::OptionalComputed)
             .default(false)
             .replace()
-            .about("Whether it tells the identifier of the key that signs."),
+            .about("If true, the certificate includes its authority key identifier."),
         Field::text("key_algorithm", Presence::Computed)
             .keep()
             .about("`RSA`, `ECDSA` or `ED25519`."),

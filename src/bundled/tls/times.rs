@@ -45,7 +45,7 @@ fn time(moment: Timestamp) -> Result<Time, Fault> {
 }
 
 /// A time of a certificate in UTC.
-pub(super) fn told(time: Time) -> String {
+pub(super) fn describe(time: Time) -> String {
     time.to_date_time().to_string()
 }
 

@@ -51,7 +51,7 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
     ),
     (
         &["plugin-dir"],
-        "name the folder as a filesystem_mirror in the CLI configuration, such as ~/.tofurc",
+        "name the directory as a filesystem_mirror in the CLI configuration, such as ~/.tofurc",
     ),
     (
         &[
@@ -86,7 +86,7 @@ const PEER_COMMANDS: [(&str, &str); 15] = [
     ("force-unlock", "use \"pravo state unlock ADDRESS\""),
     (
         "workspace",
-        "name the folder of the state after a tag in $settings.state, and choose with -t NAME=VALUE",
+        "name the directory of the state after a tag in $settings.state, and choose with -t NAME=VALUE",
     ),
     ("providers", "\"pravo init\" lists the providers"),
     ("get", "\"pravo init\" finds what the specification imports"),

@@ -8,7 +8,7 @@ use std::error::Error as _;
 
 /// The reason why a command line is not run.
 #[derive(Debug)]
-pub(crate) enum Refusal {
+pub(crate) enum EarlyExit {
     /// The requested help or version text.
     Help(String),
     /// A usage error, as one sentence.
@@ -16,12 +16,12 @@ pub(crate) enum Refusal {
 }
 
 /// Converts an error of clap.
-pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> Refusal {
-    Refusal::Usage(match error.kind() {
+pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit {
+    EarlyExit::Usage(match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            return Refusal::Help(format!("{error}\n{}", shared_flags()));
+            return EarlyExit::Help(format!("{error}\n{}", shared_flags()));
         }
-        ErrorKind::DisplayVersion => return Refusal::Help(error.to_string()),
+        ErrorKind::DisplayVersion => return EarlyExit::Help(error.to_string()),
         ErrorKind::MissingSubcommand => {
             "a command is missing; run \"pravo --help\" to list them".to_owned()
         }
@@ -48,7 +48,7 @@ pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> Refusal {
 }
 
 /// Refuses flags that mean nothing without `--json`, and a question that nobody sees with it.
-pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), Refusal> {
+pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), EarlyExit> {
     let text = match (&cli.command, cli.global.json) {
         (Command::Apply(apply), true) if apply.file.is_none() && !apply.doing.auto_approve => {
             "apply --json cannot ask for a confirmation; add -auto-approve or a saved plan"
@@ -61,11 +61,11 @@ pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), Refusal> {
         }
         _ => return Ok(()),
     };
-    Err(Refusal::Usage(text.to_owned()))
+    Err(EarlyExit::Usage(text.to_owned()))
 }
 
 /// Refuses `plan -destroy list` and the like, where the flag would be ignored.
-pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), Refusal> {
+pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), EarlyExit> {
     let Some((plan, name)) = matches
         .subcommand_matches("plan")
         .and_then(|plan| Some((plan, plan.subcommand_name()?)))
@@ -81,7 +81,7 @@ pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), 
         .find(is_given)
         .and_then(clap::Arg::get_long)
     {
-        Some(flag) => Err(Refusal::Usage(format!(
+        Some(flag) => Err(EarlyExit::Usage(format!(
             "-{flag} is for a new plan, not for \"pravo plan {name}\""
         ))),
         None => Ok(()),
@@ -143,9 +143,10 @@ fn invalid_value(error: &Error) -> String {
     ) else {
         return sentence(error);
     };
-    let argument = match argument.starts_with('-') {
-        true => format!("-{}", name(argument)),
-        false => argument.to_owned(),
+    let argument = if argument.starts_with('-') {
+        format!("-{}", name(argument))
+    } else {
+        argument.to_owned()
     };
     if value.is_empty() {
         return format!("{argument} needs a value");

@@ -82,18 +82,20 @@ impl Line {
         let short = |letter: char| find(&|arg| arg.get_short() == Some(letter));
         let first = flag.chars().next().and_then(short);
         let takes_value = first.is_some_and(|arg| arg.get_action().takes_values());
-        let is_short = match takes_value {
-            true => !hints::knows_flag(name),
-            false => flag.chars().all(|letter| short(letter).is_some()),
+        let is_short = if takes_value {
+            !hints::knows_flag(name)
+        } else {
+            flag.chars().all(|letter| short(letter).is_some())
         };
         if two_dashes || !is_short && flag.chars().count() > 1 {
             // The grammar refuses it, by its whole name.
             self.words.push(format!("--{long}"));
             return false;
         }
-        let (letter, attached) = match takes_value {
-            true => flag.split_at(flag.chars().next().map_or(0, char::len_utf8)),
-            false => (flag, ""),
+        let (letter, attached) = if takes_value {
+            flag.split_at(flag.chars().next().map_or(0, char::len_utf8))
+        } else {
+            (flag, "")
         };
         self.words.push(format!("-{letter}"));
         let attached = attached.strip_prefix('=').unwrap_or(attached);

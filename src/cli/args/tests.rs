@@ -13,8 +13,8 @@ fn take(line: &str) -> Result<Parsed, String> {
 
 fn take_words(arguments: &[String]) -> Result<Parsed, String> {
     parse(arguments).map_err(|refusal| match refusal {
-        Refusal::Help(text) => format!("help: {text}"),
-        Refusal::Usage(text) => text,
+        EarlyExit::Help(text) => format!("help: {text}"),
+        EarlyExit::Usage(text) => text,
     })
 }
 

@@ -7,9 +7,9 @@ use super::plan::reserved;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::outside;
 use crate::render::named::runnable;
 use crate::render::{events, plan};
+use crate::system;
 use pravo_engine::plan::{Outcome, Pending, Purpose};
 use pravo_engine::{ApplyOptions, PlanOptions};
 use pravo_plan::Plan;
@@ -48,7 +48,7 @@ fn plan_and_apply(
         match attempt(context, arguments, &options) {
             Err(failure) if failure.code == Code::Stale && !options.lock_timeout.is_zero() => {
                 let text = "The state changed while this apply waited; planning again.\n\n";
-                context.screen.say(text);
+                context.ui.say(text);
                 options.lock_timeout = timeout.saturating_sub(started.elapsed());
             }
             result => return result,
@@ -61,8 +61,8 @@ fn attempt(
     arguments: &args::Destroy,
     options: &PlanOptions,
 ) -> Result<Code, Failure> {
-    let (screen, destroy) = (context.screen, options.destroy);
-    if !arguments.auto_approve && !outside::stdin_is_terminal() {
+    let (ui, destroy) = (context.ui, options.destroy);
+    if !arguments.auto_approve && !system::stdin_is_terminal() {
         return Err(Failure::new(format!(
             "{} asks for a confirmation and stdin is not a terminal; use -auto-approve or apply a \
              saved plan",
@@ -73,25 +73,26 @@ fn attempt(
     context.end_progress();
     let planned = pending.plan();
     warn(context, planned);
-    match screen.events {
-        true => screen.emit(events::of_plan(planned)),
-        false => screen.result(&plan::plan(planned, screen.style())),
+    if ui.events {
+        ui.emit(events::of_plan(planned))
+    } else {
+        ui.result(&plan::plan(planned, ui.style()))
     }
     pending.warn_of_overlaps();
     let asks = planned.has_changes() && !arguments.auto_approve;
     let policies = plan::policies_line(planned);
     let (is_empty, is_open) = (planned.is_empty(), !planned.open.is_empty());
-    pending.admit()?;
+    pending.enforce()?;
     if let Some(span) = arguments.reserve {
-        screen.say(&reserved(pending.reserve(span)?));
+        ui.say(&reserved(pending.reserve(span)?));
     }
     if asks && !confirmed(context, &mut pending) {
-        screen.result("Apply cancelled; nothing was changed.\n");
+        ui.result("Apply cancelled; nothing was changed.\n");
         return Ok(Code::Error);
     }
     let applied = pending.apply(|_| {
         if !is_empty {
-            screen.say("\n");
+            ui.say("\n");
         }
     });
     let applied = applied?;
@@ -105,7 +106,7 @@ fn attempt(
 /// Prints the warnings of a plan.
 pub(super) fn warn(context: &Context, planned: &Plan) {
     for warning in &planned.warnings {
-        context.screen.warn(warning);
+        context.ui.warn(warning);
     }
 }
 
@@ -122,14 +123,14 @@ fn confirmed(context: &Context, pending: &mut Pending) -> bool {
     context
         .interrupts
         .question
-        .ask(context.screen, &question)
+        .ask(context.ui, &question)
         .as_deref()
         == Some("yes")
 }
 
 /// Prints the result and the errors of an apply.
 fn report(context: &Context, applied: &Outcome, destroy: bool, policies: &str) -> Code {
-    context.screen.emit(events::of_applied(applied));
+    context.ui.emit(events::of_applied(applied));
     let Outcome {
         added,
         changed,
@@ -148,13 +149,13 @@ fn report(context: &Context, applied: &Outcome, destroy: bool, policies: &str) -
     };
     if let Some(error) = &applied.error {
         for diagnostic in &error.diagnostics {
-            context.screen.tell(diagnostic);
+            context.ui.report(diagnostic);
         }
-        context.screen.note(&format!(
+        context.ui.note(&format!(
             "Apply failed. Resources: {added} added, {changed} changed, {destroyed} \
              destroyed{forgotten}; {failed} failed, {not_started} not started.{txn}"
         ));
-        return Code::of(error.class.code());
+        return Code::of(error.error_kind.code());
     }
     let line = match destroy {
         _ if applied.txn.is_none() => return Code::Done,
@@ -166,24 +167,24 @@ fn report(context: &Context, applied: &Outcome, destroy: bool, policies: &str) -
             format!("\nDestroy complete! Resources: {destroyed} destroyed{forgotten}.{txn}\n")
         }
     };
-    context.screen.say(&line);
+    context.ui.say(&line);
     Code::Done
 }
 
 /// Prints the outputs after a successful apply, and says if another apply is needed.
 fn close(context: &Context, applied: &Outcome, is_open: bool) -> Result<(), Failure> {
-    if !applied.outputs.0.is_empty() && !context.screen.events {
+    if !applied.outputs.0.is_empty() && !context.ui.events {
         let list = output::list(&applied.outputs)?;
-        context.screen.result(&format!("\nOutputs:\n\n{list}"));
+        context.ui.result(&format!("\nOutputs:\n\n{list}"));
     }
     if is_open || applied.left.is_some() {
-        context.screen.say("\n");
+        context.ui.say("\n");
         if let Some(names) = &applied.left {
             let line = format!("Left for the next apply: {names}.\n");
-            context.screen.say(&line);
+            context.ui.say(&line);
         }
         let text = "What waited for this apply can be planned now: run \"pravo apply\" again.\n";
-        context.screen.say(&runnable(text));
+        context.ui.say(&runnable(text));
     }
     Ok(())
 }

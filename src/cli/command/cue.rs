@@ -14,7 +14,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 /// The environment and streams of the command.
-pub(crate) struct World<'a> {
+pub(crate) struct CueContext<'a> {
     /// The working directory, absolute.
     pub(crate) dir: PathBuf,
     /// Finds the system variables by name, for `-T`.
@@ -29,14 +29,14 @@ pub(crate) struct World<'a> {
     pub(crate) err: &'a mut dyn Write,
 }
 
-impl World<'_> {
+impl CueContext<'_> {
     /// Writes to standard output; a reader that went away is no error.
     fn print(&mut self, text: &[u8]) {
         let _ = self.out.write_all(text);
     }
 
     /// Writes to standard error.
-    fn tell(&mut self, text: &str) {
+    fn report(&mut self, text: &str) {
         let _ = self.err.write_all(text.as_bytes());
     }
 }
@@ -68,16 +68,16 @@ const ABSENT: &[&str] = &[
 ];
 
 /// Runs the command line behind `pravo cue` and returns the exit code: 0 or 1.
-pub(crate) fn run(args: &[String], world: &mut World<'_>) -> u8 {
-    let result = dispatch(args, world);
-    let _ = world.out.flush();
+pub(crate) fn run(args: &[String], context: &mut CueContext<'_>) -> u8 {
+    let result = dispatch(args, context);
+    let _ = context.out.flush();
     match result {
         Ok(()) => 0,
         Err(Message(text)) => {
             if !text.is_empty() {
-                world.tell(&text);
+                context.report(&text);
                 if !text.ends_with('\n') {
-                    world.tell("\n");
+                    context.report("\n");
                 }
             }
             1
@@ -85,8 +85,8 @@ pub(crate) fn run(args: &[String], world: &mut World<'_>) -> u8 {
     }
 }
 
-fn dispatch(args: &[String], world: &mut World<'_>) -> Result<(), Message> {
-    let args = change_dir(args, world)?;
+fn dispatch(args: &[String], context: &mut CueContext<'_>) -> Result<(), Message> {
+    let args = change_dir(args, context)?;
     let Some((command, rest)) = args.split_first() else {
         return Err(Message(
             "want one of eval, export, vet, def, fmt".to_owned(),
@@ -120,15 +120,18 @@ fn dispatch(args: &[String], world: &mut World<'_>) -> Result<(), Message> {
     };
     let flags: Flags = flags::parse(word, rest).map_err(Message)?;
     let done = match word {
-        Word::Vet => vet::run(&flags, world),
-        Word::Fmt => fmt::run(&flags, world),
-        _ => evaluate::run(word, &flags, world),
+        Word::Vet => vet::run(&flags, context),
+        Word::Fmt => fmt::run(&flags, context),
+        _ => evaluate::run(word, &flags, context),
     };
     done.map_err(|Failed| Message(String::new()))
 }
 
 /// Handles a leading `-C dir`.
-fn change_dir<'a>(args: &'a [String], world: &mut World<'_>) -> Result<Vec<String>, Message> {
+fn change_dir<'a>(
+    args: &'a [String],
+    context: &mut CueContext<'_>,
+) -> Result<Vec<String>, Message> {
     let (dir, rest): (Option<&'a str>, &[String]) = match args {
         [flag, dir, rest @ ..] if flag == "-C" || flag == "--chdir" => (Some(dir), rest),
         [flag, rest @ ..] => {
@@ -145,9 +148,9 @@ fn change_dir<'a>(args: &'a [String], world: &mut World<'_>) -> Result<Vec<Strin
     let Some(dir) = dir else {
         return Ok(rest.to_vec());
     };
-    let full = world.dir.join(dir);
+    let full = context.dir.join(dir);
     match full.canonicalize() {
-        Ok(path) if path.is_dir() => world.dir = path,
+        Ok(path) if path.is_dir() => context.dir = path,
         Ok(_) => return Err(Message(format!("chdir {dir}: not a directory"))),
         Err(_) => return Err(Message(format!("chdir {dir}: no such file or directory"))),
     }

@@ -22,7 +22,7 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
         error,
     } = found?;
     for warning in &warnings {
-        context.screen.warn(warning);
+        context.ui.warn(warning);
     }
     let counts = |node: &Drifted| node.needs_change || !arguments.changes_only;
     let is_drift = report.changed.iter().any(counts);
@@ -31,16 +31,16 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
     let errors = error.as_ref().map_or(&[][..], |error| &error.diagnostics);
     if let Some(error) = &error {
         // One document holds both, with the fields that a failed command has.
-        code = Code::of(error.class.code());
-        document["exit_code"] = error.class.code().into();
+        code = Code::of(error.error_kind.code());
+        document["exit_code"] = error.error_kind.code().into();
         document["diagnostics"] = errors.iter().map(exit::entry).collect();
     }
-    context.screen.result(&if context.global.json {
+    context.ui.result(&if context.global.json {
         json::pretty(&document)
     } else {
         text(&report, is_drift)
     });
-    errors.iter().for_each(|error| context.screen.tell(error));
+    errors.iter().for_each(|error| context.ui.report(error));
     Ok(code)
 }
 

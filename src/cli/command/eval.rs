@@ -14,7 +14,7 @@ pub(super) fn run(context: &Context, arguments: &args::Eval) -> Result<Code, Fai
         json: context.global.json,
     };
     let texts = eval(&context.project, &arguments.expressions, showing)?;
-    context.screen.result(&if showing.json && texts.len() > 1 {
+    context.ui.result(&if showing.json && texts.len() > 1 {
         one_document(&texts)?
     } else {
         texts.concat()

@@ -73,14 +73,14 @@ pub(super) fn print(context: &Context, format: Format, formatting: &Formatting, 
                 .map_or(MAX_BYTES, |bytes| bytes as usize);
             let style = Style {
                 paint: Paint::default(),
-                ..context.screen.style()
+                ..context.ui.style()
             };
             let markdown = markdown(&plan, &report, style, limit);
             if markdown.unnamed_destroys > 0 {
                 let count = counted(markdown.unnamed_destroys, "destroyed resource");
                 let text =
-                    format!("the Markdown has no room for the names of {count}; raise -max-bytes");
-                context.screen.warn(&text);
+                    format!("the Markdown is too small for the names of {count}; raise -max-bytes");
+                context.ui.warn(&text);
             }
             markdown.text
         }
@@ -99,5 +99,5 @@ pub(super) fn print(context: &Context, format: Format, formatting: &Formatting, 
             document::text(&terraform::document(&plan, &around, formatting.redact))
         }
     };
-    context.screen.result(&text);
+    context.ui.result(&text);
 }

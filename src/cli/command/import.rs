@@ -4,7 +4,7 @@ use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::{declaration, plan};
-use pravo_engine::import::{Adopted, import, taken};
+use pravo_engine::import::{Imported, import, taken};
 use pravo_plan::{Action, written};
 use pravo_spec::root_package;
 use pravo_state::{Address, json};
@@ -38,7 +38,7 @@ fn generate(
     context: &Context,
     file: &Path,
     address: &Address,
-    adopted: &Adopted,
+    adopted: &Imported,
 ) -> Result<String, Failure> {
     let Some((schema, config)) = &adopted.written else {
         return Err(Failure::new("nothing was generated; this is a bug"));
@@ -64,32 +64,32 @@ fn generate(
         failure
     })?;
     for path in &secrets {
-        context.screen.warn(&format!(
+        context.ui.warn(&format!(
             "{address}.{path} is sensitive, so it is not in {}; set it yourself",
             file.display()
         ));
     }
     for path in &missing {
-        context.screen.warn(&format!(
+        context.ui.warn(&format!(
             "{address}.{path} is required, but the provider did not return it; set it yourself"
         ));
     }
     Ok(format!("Wrote {}.\n", file.display()))
 }
 
-fn report(context: &Context, address: &Address, adopted: Adopted, note: Option<String>) {
+fn report(context: &Context, address: &Address, adopted: Imported, note: Option<String>) {
     let (next, known) = match adopted.next {
         Ok(next) => (next.filter(|change| change.action != Action::NoOp), true),
         Err(error) => {
             let reasons = &error.diagnostics;
-            context.tell_broken("what the next apply does with it is not known", reasons);
+            context.report_broken("what the next apply does with it is not known", reasons);
             (None, false)
         }
     };
     if context.global.json {
         let action = next.map_or(Action::NoOp, |change| change.action);
         let action = known.then_some(action.as_str());
-        context.screen.result(&json::pretty(&serde_json::json!({
+        context.ui.result(&json::pretty(&serde_json::json!({
             "addr": address.as_str(),
             "txn": adopted.txn.to_string(),
             "next": action,
@@ -101,10 +101,10 @@ fn report(context: &Context, address: &Address, adopted: Adopted, note: Option<S
     match next {
         Some(change) => {
             text.push_str("\nThe next apply will do this:\n\n");
-            text.push_str(&plan::change(&change, false, context.screen.style()));
+            text.push_str(&plan::change(&change, false, context.ui.style()));
         }
         None if known => text.push_str("The next apply will leave it as it is.\n"),
         None => {}
     }
-    context.screen.result(&text);
+    context.ui.result(&text);
 }

@@ -34,8 +34,8 @@ fn text(report: &Report) -> String {
     if report.created_module {
         out.push_str(&format!("Created {MODULE}\n"));
     }
-    for folder in &report.wrote {
-        out.push_str(&format!("Wrote {folder}\n"));
+    for directory in &report.wrote {
+        out.push_str(&format!("Wrote {directory}\n"));
     }
     out.push_str(if report.loads {
         "\npravo has been initialised. Run \"pravo plan\" to see what it would do.\n"

@@ -6,7 +6,7 @@ use crate::args::{Id, Protect};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::text::counted;
-use crate::{outside, screen};
+use crate::{system, ui};
 use pravo_engine::keys::{
     self, Admissions, Member, Outcome, Protection, READERS_FILE, Work, listed,
 };
@@ -47,19 +47,21 @@ pub(super) fn protect(context: &Context, command: &Protect) -> Result<Code, Fail
         Protect::Off { yes } => (Work::Off, yes, false),
     };
     let protection = Protection::prepare(&context.project, work, allow_local)?;
-    context.screen.say(&gains(&protection.admitted));
+    context.ui.say(&gains(&protection.admitted));
     if !yes {
         let Protection {
-            place, description, ..
+            location,
+            description,
+            ..
         } = &protection;
         confirm(
             context,
-            &format!("The state at {place} will be {description}."),
+            &format!("The state at {location} will be {description}."),
         )?;
     }
     let (outcome, exposed) = protection.run()?;
     if protection.has_one_admin() {
-        context.screen.say(
+        context.ui.say(
             "There is one admin, and nobody can replace that key if it is lost. Add a second, \
              or one that is kept offline.\n",
         );
@@ -91,13 +93,13 @@ fn report(
     exposed: &[String],
 ) -> Result<Code, Failure> {
     let Protection {
-        place,
+        location,
         description: what,
         admitted,
         ..
     } = protection;
     let mut text = format!(
-        "The state at {place} is {what}: {} rewritten.\n",
+        "The state at {location} is {what}: {} rewritten.\n",
         counted(outcome.rewritten, "object")
     );
     let removed: Vec<&str> = outcome
@@ -129,15 +131,15 @@ fn report(
 }
 
 fn confirm(context: &Context, question: &str) -> Result<(), Failure> {
-    if context.global.json || !outside::stdin_is_terminal() {
+    if context.global.json || !system::stdin_is_terminal() {
         return Err(Failure::new(
             "protect asks for a confirmation, which needs a terminal and no --json; use --yes",
         ));
     }
     context
-        .screen
+        .ui
         .result(&format!("{question} Type \"yes\" to go on: "));
-    match screen::line().as_deref() {
+    match ui::line().as_deref() {
         Some("yes") => Ok(()),
         _ => Err(Failure::new("cancelled; nothing was changed")),
     }

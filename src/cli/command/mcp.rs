@@ -3,7 +3,7 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::outside;
+use crate::system;
 use pravo_mcp::{Access, serve};
 
 /// Runs the command, until the agent closes the input.
@@ -14,15 +14,15 @@ pub(super) fn run(context: &Context, arguments: &args::Mcp) -> Result<Code, Fail
         _ => Access::Read,
     };
     let project = context.project.with_options(|options| {
-        options.actor = options.actor.take().or(outside::variable("PRAVO_ACTOR"));
+        options.actor = options.actor.take().or(system::variable("PRAVO_ACTOR"));
     });
-    if outside::stdin_is_terminal() {
+    if system::stdin_is_terminal() {
         context
-            .screen
+            .ui
             .note("Waiting for an agent on standard input. Press Ctrl-D to stop.");
     }
-    let screen = context.screen;
-    let (input, output) = (std::io::stdin(), move |line: &str| screen.raw(line));
+    let ui = context.ui;
+    let (input, output) = (std::io::stdin(), move |line: &str| ui.raw(line));
     serve(project, access, context.cancel.clone(), input, output)
         .map_err(|error| format!("the server stopped: {error}"))?;
     Ok(Code::Done)

@@ -17,9 +17,9 @@ pub(super) fn run(context: &Context, arguments: &args::Output) -> Result<Code, F
         (Some(name), json) => one(&outputs, name, arguments.raw, json)?,
     };
     if arguments.raw && arguments.name.is_some() {
-        context.screen.raw(&shown);
+        context.ui.raw(&shown);
     } else {
-        context.screen.result(&shown);
+        context.ui.result(&shown);
     }
     Ok(Code::Done)
 }

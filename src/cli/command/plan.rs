@@ -9,7 +9,7 @@ use crate::exit::{Code, Failure};
 use crate::render::named::runnable;
 use crate::render::plan;
 use pravo_engine::Error;
-use pravo_engine::plan::{Keep, Kept, Pending, Purpose, Reservation, check_file};
+use pravo_engine::plan::{Pending, Purpose, Reservation, SaveOptions, SaveStep, check_file};
 use pravo_engine::stored::apply_command;
 use pravo_plan::{Plan, Shown, document};
 use pravo_render::markdown::Report;
@@ -41,36 +41,27 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
         *warning = runnable(warning);
     }
     warn(context, pending.plan());
-    if context.screen.is_for_people() {
+    if context.ui.is_for_people() {
         context
-            .screen
-            .result(&plan::plan(pending.plan(), context.screen.style()));
+            .ui
+            .result(&plan::plan(pending.plan(), context.ui.style()));
     }
     pending.warn_of_overlaps();
     let formatting = &arguments.formatting;
     let verdict = pending.check();
     // A reviewer wants to see a refused plan too.
     if let (Err(error @ Error::Refused(_)), Some(format)) = (&verdict, formatting.format) {
-        let refusals = error
-            .diagnostics()
-            .iter()
-            .map(|it| format!("{}\n{}", it.summary, it.detail));
-        let report = Report {
-            refusals: refusals.collect(),
-            ..Report::default()
-        };
-        let subject = Subject {
-            plan: pending.into_plan(),
-            name: None,
-            report,
-            review: None,
-        };
-        export::print(context, format, formatting, subject);
+        export::print(
+            context,
+            format,
+            formatting,
+            refused(pending.into_plan(), error),
+        );
         return Err(error.clone().into());
     }
     let mut report = Report::default();
     if let Some(demand) = verdict? {
-        context.screen.say(&format!(
+        context.ui.say(&format!(
             "Unless an admin applies it, the plan needs {demand}.\n"
         ));
         report.facts.push(("Needs", demand.to_string()));
@@ -80,10 +71,8 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     let changes = arguments.detailed_exitcode && plan.has_work();
     // The document comes last, as an error would be a second one.
     if let Some(format) = formatting.format {
-        let name = id.or(arguments
-            .out
-            .as_ref()
-            .map(|file| file.display().to_string()));
+        let file = arguments.out.as_ref();
+        let name = id.or(file.map(|file| file.display().to_string()));
         let subject = Subject {
             plan,
             name,
@@ -98,10 +87,26 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
             Shown::Planned
         };
         context
-            .screen
+            .ui
             .result(&as_json(plan, shown, formatting.redact, id.as_deref()));
     }
     Ok(if changes { Code::Changes } else { Code::Done })
+}
+
+/// Returns a plan for export, with the refusals of its policies.
+fn refused(plan: Plan, error: &Error) -> Subject {
+    let refusals = error.diagnostics().iter();
+    let refusals = refusals.map(|it| format!("{}\n{}", it.summary, it.detail));
+    let report = Report {
+        refusals: refusals.collect(),
+        ..Report::default()
+    };
+    Subject {
+        plan,
+        name: None,
+        report,
+        review: None,
+    }
 }
 
 /// Reserves, saves and stores the plan as asked. Returns the ID of a stored one.
@@ -112,29 +117,29 @@ fn keep(
     report: &mut Report,
 ) -> Result<Option<String>, Failure> {
     const APPLY: &str = "To apply exactly these actions, run:";
-    let keep = Keep {
+    let keep = SaveOptions {
         file: arguments.out.as_deref(),
         store: arguments.store,
         ttl: arguments.ttl,
         reserve: arguments.reserve,
     };
     let id = pending.keep(&keep, |step| {
-        if let Kept::Stored(summary, _) = step {
+        if let SaveStep::Stored(summary, _) = step {
             let facts = [
                 ("Stored as", summary.id.clone()),
                 ("Apply with", apply_command(summary)),
             ];
             report.facts.extend(facts);
         }
-        context.screen.say(&match step {
-            Kept::Reserved(reservation) => reserved(reservation),
-            Kept::Saved(file, command) => {
+        context.ui.say(&match step {
+            SaveStep::Reserved(reservation) => reserved(reservation),
+            SaveStep::Saved(file, command) => {
                 format!(
                     "\nSaved the plan to {}. {APPLY}\n  {command}\n",
                     file.display()
                 )
             }
-            Kept::Stored(summary, ttl) => format!(
+            SaveStep::Stored(summary, ttl) => format!(
                 "\nStored the plan as {}; unless it is applied it is removed after {}. \
                  {APPLY}\n  {}\n",
                 summary.id,
@@ -145,7 +150,7 @@ fn keep(
     })?;
     if arguments.store && id.is_none() {
         context
-            .screen
+            .ui
             .say("\nThe plan has no changes, so it was not stored.\n");
     }
     Ok(id)

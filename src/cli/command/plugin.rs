@@ -1,6 +1,6 @@
 //! `pravo plugin serve`: this process becomes a bundled plugin.
 
-use crate::outside;
+use crate::system;
 use pravo_bundled::Environment;
 
 /// Returns the bundled plugin that a program of this name is.
@@ -13,7 +13,7 @@ pub(crate) fn called_as(program: &str) -> Option<&'static str> {
 pub(crate) fn serve(name: &str) -> u8 {
     pravo_bundled::serve(
         name,
-        &Environment::new(outside::platform().public_variables()),
+        &Environment::new(system::platform().public_variables()),
     )
 }
 

@@ -12,11 +12,15 @@ pub(crate) fn completions(shell: Shell) -> String {
     String::from_utf8_lossy(&script).into_owned()
 }
 
-/// Writes a page for each command into a folder.
+/// Writes a page for each command into a directory.
 ///
 /// # Errors
 /// Fails if the directory can't be written.
-pub(crate) fn manual(folder: &Path) -> Result<(), Failure> {
-    clap_mangen::generate_to(args::whole_grammar(), folder)
-        .map_err(|error| Failure::new(format!("cannot write into {}: {error}", folder.display())))
+pub(crate) fn manual(directory: &Path) -> Result<(), Failure> {
+    clap_mangen::generate_to(args::whole_grammar(), directory).map_err(|error| {
+        Failure::new(format!(
+            "cannot write into {}: {error}",
+            directory.display()
+        ))
+    })
 }

@@ -31,7 +31,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
         export::print(context, format, formatting, subject);
         return Ok(Code::Done);
     }
-    context.screen.result(&if context.global.json {
+    context.ui.result(&if context.global.json {
         as_json(plan, Shown::Planned, formatting.redact, None)
     } else {
         let Header {
@@ -43,7 +43,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
         let actor = actor
             .as_ref()
             .map_or_else(String::new, |actor| format!(", actor {actor}"));
-        let text = render::plan::plan(&plan, context.screen.style());
+        let text = render::plan::plan(&plan, context.ui.style());
         let (command, actor) = (one_line(command), one_line(&actor));
         format!("Saved plan created {created} by \"{command}\"{actor}\n\n{text}")
     });

@@ -45,7 +45,7 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         State::Query { expression } => {
             let state = Reader::open(&context.project)?;
             context
-                .screen
+                .ui
                 .result(&state.query(&expression, context.global.json)?);
             Ok(Code::Done)
         }
@@ -82,6 +82,6 @@ fn address(text: &str) -> Result<Address, Failure> {
 /// Names what could not be read; the rest of the list is shown.
 fn warn<T>(context: &Context, listing: &Listing<T>) {
     for (_, error) in &listing.unreadable {
-        context.screen.warn(&error.to_string());
+        context.ui.warn(&error.to_string());
     }
 }

@@ -77,15 +77,15 @@ fn show(
     if review.fits() == Some(true) {
         head.push_str("  this checkout can apply it\n");
     }
-    context.screen.say(&(head + "\n"));
+    context.ui.say(&(head + "\n"));
     quote_warnings(context, &plan);
     if context.global.json {
         let mut whole = as_document(plan, Shown::Planned, formatting.redact, Some(id));
         whole["review"] = review::fields(&review);
-        context.screen.result(&document::text(&whole));
+        context.ui.result(&document::text(&whole));
     } else {
-        let text = render::plan::plan(&plan, context.screen.style());
-        context.screen.result(&text);
+        let text = render::plan::plan(&plan, context.ui.style());
+        context.ui.result(&text);
     }
     Ok(())
 }
@@ -113,9 +113,9 @@ pub(super) fn quote_warnings(context: &Context, plan: &Plan) {
         return warn(context, plan);
     }
     for warning in &plan.warnings {
-        context.screen.result(&format!(
+        context.ui.result(&format!(
             "{} {}\n",
-            context.screen.paint.yellow("Warning:"),
+            context.ui.paint.yellow("Warning:"),
             warning.replace('\n', "\n  ")
         ));
     }

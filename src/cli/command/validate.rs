@@ -15,7 +15,7 @@ pub(super) fn run(context: &Context, arguments: &Validate) -> Result<Code, Failu
     } else {
         success(&counts)
     };
-    context.screen.result(&shown);
+    context.ui.result(&shown);
     Ok(Code::Done)
 }
 

@@ -3,7 +3,7 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::outside;
+use crate::system;
 use pravo_engine::saved::{PlanRef, read_file};
 use pravo_engine::stored::StoredPlans;
 use pravo_view::Viewer;
@@ -42,7 +42,7 @@ pub(super) fn run(context: &Context, arguments: &args::View) -> Result<Code, Fai
         format!("cannot listen on {listen}: {error}; -listen takes HOST:PORT, as in 127.0.0.1:8080")
     })?;
     if !viewer.is_loopback() {
-        context.screen.warn(
+        context.ui.warn(
             "other machines can connect, and the connection is not encrypted; anybody who sees the \
              address can read the state, except for its sensitive values",
         );
@@ -50,14 +50,14 @@ pub(super) fn run(context: &Context, arguments: &args::View) -> Result<Code, Fai
     let url = viewer.url() + &id.map_or_else(String::new, |id| format!("#tab=plans&plan={id}"));
     context.report(&format!("{url}\n"), &json!({ "url": url }));
     context
-        .screen
+        .ui
         .note("The viewer is running. Press Ctrl-C to stop it.");
     if !arguments.no_open
-        && outside::stdout_is_terminal()
+        && system::stdout_is_terminal()
         && let Err(error) = open_browser(&url)
     {
         let text = format!("no browser was started ({error}); open the address yourself");
-        context.screen.warn(&text);
+        context.ui.warn(&text);
     }
     viewer
         .serve()

@@ -26,9 +26,10 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     warn(context, &plan);
     let all = answers(&plan);
     let chosen = choose(&all, &arguments.addresses)?.into_iter();
-    context.screen.result(&match context.global.json {
-        true => json::pretty(&chosen.map(Answer::document).collect::<Vec<_>>()),
-        false => chosen.map(Answer::text).collect(),
+    context.ui.result(&if context.global.json {
+        json::pretty(&chosen.map(Answer::document).collect::<Vec<_>>())
+    } else {
+        chosen.map(Answer::text).collect()
     });
     Ok(Code::Done)
 }

@@ -1,35 +1,35 @@
 //! Shows download progress for `init`: one updating line on a terminal, and otherwise a line for
 //! each archive.
 
-use crate::outside;
-use crate::screen::Screen;
+use crate::system;
+use crate::ui::Ui;
 use pravo_state::Event;
 use std::cell::Cell;
 use std::io::{self, Write};
 
 /// Shows downloads on standard error.
 pub(crate) struct Progress {
-    screen: Screen,
+    ui: Ui,
     terminal: bool,
     /// The last step that was shown, so that few of the many are.
     shown: Cell<u64>,
 }
 
 impl Progress {
-    pub(crate) fn new(screen: Screen) -> Self {
+    pub(crate) fn new(ui: Ui) -> Self {
         Self {
-            screen,
-            terminal: outside::stderr_is_terminal(),
+            ui,
+            terminal: system::stderr_is_terminal(),
             shown: Cell::new(u64::MAX),
         }
     }
 
     pub(crate) fn show(&self, event: &Event) {
         match event {
-            _ if self.screen.quiet => {}
+            _ if self.ui.quiet => {}
             Event::Retrying { reason, pause } => {
                 let seconds = pause.as_secs_f32();
-                self.screen
+                self.ui
                     .note(&format!("{reason}; trying again in {seconds} s"));
             }
             Event::Downloading {
@@ -52,7 +52,7 @@ impl Progress {
                 } else if !self.terminal && *done == 0 {
                     let size =
                         total.map_or(String::new(), |total| format!(" ({})", self::size(total)));
-                    self.screen.note(&format!("{name}{size}"));
+                    self.ui.note(&format!("{name}{size}"));
                 }
             }
             _ => {}

@@ -56,9 +56,10 @@ pub(crate) fn of_plan(plan: &Plan) -> impl Iterator<Item = Value> {
 /// Builds the events for a finished apply: the counts, then the outputs.
 pub(crate) fn of_applied(applied: &Outcome) -> [Value; 2] {
     let outputs = applied.outputs.0.iter().map(|(name, output)| {
-        let shown = match output.sensitive {
-            true => json!({"sensitive": true}),
-            false => json!({"sensitive": false, "value": output.value}),
+        let shown = if output.sensitive {
+            json!({"sensitive": true})
+        } else {
+            json!({"sensitive": false, "value": output.value})
         };
         (name.clone(), shown)
     });

@@ -43,7 +43,7 @@ impl Live {
     }
 
     /// Returns the lines for a window of this size. They take at most half of it.
-    pub(crate) fn lines(&self, (columns, rows): (usize, usize), now: Instant) -> Vec<String> {
+    pub(crate) fn lines(&self, columns: usize, rows: usize, now: Instant) -> Vec<String> {
         let running = self.calls.len();
         let last = match self.apply {
             _ if rows < 2 => return Vec::new(),
@@ -79,13 +79,13 @@ pub(crate) fn below_cursor(lines: &[String]) -> String {
 
 /// Shortens a line so that it leaves the last column free.
 fn cut(line: String, columns: usize) -> String {
-    match line.chars().count() < columns {
-        true => line,
-        false => line
-            .chars()
+    if line.chars().count() < columns {
+        line
+    } else {
+        line.chars()
             .take(columns.saturating_sub(2))
             .chain(['…'])
-            .collect(),
+            .collect()
     }
 }
 
@@ -139,12 +139,12 @@ mod tests {
             "30h05m größe.server0: Creating...",
             "7 of 500 done, 64 running, 30h05m",
         ];
-        assert_eq!(live.lines((80, 4), later), want);
-        assert_eq!(live.lines((28, 4), later)[0], "30h05m größe.server0: Crea…");
-        assert_eq!(live.lines((18, 4), later)[0], "30h05m ….server0…");
+        assert_eq!(live.lines(80, 4, later), want);
+        assert_eq!(live.lines(28, 4, later)[0], "30h05m größe.server0: Crea…");
+        assert_eq!(live.lines(18, 4, later)[0], "30h05m ….server0…");
         for (columns, rows) in (1..50).flat_map(|columns| (1..30).map(move |rows| (columns, rows)))
         {
-            let lines = live.lines((columns, rows), later);
+            let lines = live.lines(columns, rows, later);
             assert!(lines.len() <= rows / 2);
             assert!(lines.iter().all(|line| line.chars().count() <= columns));
         }

@@ -229,9 +229,12 @@ impl<'a> Decoder<'a> {
     }
 
     fn definition(&self, path: &[String], made: Made, doc: String) -> Member {
-        let label = |name: &String| match is_identifier(name) {
-            true => Label::Name(name.clone()),
-            false => Label::Text(name.clone()),
+        let label = |name: &String| {
+            if is_identifier(name) {
+                Label::Name(name.clone())
+            } else {
+                Label::Text(name.clone())
+            }
         };
         match path {
             [name] => plain(label(name), made, doc),
@@ -259,9 +262,10 @@ impl<'a> Decoder<'a> {
         };
         let name = name.replace("~1", "/").replace("~0", "~");
         let plain = is_identifier(&name) && !name.starts_with(['_', '#']);
-        Ok(match plain && name != others[1..] {
-            true => vec![format!("#{name}")],
-            false => vec![others.to_owned(), name],
+        Ok(if plain && name != others[1..] {
+            vec![format!("#{name}")]
+        } else {
+            vec![others.to_owned(), name]
         })
     }
 
@@ -332,14 +336,16 @@ impl<'a> Decoder<'a> {
             name if is_identifier(name) => name,
             _ => "schema",
         };
-        let package = match name == last {
-            true => path.to_owned(),
-            false => format!("{path}:{name}"),
+        let package = if name == last {
+            path.to_owned()
+        } else {
+            format!("{path}:{name}")
         };
         let definition = fragment.rsplit('/').next().unwrap_or("");
-        match is_identifier(definition) {
-            true => Made::new(Pos::NONE, What::Of(package, Some(format!("#{definition}")))),
-            false => Made::new(Pos::NONE, What::Of(package, None)),
+        if is_identifier(definition) {
+            Made::new(Pos::NONE, What::Of(package, Some(format!("#{definition}"))))
+        } else {
+            Made::new(Pos::NONE, What::Of(package, None))
         }
     }
 }

@@ -131,7 +131,7 @@ impl Evaluator {
             return Ok(Val::bare(Data::Err(e)));
         }
         let answer = match op {
-            Op::Equal | Op::NotEqual => self.equality(at, op, (left, lk), (right, rk))?,
+            Op::Equal | Op::NotEqual => self.equality(at, op, left, lk, right, rk)?,
             Op::Less | Op::LessEqual | Op::Greater | Op::GreaterEqual => {
                 let (a, b) = (self.unwrap(left), self.unwrap(right));
                 let ordered = Kind::NUMBER | Kind::STRING | Kind::BYTES;
@@ -150,7 +150,7 @@ impl Evaluator {
             Op::Match | Op::NotMatch => Some(self.match_op(op, left, right)),
             Op::Add => self.add(left, right, op),
             Op::Subtract => Some(self.arithmetic(left, right, op, Number::sub)),
-            Op::Multiply => self.multiply((left, lk), (right, rk), op),
+            Op::Multiply => self.multiply(left, lk, right, rk, op),
             Op::Divide if lk.meets(Kind::NUMBER) && rk.meets(Kind::NUMBER) => {
                 Some(self.arithmetic(left, right, op, Number::quo))
             }
@@ -187,8 +187,10 @@ impl Evaluator {
         &mut self,
         at: Pos,
         op: Op,
-        (left, lk): (Val, Kind),
-        (right, rk): (Val, Kind),
+        left: Val,
+        lk: Kind,
+        right: Val,
+        rk: Kind,
     ) -> R<Option<Val>> {
         let want = op == Op::Equal;
         let numbers = lk.meets(Kind::NUMBER) && rk.meets(Kind::NUMBER);
@@ -333,12 +335,7 @@ impl Evaluator {
         }
     }
 
-    fn multiply(
-        &mut self,
-        (left, lk): (Val, Kind),
-        (right, rk): (Val, Kind),
-        op: Op,
-    ) -> Option<Val> {
+    fn multiply(&mut self, left: Val, lk: Kind, right: Val, rk: Kind, op: Op) -> Option<Val> {
         if lk.meets(Kind::NUMBER) && rk.meets(Kind::NUMBER) {
             return Some(self.arithmetic(left, right, op, Number::mul));
         }

@@ -294,7 +294,7 @@ impl Evaluator {
             looked: 1,
             without: FxHashSet::default(),
         };
-        let found = self.contains_rec(flat, (child, child), 0, &mut walk);
+        let found = self.contains_rec(flat, child, child, 0, &mut walk);
         (found, walk.looked)
     }
 
@@ -313,7 +313,8 @@ impl Evaluator {
     fn contains_rec(
         &self,
         flat: &[(u32, u32)],
-        (child, start): (u32, u32),
+        child: u32,
+        start: u32,
         depth: u32,
         walk: &mut Walk,
     ) -> bool {
@@ -330,7 +331,7 @@ impl Evaluator {
             while at < flat.len() && flat[at].1 == p {
                 let from = flat[at].0;
                 at += 1;
-                if from != child && self.contains_rec(flat, (from, start), depth + 1, walk) {
+                if from != child && self.contains_rec(flat, from, start, depth + 1, walk) {
                     return true;
                 }
             }

@@ -64,7 +64,7 @@ impl Evaluator {
                 info.opened = true;
                 self.schedule_conjunct(v, c, info)
             }
-            Expr::Binary(Op::And, a, b) => self.schedule_and(v, c.env, x, (a, b), info),
+            Expr::Binary(Op::And, a, b) => self.schedule_and(v, c.env, x, a, b, info),
             Expr::Struct(s) => {
                 self.unshare(v)?;
                 self.schedule_struct(v, c.env, s, info)
@@ -131,7 +131,8 @@ impl Evaluator {
         v: VId,
         env: EnvId,
         x: XId,
-        (a, b): (XId, XId),
+        a: XId,
+        b: XId,
         mut info: CloseInfo,
     ) -> R<()> {
         if info.opened {

@@ -183,7 +183,7 @@ impl Evaluator {
                     tried.rejected.push(j);
                     continue;
                 }
-                self.attempt(v, p, (&mut *d, j), mode, &mut tried)?;
+                self.attempt(v, p, &mut *d, j, mode, &mut tried)?;
             }
         }
         if let Some(p) = cross.last()
@@ -192,7 +192,7 @@ impl Evaluator {
             self.exact += 1;
             let r = std::mem::take(&mut tried.rejected)
                 .into_iter()
-                .try_for_each(|j| self.attempt(v, *p, (&mut *d, j), mode, &mut tried));
+                .try_for_each(|j| self.attempt(v, *p, &mut *d, j, mode, &mut tried));
             self.exact -= 1;
             r?;
         }
@@ -209,7 +209,8 @@ impl Evaluator {
         &mut self,
         v: VId,
         p: VId,
-        (d, j): (&mut PendingDisjunction, usize),
+        d: &mut PendingDisjunction,
+        j: usize,
         mode: Mode,
         tried: &mut Tried,
     ) -> R<()> {

@@ -49,7 +49,7 @@ impl Evaluator {
     /// and to the `shape` of what it ranges over. References into imported packages are left out. A
     /// path that does not exist stands for the nearest one above it that does.
     pub fn references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
-        self.walk_references(guards, root, path, (Extent::Regular, true))
+        self.walk_references(guards, root, path, Extent::Regular, true)
     }
 
     /// As [`Evaluator::references`], but `len(x)` and `x != _|_` refer only to the shape of `x`.
@@ -74,19 +74,19 @@ impl Evaluator {
         root: VId,
         path: &[Label],
     ) -> Vec<Reference> {
-        self.walk_references(guards, root, path, (Extent::Shape, true))
+        self.walk_references(guards, root, path, Extent::Shape, true)
     }
 
     /// As [`Evaluator::references`], with those of definitions, hidden fields and lets below, and
     /// with all that loops range over: what has to be evaluated again when something there changes.
     pub fn all_references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
-        self.walk_references(guards, root, path, (Extent::All, false))
+        self.walk_references(guards, root, path, Extent::All, false)
     }
 
     /// As [`Evaluator::all_references`], but without those of fields and elements that are vertices
     /// of their own.
     pub fn own_references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
-        self.walk_references(guards, root, path, (Extent::Own, false))
+        self.walk_references(guards, root, path, Extent::Own, false)
     }
 
     /// Returns what the arguments of the calls refer to whose results the struct or list at a path
@@ -221,7 +221,8 @@ impl Evaluator {
         guards: &Guards,
         root: VId,
         path: &[Label],
-        (extent, by_round): (Extent, bool),
+        extent: Extent,
+        by_round: bool,
     ) -> Vec<Reference> {
         let v = self.nearest(root, path);
         let mut walk = walk::Walk::new(root, guards);

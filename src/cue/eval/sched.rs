@@ -48,9 +48,10 @@ impl Evaluator {
         self.note_touch(v);
         let id = self.new_node();
         let parent = self.v[v.i()].parent;
-        let above = match parent.is_some() {
-            true => self.v[parent.i()].state,
-            false => NId::NONE,
+        let above = if parent.is_some() {
+            self.v[parent.i()].state
+        } else {
+            NId::NONE
         };
         let mut provided = Cond::AUTO_UNBLOCK;
         if above.is_some() {

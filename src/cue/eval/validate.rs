@@ -40,9 +40,10 @@ impl Evaluator {
     /// Validates a vertex that was finalized; 0 if it is valid.
     pub fn validate(&mut self, v: VId, config: Config) -> ErrId {
         let flawless = self.is_flawless(v, config);
-        let e = match flawless && !cfg!(debug_assertions) {
-            true => ErrId::NONE,
-            false => self.validate_inner(v, config).unwrap_or(ErrId::NONE),
+        let e = if flawless && !cfg!(debug_assertions) {
+            ErrId::NONE
+        } else {
+            self.validate_inner(v, config).unwrap_or(ErrId::NONE)
         };
         debug_assert!(!flawless || !e.is_some(), "an error in no vertex");
         // What was dropped at a limit may have been anything.

@@ -227,9 +227,10 @@ impl Vertex {
                 + r.undecided.capacity() * size_of::<Undecided>()
                 + index * size_of::<(Label, VId)>()
         });
-        let conjuncts = match self.conjuncts.spilled() {
-            true => self.conjuncts.capacity() * size_of::<Conjunct>(),
-            false => 0,
+        let conjuncts = if self.conjuncts.spilled() {
+            self.conjuncts.capacity() * size_of::<Conjunct>()
+        } else {
+            0
         };
         room_of(&self.arcs) + room_of(&self.structs) + conjuncts + rare
     }

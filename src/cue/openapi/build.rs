@@ -144,7 +144,7 @@ impl Generator<'_> {
                     let name = self.name_of(&path);
                     if !name.is_empty() {
                         if names.insert(name) {
-                            self.add_reference(b, part, (root, path));
+                            self.add_reference(b, part, root, path);
                             has_reference = true;
                         }
                         continue;
@@ -306,7 +306,7 @@ impl Generator<'_> {
         Ok(())
     }
 
-    fn add_reference(&mut self, b: BId, value: VId, (root, path): (VId, Vec<Step>)) {
+    fn add_reference(&mut self, b: BId, value: VId, root: VId, path: Vec<Step>) {
         let name = self.name_of(&path);
         let target = format!("#/components/schemas/{name}");
         let part = self.part_of(b);

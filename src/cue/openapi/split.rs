@@ -125,7 +125,7 @@ fn split_expr(ev: &mut Evaluator, v: VId, env: EnvId, x: XId) -> R<(Made, Vec<VI
             return Ok((Made::Other, Vec::new()));
         }
         Expr::Field { .. } | Expr::Selector { .. } => return Ok((Made::Reference, Vec::new())),
-        Expr::Call(f, args) => return split_call(ev, v, env, (f, args)),
+        Expr::Call(f, args) => return split_call(ev, v, env, f, args),
         Expr::Struct(s) => return split_struct(ev, v, env, s),
         _ => return Ok((Made::Whole, vec![v])),
     };
@@ -176,7 +176,8 @@ fn split_call(
     ev: &mut Evaluator,
     v: VId,
     env: EnvId,
-    (f, args): (XId, program::Run),
+    f: XId,
+    args: program::Run,
 ) -> R<(Made, Vec<VId>)> {
     let args = ev.program.arg_list(args).to_vec();
     let function = remake(ev, v, env, Item::Expr(f))?;
@@ -219,7 +220,7 @@ fn split_struct(ev: &mut Evaluator, v: VId, env: EnvId, s: program::SId) -> R<(M
     let rest = if fields.is_empty() {
         None
     } else {
-        Some(without_embeds(ev, v, env, (s, fields))?)
+        Some(without_embeds(ev, v, env, s, fields)?)
     };
     let inner = ev.new_env(env, rest.unwrap_or(v));
     let mut parts = Vec::new();
@@ -240,7 +241,8 @@ fn without_embeds(
     ev: &mut Evaluator,
     v: VId,
     env: EnvId,
-    (s, mut fields): (program::SId, Vec<program::DId>),
+    s: program::SId,
+    mut fields: Vec<program::DId>,
 ) -> R<VId> {
     let lit = ev.program.struct_lit(s);
     let k = kind(ev, v);

@@ -258,9 +258,10 @@ impl<'a> Order<'a> {
     /// The embedded expressions of the literals.
     fn embedded(&self, lit: SId) -> impl Iterator<Item = XId> + 'a {
         let program = &self.ev.program;
-        let decls = match program.struct_lit(lit).embeds {
-            true => program.struct_decls(lit),
-            false => &[],
+        let decls = if program.struct_lit(lit).embeds {
+            program.struct_decls(lit)
+        } else {
+            &[]
         };
         decls.iter().filter_map(|d| match program.decl(*d) {
             Decl::Embed(x) => Some(x),

@@ -270,9 +270,10 @@ impl Printer<'_> {
             Decl::Field { label, arc, value } => {
                 let name = self.written_label(label, d);
                 let is_literal = matches!(self.ev.program.expr(value), Expr::Struct(_));
-                let value = match is_literal {
-                    true => self.merged_field(env, value, label),
-                    false => self.expr(env, value),
+                let value = if is_literal {
+                    self.merged_field(env, value, label)
+                } else {
+                    self.expr(env, value)
                 };
                 if is_literal {
                     self.link_member(label, value);

@@ -35,7 +35,11 @@ pub(super) fn evaluate(
         );
         let filled = specification.fill_all(&mut |address| {
             let (record, node) = (records.get(address)?, nodes.get(address)?);
-            let schema = schemas.of(&node.offered.source, node.mode, &node.offered.kind)?;
+            let schema = schemas.of(
+                &node.resource_type.source,
+                node.mode,
+                &node.resource_type.type_name,
+            )?;
             let data = record.attributes.data(&schema.block.implied_type()).ok()?;
             secrets.take(&schema.block, &data);
             secrets.take_recorded(record, &data);
@@ -123,8 +127,8 @@ fn record_of(node: &NodeDecl, found: &Record, specification: &Specification) -> 
         ..found.clone()
     };
     let origin = record.origin_mut();
-    origin.provider = node.offered.source.clone();
-    origin.provider_key = node.offered.provider_key.clone();
-    record.promise(node.extras.lifecycle.promises(Some(found)));
+    origin.provider = node.resource_type.source.clone();
+    origin.provider_key = node.resource_type.provider_key.clone();
+    record.promise(node.extras.lifecycle.recorded_lifecycle(Some(found)));
     record
 }

@@ -1,7 +1,7 @@
 //! The public types for making, keeping and applying plans.
 
 use crate::error::Error;
-use crate::plan::{Keep, Outcome, Pending, PlanOptions, Purpose};
+use crate::plan::{Outcome, Pending, PlanOptions, Purpose, SaveOptions};
 use crate::project::Project;
 use crate::saved::{self, ApplyOptions, PlanRef, Stage};
 use crate::stored::StoredPlans;
@@ -82,9 +82,9 @@ impl Planned {
     /// # Errors
     /// Returns [`Error::Refused`] if a policy refuses the plan.
     pub fn save(&mut self, path: impl AsRef<Path>) -> Result<(), Error> {
-        let keep = Keep {
+        let keep = SaveOptions {
             file: Some(path.as_ref()),
-            ..Keep::default()
+            ..SaveOptions::default()
         };
         self.0.keep(&keep, |_| {}).map(drop)
     }
@@ -94,9 +94,9 @@ impl Planned {
     /// # Errors
     /// Returns [`Error::Refused`] if a policy refuses the plan.
     pub fn store(&mut self) -> Result<Option<String>, Error> {
-        let keep = Keep {
+        let keep = SaveOptions {
             store: true,
-            ..Keep::default()
+            ..SaveOptions::default()
         };
         self.0.keep(&keep, |_| {})
     }
@@ -132,7 +132,7 @@ impl SavedPlan {
     /// and must have the approvals that the policies ask for.
     ///
     /// # Errors
-    /// As for [`Planned::apply`]. Also fails if the file holds another plan by now.
+    /// See [`Planned::apply`]. Also fails if the file holds another plan by now.
     pub fn apply(&self, options: &ApplyOptions) -> Result<Applied, Error> {
         let context = crate::context::Context::begin(&self.project);
         let warn = |stage: Stage<'_>| {

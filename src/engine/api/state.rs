@@ -99,7 +99,7 @@ impl State {
             }
         }
         Ok(Some(Resource {
-            type_name: record.origin.kind.to_string(),
+            type_name: record.origin.type_name.to_string(),
             provider: record.origin.provider.to_string(),
             dependencies: record.dependencies.to_vec(),
             attributes,

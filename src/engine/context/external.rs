@@ -5,7 +5,7 @@ use crate::platform;
 use pravo_plan::saved::Inputs;
 use pravo_spec::ExternalValues;
 use pravo_state::{Outputs, Published, StateLocation};
-use pravo_store::{Error, OUTPUTS, Objects, State};
+use pravo_store::{Error, OUTPUTS, ObjectStore, State};
 use std::collections::BTreeMap;
 use std::env::VarError;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -44,33 +44,36 @@ impl ExternalValues for Context {
         }
     }
 
-    fn outputs(&self, place: &StateLocation) -> Result<Published, String> {
-        if let Some(published) = self.pinned.outputs().get(&place.full_name()) {
+    fn outputs(&self, location: &StateLocation) -> Result<Published, String> {
+        if let Some(published) = self.pinned.outputs().get(&location.full_name()) {
             return Ok(published.clone());
         }
-        let published = self.read_outputs(place)?.published();
+        let published = self.read_outputs(location)?.published();
         let mut known = self.pinned.outputs();
-        Ok(known.entry(place.full_name()).or_insert(published).clone())
+        Ok(known
+            .entry(location.full_name())
+            .or_insert(published)
+            .clone())
     }
 }
 
 impl Context {
     /// Reads `outputs.json` of a state. Of a clear one it reads no other object, so that no other
     /// permission is needed.
-    fn read_outputs(&self, place: &StateLocation) -> Result<Outputs, String> {
-        let objects: Arc<dyn Objects> = match place {
+    fn read_outputs(&self, location: &StateLocation) -> Result<Outputs, String> {
+        let objects: Arc<dyn ObjectStore> = match location {
             StateLocation::Local(path) => self.directory(path),
             StateLocation::Bucket(bucket) => self.new_bucket(bucket, None)?,
         };
-        let missing = || format!("{place}/{OUTPUTS} does not exist; apply that root first");
+        let missing = || format!("{location}/{OUTPUTS} does not exist; apply that root first");
         let mut object = wait(objects.get(OUTPUTS))?.ok_or_else(missing)?;
         if pravo_seal::is_envelope(&object.bytes) {
-            let state = self.open_foreign(place, wait(State::open_read(objects))?)?;
+            let state = self.open_foreign(location, wait(State::open_read(objects))?)?;
             object = wait(state.objects().get(OUTPUTS))?.ok_or_else(missing)?;
         } else {
-            self.refuse_unsealed_foreign(place)?;
+            self.refuse_unsealed_foreign(location)?;
         }
-        Outputs::parse(&object.bytes).map_err(|problem| format!("{place}/{OUTPUTS} {problem}"))
+        Outputs::parse(&object.bytes).map_err(|problem| format!("{location}/{OUTPUTS} {problem}"))
     }
 }
 

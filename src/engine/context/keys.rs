@@ -22,17 +22,17 @@ impl Context {
     /// Opens a state to read it, through its seal if it has one.
     pub(crate) fn open_with_seal(
         &self,
-        place: &StateLocation,
+        location: &StateLocation,
     ) -> Result<(State, Option<Arc<Sealed>>), Error> {
-        let stored = self.open_as_stored(place)?;
+        let stored = self.open_as_stored(location)?;
         if !stored.is_sealed() {
-            return self.accept_clear(place).map(|()| (stored, None));
+            return self.accept_clear(location).map(|()| (stored, None));
         }
         let access = self
-            .access(place)
-            .map_err(|problem| format!("state at {place} is sealed, and {problem}"))?;
+            .access(location)
+            .map_err(|problem| format!("state at {location} is sealed, and {problem}"))?;
         let sealed = Arc::new(self.wait(Sealed::open(stored.clone(), access))?);
-        self.watch(place, &sealed)?;
+        self.watch(location, &sealed)?;
         sealed
             .warning()
             .into_iter()
@@ -43,15 +43,15 @@ impl Context {
     /// Opens a copy of a state. It may be clear, or older than what this machine has seen.
     pub(crate) fn open_copy(
         &self,
-        place: &StateLocation,
+        location: &StateLocation,
     ) -> Result<(State, Option<Arc<Sealed>>), Error> {
-        let stored = Self::existing(self.open_as_stored(place)?)?;
+        let stored = Self::existing(self.open_as_stored(location)?)?;
         if !stored.is_sealed() {
             return Ok((stored, None));
         }
         let mut access = self
-            .access(place)
-            .map_err(|problem| format!("state at {place} is sealed, and {problem}"))?;
+            .access(location)
+            .map_err(|problem| format!("state at {location} is sealed, and {problem}"))?;
         access.seen = None;
         let sealed = Arc::new(self.wait(Sealed::open(stored.clone(), access))?);
         Ok((stored.through(sealed.clone()), Some(sealed)))
@@ -67,12 +67,12 @@ impl Context {
     }
 
     /// Refuses to write an unencrypted state if there is a readers file.
-    pub(crate) fn refuse_clear(&self, place: &str) -> Result<(), Error> {
+    pub(crate) fn refuse_clear(&self, location: &str) -> Result<(), Error> {
         if !self.wants_seal() {
             return Ok(());
         }
         Err(Error::failed(format!(
-            "state at {place} is not sealed, and a checkout with {READERS_FILE} writes nothing in \
+            "state at {location} is not sealed, and a checkout with {READERS_FILE} writes nothing in \
              the clear; let an admin run \"pravo protect init --encrypt\", or set {ALLOW_CLEAR}=1 \
              if this state is meant to be clear"
         )))
@@ -80,22 +80,22 @@ impl Context {
 
     /// Checks that an unencrypted state is expected. Anybody with write access could plant one to
     /// receive the next secrets.
-    fn accept_clear(&self, place: &StateLocation) -> Result<(), Error> {
-        let seen = self.seen_file(place).ok().filter(|file| file.exists());
+    fn accept_clear(&self, location: &StateLocation) -> Result<(), Error> {
+        let seen = self.seen_file(location).ok().filter(|file| file.exists());
         match (seen, self.root.join(READERS_FILE).exists()) {
             (Some(file), true) => {
                 return Err(Error::failed(format!(
-                    "state at {place} was sealed and is not any more; if an admin meant that, \
+                    "state at {location} was sealed and is not any more; if an admin meant that, \
                  remove {READERS_FILE} or {}",
                     file.display()
                 )));
             }
             (Some(_), false) => {
-                self.warn_once(format!("state at {place} is not sealed any more"));
-                self.forget_seen(place);
+                self.warn_once(format!("state at {location} is not sealed any more"));
+                self.forget_seen(location);
             }
             (None, true) => self.warn_once(format!(
-                "state at {place} is not sealed, though there is {READERS_FILE}; run \"pravo \
+                "state at {location} is not sealed, though there is {READERS_FILE}; run \"pravo \
                  protect init --encrypt\" or remove the file"
             )),
             (None, false) => {}
@@ -104,8 +104,8 @@ impl Context {
     }
 
     /// Returns this command's keys and trusted readers for a state.
-    pub(crate) fn access(&self, place: &StateLocation) -> Result<Access, String> {
-        let access = self.access_for(place, Readers::default())?;
+    pub(crate) fn access(&self, location: &StateLocation) -> Result<Access, String> {
+        let access = self.access_for(location, Readers::default())?;
         let readers = read(&self.root.join(READERS_FILE))?.ok_or_else(|| {
             format!(
                 "{READERS_FILE} is missing; it holds the last line of each reader's \"pravo id \
@@ -119,10 +119,10 @@ impl Context {
     /// Returns this command's keys for a state, trusting the given readers.
     pub(super) fn access_for(
         &self,
-        place: &StateLocation,
+        location: &StateLocation,
         readers: Readers,
     ) -> Result<Access, String> {
-        let (identity, file) = (self.identity()?, self.seen_file(place)?);
+        let (identity, file) = (self.identity()?, self.seen_file(location)?);
         Ok(Access {
             identity,
             readers,
@@ -210,7 +210,7 @@ impl Context {
         let dir = self
             .platform
             .config_dir()
-            .ok_or("there is no folder for an identity; set PRAVO_CONFIG_DIR")?;
+            .ok_or("there is no directory for an identity; set PRAVO_CONFIG_DIR")?;
         Ok(dir)
     }
 }
@@ -226,12 +226,12 @@ pub(super) fn read(path: &Path) -> Result<Option<String>, String> {
 
 /// Writes a temporary file beside a path, for its owner alone.
 pub(super) fn beside(path: &Path, text: &str) -> io::Result<NamedTempFile> {
-    let folder = path.parent().unwrap_or(path);
+    let directory = path.parent().unwrap_or(path);
     DirBuilder::new()
         .recursive(true)
         .mode(0o700)
-        .create(folder)?;
-    let mut file = NamedTempFile::new_in(folder)?;
+        .create(directory)?;
+    let mut file = NamedTempFile::new_in(directory)?;
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all().map(|()| file)
 }

@@ -16,8 +16,12 @@ pub(super) type Seals = Arc<Mutex<Opened>>;
 
 impl Context {
     /// Saves what the seal of a state has seen so far, and the rest at the end of the command.
-    pub(super) fn watch(&self, place: &StateLocation, sealed: &Arc<Sealed>) -> Result<(), String> {
-        let file = self.seen_file(place)?;
+    pub(super) fn watch(
+        &self,
+        location: &StateLocation,
+        sealed: &Arc<Sealed>,
+    ) -> Result<(), String> {
+        let file = self.seen_file(location)?;
         self.save_seen(&file, sealed);
         self.opened().push((file, Arc::clone(sealed)));
         Ok(())
@@ -31,8 +35,8 @@ impl Context {
     }
 
     /// Forgets that a state was sealed.
-    pub(crate) fn forget_seen(&self, place: &StateLocation) {
-        let Ok(file) = self.seen_file(place) else {
+    pub(crate) fn forget_seen(&self, location: &StateLocation) {
+        let Ok(file) = self.seen_file(location) else {
             return;
         };
         self.opened().retain(|(other, _)| *other != file);
@@ -43,10 +47,10 @@ impl Context {
         }
     }
 
-    pub(super) fn seen_file(&self, place: &StateLocation) -> Result<PathBuf, String> {
-        let name = match place {
+    pub(super) fn seen_file(&self, location: &StateLocation) -> Result<PathBuf, String> {
+        let name = match location {
             StateLocation::Local(path) => self.root.join(path).display().to_string(),
-            StateLocation::Bucket(_) => place.full_name(),
+            StateLocation::Bucket(_) => location.full_name(),
         };
         Ok(self
             .config_dir()?
@@ -79,8 +83,10 @@ pub(super) fn load(file: &Path) -> Result<Option<Seen>, String> {
 
 fn add(file: &Path, news: Seen) -> io::Result<()> {
     // Commands of one machine take turns. Without the lock one of them may forget what it saw.
-    let folder = file.parent().and_then(|folder| File::open(folder).ok());
-    let _turn = folder.filter(|folder| folder.lock().is_ok());
+    let directory = file
+        .parent()
+        .and_then(|directory| File::open(directory).ok());
+    let _turn = directory.filter(|directory| directory.lock().is_ok());
     let before = load(file).map_err(io::Error::other)?;
     let mut seen = before.clone().unwrap_or_default();
     seen.merge(news);

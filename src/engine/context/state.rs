@@ -6,7 +6,7 @@ use crate::platform;
 use pravo_bucket::{Bucket, Options, Traffic};
 use pravo_state::time::brief_span;
 use pravo_state::{BucketLocation, Event, StateLocation};
-use pravo_store::{DirObjects, IndexOptions, Locker, Objects, State};
+use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, State};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -20,12 +20,12 @@ pub(super) type Buckets = Arc<Mutex<Used>>;
 
 impl Context {
     /// Returns the backend of a location, without any seal.
-    pub(crate) fn objects(&self, place: &StateLocation) -> Result<Arc<dyn Objects>, Error> {
-        Ok(match place {
+    pub(crate) fn objects(&self, location: &StateLocation) -> Result<Arc<dyn ObjectStore>, Error> {
+        Ok(match location {
             StateLocation::Local(path) => match self.index() {
-                Some(index) => Arc::new(DirObjects::with_index(
+                Some(index) => Arc::new(DirStore::with_index(
                     self.root.join(path),
-                    place.to_string(),
+                    location.to_string(),
                     index,
                 )),
                 None => self.directory(path),
@@ -36,7 +36,7 @@ impl Context {
 
     fn index(&self) -> Option<IndexOptions> {
         Some(IndexOptions {
-            folder: self.platform.cache_dir()?.join("indexes"),
+            directory: self.platform.cache_dir()?.join("indexes"),
             build: platform::stamp()?,
             now: platform::own_time(),
         })
@@ -67,14 +67,14 @@ impl Context {
             .map(|text| text.parse::<std::num::NonZeroU32>());
         let attempts = attempts
             .transpose()
-            .map_err(|_| "AWS_MAX_ATTEMPTS: want a whole number above 0")?;
+            .map_err(|_| "AWS_MAX_ATTEMPTS: want a positive integer")?;
         let options = Options {
             cache,
             attempts: attempts.map(u32::from),
             has_proxy: ["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"]
                 .into_iter()
                 .any(|name| self.platform.variable(name).is_some()),
-            outside: self.outside(),
+            clock: self.clock(),
         };
         let bucket = Bucket::new(location.clone(), options);
         bucket
@@ -91,7 +91,7 @@ impl Context {
         for (location, bucket) in self.used_buckets().iter() {
             if let Err(error) = bucket.save_copy() {
                 self.warn(&format!(
-                    "the cache folder took no copy of {location}, so each plan reads all \
+                    "could not cache {location} locally, so each plan reads all \
                      records: {error}"
                 ));
             }
@@ -109,14 +109,14 @@ impl Context {
     }
 
     /// Opens a state for reading, without creating it.
-    pub(crate) fn open(&self, place: &StateLocation) -> Result<State, Error> {
-        Ok(self.open_with_seal(place)?.0)
+    pub(crate) fn open(&self, location: &StateLocation) -> Result<State, Error> {
+        Ok(self.open_with_seal(location)?.0)
     }
 
     /// Opens a state for reading its objects as stored, without opening its seal.
-    pub(crate) fn open_as_stored(&self, place: &StateLocation) -> Result<State, Error> {
-        let state = self.wait(State::open_read(self.objects(place)?))?;
-        if let StateLocation::Bucket(location) = place {
+    pub(crate) fn open_as_stored(&self, origin: &StateLocation) -> Result<State, Error> {
+        let state = self.wait(State::open_read(self.objects(origin)?))?;
+        if let StateLocation::Bucket(location) = origin {
             self.follow_clock(self.bucket(location)?.as_ref());
         }
         Ok(state)
@@ -149,7 +149,7 @@ impl Context {
             );
             self.warn(&format!(
                 "the clock of this machine is {apart} {way} that of {}; pravo uses the latter",
-                bucket.place()
+                bucket.location()
             ));
             self.machine.set_clock(theirs);
         }
@@ -163,7 +163,7 @@ impl Context {
     /// Returns a locker for writing a state, and creates the state if needed.
     pub(crate) fn writer(&self, state: State) -> Result<Locker, Error> {
         if !state.is_sealed() {
-            self.refuse_clear(state.place())?;
+            self.refuse_clear(state.location())?;
         }
         self.writer_for_protect(state)
     }
@@ -184,14 +184,14 @@ impl Context {
             Some(_) => Ok(state),
             None => Err(Error::failed(format!(
                 "there is no state at {}",
-                state.place()
+                state.location()
             ))),
         }
     }
 
     /// Returns the objects of a directory, without an index.
-    pub(super) fn directory(&self, path: &Path) -> Arc<DirObjects> {
+    pub(super) fn directory(&self, path: &Path) -> Arc<DirStore> {
         let shown = StateLocation::Local(path.to_owned()).to_string();
-        Arc::new(DirObjects::new(self.root.join(path), shown))
+        Arc::new(DirStore::new(self.root.join(path), shown))
     }
 }

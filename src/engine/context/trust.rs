@@ -16,34 +16,34 @@ impl Context {
     /// Opens the state of another root through its seal.
     pub(super) fn open_foreign(
         &self,
-        place: &StateLocation,
+        location: &StateLocation,
         stored: State,
     ) -> Result<State, String> {
-        let signer = wait(pravo_seal::roster_signer(&stored))?;
+        let signer = wait(pravo_seal::keyring_signer(&stored))?;
         let access = self
-            .access_for(place, Readers(vec![signer.clone()]))
-            .map_err(|problem| format!("state at {place} is sealed, and {problem}"))?;
-        let files = self.trust_files(place)?;
+            .access_for(location, Readers(vec![signer.clone()]))
+            .map_err(|problem| format!("state at {location} is sealed, and {problem}"))?;
+        let files = self.trust_files(location)?;
         let mut admins = files.iter().flat_map(|readers| readers.admins());
         if files.is_empty() {
-            self.warn_of_first_use(place, &access);
+            self.warn_of_first_use(location, &access);
         } else if !admins.any(|admin| admin.key == signer.key) {
             return Err(format!(
-                "state at {place} is sealed by {:?}, which is no admin that this checkout knows; \
+                "state at {location} is sealed by {:?}, which is not an admin that this checkout knows; \
                  copy the admins' lines from the readers file of that root into {TRUSTED_FILE}",
                 signer.key
             ));
         }
         let sealed = Arc::new(wait(Sealed::open(stored.clone(), access))?);
-        self.watch(place, &sealed)?;
+        self.watch(location, &sealed)?;
         Ok(stored.through(sealed))
     }
 
     /// Refuses the clear outputs of a state that this machine has seen sealed.
-    pub(super) fn refuse_unsealed_foreign(&self, place: &StateLocation) -> Result<(), String> {
-        match self.seen_file(place).ok().filter(|file| file.exists()) {
+    pub(super) fn refuse_unsealed_foreign(&self, location: &StateLocation) -> Result<(), String> {
+        match self.seen_file(location).ok().filter(|file| file.exists()) {
             Some(file) => Err(format!(
-                "state at {place} was sealed and is not any more; if an admin meant that, remove {}",
+                "state at {location} was sealed and is not any more; if an admin meant that, remove {}",
                 file.display()
             )),
             None => Ok(()),
@@ -52,9 +52,9 @@ impl Context {
 
     /// Reads the files that may name the admins of a state: the two of this checkout, and for a
     /// directory the readers file of the root that it lies in.
-    fn trust_files(&self, place: &StateLocation) -> Result<Vec<Readers>, String> {
+    fn trust_files(&self, location: &StateLocation) -> Result<Vec<Readers>, String> {
         let mut paths = vec![PathBuf::from(TRUSTED_FILE), PathBuf::from(READERS_FILE)];
-        if let StateLocation::Local(dir) = place
+        if let StateLocation::Local(dir) = location
             && let Ok(dir) = self.root.join(dir).canonicalize()
         {
             let mut above = dir.ancestors().skip(1).map(|root| root.join(READERS_FILE));
@@ -67,10 +67,10 @@ impl Context {
         Ok(all)
     }
 
-    fn warn_of_first_use(&self, place: &StateLocation, access: &Access) {
+    fn warn_of_first_use(&self, location: &StateLocation, access: &Access) {
         if access.seen.is_none() {
             self.warn_once(format!(
-                "nothing in this checkout says who may seal {place}, so its keys are trusted as \
+                "nothing in this checkout says who may seal {location}, so its keys are trusted as \
                  they are now; copy the admins' lines from the readers file of that root into \
                  {TRUSTED_FILE}"
             ));

@@ -2,12 +2,12 @@
 
 use crate::error::Error;
 use pravo_spec::generate::{GeneratedFile, is_part};
-use pravo_spec::{module_folder, root_package};
+use pravo_spec::{module_directory, root_package};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The module file, from the folder of the module.
+/// The module file, from the directory of the module.
 pub const MODULE: &str = "cue.mod/module.cue";
 
 /// The newest version of the language that pravo knows.
@@ -22,26 +22,27 @@ fn has_namesake_above(here: &Path, module: &Path) -> bool {
     let mut above = here
         .ancestors()
         .skip(1)
-        .take_while(|folder| folder.starts_with(module));
-    above.any(|folder| root_package(folder) == package)
+        .take_while(|directory| directory.starts_with(module));
+    above.any(|directory| root_package(directory) == package)
 }
 
-/// The folder of a module. Several roots below it share its packages.
+/// The directory of a module. Several roots below it share its packages.
 pub(super) struct Module {
     root: PathBuf,
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
 impl Module {
-    /// The module of the root in this folder: the nearest above, else one in the root itself.
+    /// The module of the root in this directory: the nearest above, else one in the root itself.
     ///
-    /// CUE joins the files of one package from all folders of a module above it. Where those are
-    /// another root, two states would manage its resources, so this root gets its own module.
+    /// CUE joins the files of one package from all directories of a module above it. Where those
+    /// are another root, two states would manage its resources, so this root gets its own module.
     pub(super) fn of(root: &Path) -> Self {
-        let folder = Some(module_folder(root)).filter(|folder| !has_namesake_above(root, folder));
+        let directory =
+            Some(module_directory(root)).filter(|directory| !has_namesake_above(root, directory));
         Self {
             root: root.to_owned(),
-            folder: folder.unwrap_or_else(|| root.to_owned()),
+            directory: directory.unwrap_or_else(|| root.to_owned()),
         }
     }
 
@@ -55,7 +56,7 @@ impl Module {
 
     /// Creates the module file unless it exists. Returns true if it was created.
     pub(super) fn make(&self) -> Result<bool, Error> {
-        if self.folder.join(MODULE).exists() {
+        if self.directory.join(MODULE).exists() {
             return Ok(false);
         }
         self.write_module(NEWEST_LANGUAGE)
@@ -91,48 +92,48 @@ impl Module {
     }
 
     /// Writes the files of a package and removes those of types that the provider no longer has.
-    /// Returns the folders in which something changed.
+    /// Returns the directories in which something changed.
     pub(super) fn write_package(&self, files: &[GeneratedFile]) -> Result<BTreeSet<String>, Error> {
         let mut changed = BTreeSet::new();
-        let folder = |path: &Path| path.parent().unwrap_or(Path::new("")).to_owned();
-        let place = |file: &GeneratedFile| self.folder.join(&file.path);
+        let directory = |path: &Path| path.parent().unwrap_or(Path::new("")).to_owned();
+        let location = |file: &GeneratedFile| self.directory.join(&file.path);
         for file in files {
             if self.write(file)? {
-                changed.insert(folder(&place(file)));
+                changed.insert(directory(&location(file)));
             }
         }
-        let kept: BTreeSet<PathBuf> = files.iter().map(place).collect();
-        let folders: BTreeSet<PathBuf> = kept.iter().map(|path| folder(path)).collect();
-        for folder in folders {
+        let kept: BTreeSet<PathBuf> = files.iter().map(location).collect();
+        let directories: BTreeSet<PathBuf> = kept.iter().map(|path| directory(path)).collect();
+        for directory in directories {
             let unreadable =
-                |error: std::io::Error| format!("cannot read {}: {error}", folder.display());
-            for entry in fs::read_dir(&folder).map_err(unreadable)? {
+                |error: std::io::Error| format!("cannot read {}: {error}", directory.display());
+            for entry in fs::read_dir(&directory).map_err(unreadable)? {
                 let entry = entry.map_err(unreadable)?;
                 let path = entry.path();
                 if entry.file_name().to_str().is_some_and(is_part) && !kept.contains(&path) {
                     fs::remove_file(&path)
                         .map_err(|error| format!("cannot remove {}: {error}", self.shown(&path)))?;
-                    changed.insert(folder.clone());
+                    changed.insert(directory.clone());
                 }
             }
         }
-        let changed = changed.iter().map(|folder| self.shown(folder));
+        let changed = changed.iter().map(|directory| self.shown(directory));
         Ok(changed.collect())
     }
 
     /// Writes a file atomically, unless it already has this content. Returns true if it was
     /// written.
     pub(super) fn write(&self, file: &GeneratedFile) -> Result<bool, Error> {
-        let path = self.folder.join(&file.path);
+        let path = self.directory.join(&file.path);
         if fs::read(&path).is_ok_and(|old| old == file.bytes) {
             return Ok(false);
         }
         let failed = |error: std::io::Error| {
             Error::failed(format!("cannot write {}: {error}", self.shown(&path)))
         };
-        let folder = path.parent().unwrap_or(Path::new("."));
-        fs::create_dir_all(folder).map_err(failed)?;
-        let temporary = folder.join(format!(".{}.tmp", std::process::id()));
+        let directory = path.parent().unwrap_or(Path::new("."));
+        fs::create_dir_all(directory).map_err(failed)?;
+        let temporary = directory.join(format!(".{}.tmp", std::process::id()));
         fs::write(&temporary, &file.bytes).map_err(failed)?;
         fs::rename(&temporary, &path).map_err(failed)?;
         Ok(true)

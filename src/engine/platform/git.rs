@@ -9,8 +9,8 @@ use std::process::{Command, Stdio};
 /// Returns the commit that is checked out, or `None` outside of a repository and before its first
 /// commit.
 pub(crate) fn commit(root: &Path, platform: &Platform) -> Option<Commit> {
-    let mut folders = root.ancestors().map(|folder| folder.join(".git"));
-    let repository = folders.find(|folder| folder.exists())?;
+    let mut directories = root.ancestors().map(|directory| directory.join(".git"));
+    let repository = directories.find(|directory| directory.exists())?;
     let commit = ask_git(root, &repository, platform).or_else(|| read_head(&repository))?;
     let is_hash = commit.hash.len() >= 40 && commit.hash.chars().all(|c| c.is_ascii_hexdigit());
     is_hash.then_some(commit)

@@ -8,13 +8,13 @@ use pravo_actors::Installed;
 use pravo_plan::Plan;
 use pravo_plan::saved::Root;
 use pravo_plan::stale::new_dependents;
-use pravo_spec::Remembered;
+use pravo_spec::CachedConfig;
 use pravo_store::{Records, State};
 use std::collections::BTreeMap;
 
 /// The specification and the plugins of the root, for comparing saved plans with them.
 pub(crate) struct Checkout {
-    specification: Remembered,
+    specification: CachedConfig,
     installed: BTreeMap<String, Installed>,
 }
 
@@ -44,7 +44,7 @@ impl Checkout {
 /// Names the files, providers and records that are not those a plan was made from.
 pub(super) fn why_stale(
     plan: &Plan,
-    specification: &Remembered,
+    specification: &CachedConfig,
     state: &State,
     records: &Records,
     installed: &BTreeMap<String, Installed>,

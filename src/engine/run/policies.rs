@@ -3,7 +3,7 @@
 use super::Run;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_actors::{ApplyOptions, Judge, Session};
+use pravo_actors::{ApplyOptions, PolicyChecker, Session};
 use pravo_plan::Plan;
 use pravo_state::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
 use pravo_state::{Address, Diagnostic, Event};
@@ -79,9 +79,14 @@ impl Run {
         if !plan.is_trial {
             return Ok(plan);
         }
-        let mut rules = plan.judging_rules(&recorded);
-        rules.extend(given.iter().filter(|_| plan.is_judged()).cloned());
-        if session.judge(&plan, rules).verdict().refusals.is_empty() {
+        let mut rules = plan.rules_to_check(&recorded);
+        rules.extend(given.iter().filter(|_| plan.has_rules_to_check()).cloned());
+        if session
+            .policy_checker(&plan, rules)
+            .verdict()
+            .refusals
+            .is_empty()
+        {
             return self.call(Session::plan);
         }
         // The caller checks it again, against the same rules.
@@ -133,25 +138,25 @@ impl Run {
     ///
     /// # Errors
     /// Returns the refusals.
-    pub(crate) fn judge(
+    pub(crate) fn check(
         &self,
         context: &Context,
         plan: &Plan,
         given: &Named,
-    ) -> Result<(Option<Judge>, Option<Demand>), Error> {
-        if !plan.is_judged() && plan.policies.is_empty() {
+    ) -> Result<(Option<PolicyChecker>, Option<Demand>), Error> {
+        if !plan.has_rules_to_check() && plan.policies.is_empty() {
             return Ok((None, None));
         }
         let recorded = self.policies(context)?;
         // Without keys there is no admin, and a policy could never be changed.
         let own = plan.own_demand(&recorded).filter(|_| self.seal.is_some());
         let mut demands = Vec::from_iter(own);
-        let mut rules = plan.judging_rules(&recorded);
-        if plan.is_judged() {
+        let mut rules = plan.rules_to_check(&recorded);
+        if plan.has_rules_to_check() {
             rules.extend_from_slice(given);
         }
-        let judge = (!rules.is_empty()).then(|| self.session().judge(plan, rules));
-        if let Some(verdict) = judge.as_ref().map(Judge::verdict) {
+        let checker = (!rules.is_empty()).then(|| self.session().policy_checker(plan, rules));
+        if let Some(verdict) = checker.as_ref().map(PolicyChecker::verdict) {
             verdict
                 .warnings
                 .iter()
@@ -163,14 +168,14 @@ impl Run {
             }
             demands.extend(verdict.demands);
         }
-        Ok((judge, Demand::strongest(demands)))
+        Ok((checker, Demand::strongest(demands)))
     }
 
     /// Enforces the policies before an apply that has these approvals.
     ///
     /// # Errors
     /// Returns the refusals, or an error about missing approvals.
-    pub(crate) fn admit(
+    pub(crate) fn enforce(
         &self,
         context: &Context,
         plan: &Plan,
@@ -182,15 +187,15 @@ impl Run {
             Some(seal) if seal.acting_as(Role::Writer)?.role == Role::Admin => Approved::Admin,
             Some(_) => approved,
         };
-        let (mut judge, demand) = self.judge(context, plan, given)?;
+        let (mut checker, demand) = self.check(context, plan, given)?;
         if let Some(lack) = demand.and_then(|demand| approved.lack(&demand)) {
             return Err(Error::MissingApprovals(vec![Diagnostic::error(lack)]));
         }
-        if let Some(judge) = &mut judge {
-            judge.approved = approved;
+        if let Some(checker) = &mut checker {
+            checker.approved = approved;
         }
         Ok(ApplyOptions {
-            judge: judge.map(Arc::new),
+            checker: checker.map(Arc::new),
             ..ApplyOptions::default()
         })
     }

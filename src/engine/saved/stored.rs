@@ -111,7 +111,7 @@ impl Claimed<'_> {
     ) -> Result<Applied, Error> {
         let (id, now) = (
             &self.summary.id,
-            context.wait(self.store.locker.judge_plan(self.summary))?,
+            context.wait(self.store.locker.plan_status(self.summary))?,
         );
         if let PlanStatus::Applied(_) = now.status {
             return Ok(nothing_left(request, id));

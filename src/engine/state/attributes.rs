@@ -8,7 +8,11 @@ use std::collections::BTreeSet;
 /// `{type, value}`. An attribute stays as stored if no schema is at hand that fits it.
 pub(super) fn plain_attributes(record: &Record, schemas: &mut Schemas) -> serde_json::Value {
     let mut attributes = record.attributes.value();
-    let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind);
+    let schema = schemas.of(
+        &record.origin.provider,
+        record.mode,
+        &record.origin.type_name,
+    );
     let Some(Type::Object(types, _)) = schema.map(|schema| schema.block.implied_type()) else {
         return attributes;
     };
@@ -32,7 +36,11 @@ pub(super) struct Public<'a> {
 
 impl<'a> Public<'a> {
     pub(super) fn of(record: &Record, schemas: &'a mut Schemas) -> Self {
-        let schema = schemas.of(&record.origin.provider, record.mode, &record.origin.kind);
+        let schema = schemas.of(
+            &record.origin.provider,
+            record.mode,
+            &record.origin.type_name,
+        );
         let paths = record
             .extras
             .sensitive

@@ -19,25 +19,28 @@ const RACERS: usize = 4;
 /// Fails if a race has no single winner.
 pub fn check_store(project: &Project) -> Result<(StateLocation, bool), Error> {
     let context = &Context::begin(project);
-    let place = context.settings()?.state;
-    let (objects, folder) = (
-        context.objects(&place)?,
+    let origin = context.settings()?.state;
+    let (objects, directory) = (
+        context.objects(&origin)?,
         format!("check-{}", Uuid::new_v4()),
     );
     let check = async {
         objects.prepare().await?;
-        conformance::check(&objects, &folder, RACERS, ROUNDS)
+        conformance::check(&objects, &directory, RACERS, ROUNDS)
             .await
             .map_err(|error| match error {
                 conformance::Failure::Error(error) => error.into(),
                 wrong => Error::failed(format!(
-                    "state at {place} cannot be locked safely: {wrong}; use another store"
+                    "state at {origin} cannot be locked safely: {wrong}; use another store"
                 )),
             })
     };
-    let conditional_deletes = match &place {
+    let conditional_deletes = match &origin {
         StateLocation::Local(path) => {
-            let (checked, path) = (context.wait(check), context.root.join(path).join(&folder));
+            let (checked, path) = (
+                context.wait(check),
+                context.root.join(path).join(&directory),
+            );
             let cleared = std::fs::remove_dir_all(&path);
             checked?;
             cleared.map_err(|error| format!("cannot remove {}: {error}", path.display()))?;
@@ -48,9 +51,9 @@ pub fn check_store(project: &Project) -> Result<(StateLocation, bool), Error> {
             let support = context.wait(bucket.probe())?;
             context
                 .wait(check)
-                .and(context.wait(bucket.clear(&folder)))?;
+                .and(context.wait(bucket.clear(&directory)))?;
             support.conditional_deletes
         }
     };
-    Ok((place, conditional_deletes))
+    Ok((origin, conditional_deletes))
 }

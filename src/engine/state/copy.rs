@@ -77,7 +77,7 @@ pub fn push(project: &Project, dir: PathBuf, force: bool) -> Result<Report, Erro
             None if source.is_sealed() => {
                 return Err(state
                     .unfit(format!(
-                        "is not sealed, and {dir} is; seal it first, or push to an empty place"
+                        "is not sealed, and {dir} is; seal it first, or push to an empty location"
                     ))
                     .into());
             }
@@ -86,7 +86,7 @@ pub fn push(project: &Project, dir: PathBuf, force: bool) -> Result<Report, Erro
         context.wait(context.writer(state)?.push(&source, overwrite))?
     } else {
         if !source.is_sealed() {
-            context.refuse_clear(objects.place())?;
+            context.refuse_clear(objects.location())?;
         }
         let copied =
             context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?;
@@ -110,8 +110,8 @@ fn overwrite(force: bool) -> Overwrite {
 }
 
 /// Opens an existing state without opening its seal.
-fn as_stored(context: &Context, place: &StateLocation) -> Result<State, Error> {
-    Context::existing(context.open_as_stored(place)?)
+fn as_stored(context: &Context, location: &StateLocation) -> Result<State, Error> {
+    Context::existing(context.open_as_stored(location)?)
 }
 
 fn refuse_other_files(context: &Context, dir: &Path) -> Result<(), String> {
@@ -126,7 +126,7 @@ fn refuse_other_files(context: &Context, dir: &Path) -> Result<(), String> {
         .min()
     {
         Some(name) => Err(format!(
-            "{} holds {name}, which is no part of a state; choose an empty directory",
+            "{} holds {name}, which is not part of a state; choose an empty directory",
             dir.display()
         )),
         None => Ok(()),
@@ -158,7 +158,7 @@ fn report(
     }
     let Copied { written, removed } = copied;
     Ok(Report {
-        from: source.place().to_owned(),
+        from: source.location().to_owned(),
         to: target.clone(),
         written,
         removed,

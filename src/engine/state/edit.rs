@@ -9,7 +9,7 @@ use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::policy::{Demand, Role};
 use pravo_state::{Address, Mode, Record};
 use pravo_store::recovery::Recovery;
-use pravo_store::{Kept, State};
+use pravo_store::{State, Versioned};
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
@@ -36,7 +36,7 @@ impl Removal {
     ///
     /// # Errors
     /// Fails if an address has no record.
-    pub fn find(&self, addresses: &BTreeSet<Address>) -> Result<Vec<Kept<Record>>, Error> {
+    pub fn find(&self, addresses: &BTreeSet<Address>) -> Result<Vec<Versioned<Record>>, Error> {
         let state = self.0.read_state()?;
         addresses
             .iter()
@@ -48,7 +48,7 @@ impl Removal {
     ///
     /// # Errors
     /// Fails if one of them is locked or has changed.
-    pub fn remove(self, records: &[Kept<Record>]) -> Result<(), Error> {
+    pub fn remove(self, records: &[Versioned<Record>]) -> Result<(), Error> {
         self.0
             .wait(self.0.writing_locker()?.remove_records(records))?;
         Ok(())
@@ -57,7 +57,7 @@ impl Removal {
 
 /// Returns the record at an address, or a placeholder for a damaged one. If there are only records
 /// below the address, the error names them.
-fn record(context: &Context, state: &State, address: &Address) -> Result<Kept<Record>, Error> {
+fn record(context: &Context, state: &State, address: &Address) -> Result<Versioned<Record>, Error> {
     let read = async {
         match state.record(address).await {
             Err(error) if error.is_damage() => state.damaged_record(address).await,
@@ -77,7 +77,7 @@ fn record(context: &Context, state: &State, address: &Address) -> Result<Kept<Re
         return Err(no_record(address));
     }
     Err(Error::failed(format!(
-        "{address} has no record of its own; these lie below it: {}; name each",
+        "{address} has no record of its own; these records are inside it: {}; name each",
         few(below, MAX_NAMED)
     )))
 }
@@ -90,13 +90,13 @@ pub fn relocate(
     project: &Project,
     from: &Address,
     to: &Address,
-) -> Result<Vec<(Kept<Record>, Address)>, Error> {
+) -> Result<Vec<(Versioned<Record>, Address)>, Error> {
     let context = &Context::begin(project);
     require_admin(context, "state mv")?;
     let state = context.read_state()?;
     let records = context.wait(state.records())?;
     let (old, new) = (from.steps(), to.steps());
-    let mut moves: Vec<(Kept<Record>, Address)> = Vec::new();
+    let mut moves: Vec<(Versioned<Record>, Address)> = Vec::new();
     for kept in records.values() {
         if let Some(below) = kept.addr.steps().strip_prefix(&old[..]) {
             let steps = [&new[..], below].concat();
@@ -121,11 +121,11 @@ pub fn relocate(
 
 /// Checks that the specification declares the same types at the new addresses, as far as it loads.
 /// Otherwise the next plan would destroy the objects.
-fn check_declared(context: &Context, moves: &[(Kept<Record>, Address)]) -> Result<(), Error> {
+fn check_declared(context: &Context, moves: &[(Versioned<Record>, Address)]) -> Result<(), Error> {
     let addresses = moves.iter().map(|(_, to)| to);
-    let Ok(specification) = context.remembered() else {
+    let Ok(specification) = context.cached_config() else {
         context.warn(&format!(
-            "the specification has errors, so nobody knows whether it declares {}",
+            "the specification has errors, so it is unknown whether it declares {}",
             few(addresses, MAX_NAMED)
         ));
         return Ok(());
@@ -138,12 +138,12 @@ fn check_declared(context: &Context, moves: &[(Kept<Record>, Address)]) -> Resul
     let nodes: HashMap<&Address, _> = nodes.map(|node| (&node.address, node)).collect();
     for (record, to) in moves {
         if let Some(node) = nodes.get(to)
-            && (node.mode, &node.offered.kind) != (record.mode, &record.origin.kind)
+            && (node.mode, &node.resource_type.type_name) != (record.mode, &record.origin.type_name)
         {
             let (wanted, found) = (word(node.mode), word(record.mode));
             return Err(Error::failed(format!(
                 "{to} is a {wanted} of type {} in the specification, and {} is a {found} of type {}",
-                node.offered.kind, record.addr, record.origin.kind
+                node.resource_type.type_name, record.addr, record.origin.type_name
             )));
         }
     }
@@ -190,7 +190,7 @@ pub struct Replaced {
     /// The new source, with its host.
     pub to: String,
     /// The records as they were.
-    pub records: Vec<Kept<Record>>,
+    pub records: Vec<Versioned<Record>>,
 }
 
 /// Gives all records of one provider source another one.
@@ -211,7 +211,7 @@ pub fn replace_provider(project: &Project, from: &str, to: &str) -> Result<Repla
     }
     let records = context.wait(context.read_state()?.records())?;
     let chosen = records.values().filter(|kept| kept.origin.provider == from);
-    let chosen: Vec<Kept<Record>> = chosen.map(|kept| kept.as_ref().clone()).collect();
+    let chosen: Vec<Versioned<Record>> = chosen.map(|kept| kept.as_ref().clone()).collect();
     if chosen.is_empty() {
         let sources = records.values().map(|kept| kept.origin.provider.as_str());
         let mut text = format!("the state has no record of the provider {from}");
@@ -232,13 +232,13 @@ pub fn replace_provider(project: &Project, from: &str, to: &str) -> Result<Repla
 }
 
 /// Warns of resources that the specification declares with yet another provider.
-fn warn_of_other_declarations(context: &Context, records: &[Kept<Record>], to: &str) {
-    let Ok(specification) = context.remembered() else {
+fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], to: &str) {
+    let Ok(specification) = context.cached_config() else {
         return;
     };
     let nodes = specification.nodes().iter();
     let sources: HashMap<&Address, _> = nodes
-        .map(|node| (&node.address, &node.offered.source))
+        .map(|node| (&node.address, &node.resource_type.source))
         .collect();
     let addresses = records.iter().map(|kept| &kept.addr);
     let others =

@@ -62,9 +62,9 @@ fn one(
 }
 
 fn record(context: &Context, locker: &Locker, released: &[Released]) -> Result<(), Error> {
-    let outside = context.outside();
-    let id = TransactionId::make(outside.as_ref());
-    let now = outside.now();
+    let clock = context.clock();
+    let id = TransactionId::make(clock.as_ref());
+    let now = clock.now();
     let mut edit = Transaction::new(id, TransactionKind::Edit, locker.holder().clone(), now);
     edit.changes = released
         .iter()

@@ -50,7 +50,7 @@ impl Reader {
             let fields = json!({
                 "addr": record.addr,
                 "mode": record.mode.as_str(),
-                "type": record.origin.kind,
+                "type": record.origin.type_name,
                 "dependencies": record.dependencies,
                 "attributes": self.redacted_attributes(record),
             });

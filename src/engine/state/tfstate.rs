@@ -9,7 +9,7 @@ use super::edit::require_admin;
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
-use pravo_spec::{NodeDecl, Remembered};
+use pravo_spec::{CachedConfig, NodeDecl};
 use pravo_state::record::tfstate::{self, LeftOut, Tfstate};
 use pravo_state::{Address, Mode, OutputChanges, Record};
 use pravo_store::Records;
@@ -48,7 +48,7 @@ pub fn import(
     let file = Tfstate::parse(&read(context, path)?)
         .map_err(|problem| format!("{} {problem}", path.display()))?;
     let mut specification = context
-        .remembered()
+        .cached_config()
         .inspect_err(|_| warn_of_map_in_root(context, map))?;
     let map = map
         .map(|path| read_map(context, path))
@@ -108,7 +108,7 @@ fn warn_of_map_in_root(context: &Context, map: Option<&Path>) {
     }
 }
 
-fn warn_of_open_containers(context: &Context, specification: &Remembered) {
+fn warn_of_open_containers(context: &Context, specification: &CachedConfig) {
     let containers = specification.open_containers().iter();
     for container in containers.filter(|c| c.undecided == pravo_spec::Undecided::Resources) {
         let path = container.path.as_ref();
@@ -139,7 +139,7 @@ fn object_key(record: &Record) -> (&str, String) {
         .id()
         .filter(|id| !matches!(id.as_str(), "" | "-" | "none"));
     (
-        &record.origin.kind,
+        &record.origin.type_name,
         id.unwrap_or_else(|| record.attributes.value().to_string()),
     )
 }
@@ -148,7 +148,7 @@ impl Import {
     fn of(
         file: &Tfstate,
         map: &BTreeMap<String, Address>,
-        specification: &Remembered,
+        specification: &CachedConfig,
         recorded: &Records,
     ) -> Result<Self, Error> {
         let nodes = specification
@@ -168,8 +168,8 @@ impl Import {
         let owners: HashMap<_, _> = others
             .map(|(address, kept)| (object_key(kept), address))
             .collect();
-        for (name, place) in places {
-            let found = place.and_then(|address| {
+        for (name, location) in places {
+            let found = location.and_then(|address| {
                 let node = nodes[&address];
                 // A record under a former address is of this resource too.
                 match node
@@ -197,7 +197,7 @@ impl Import {
         Ok(import)
     }
 
-    fn add(&mut self, name: &str, found: &Record, node: &NodeDecl, specification: &Remembered) {
+    fn add(&mut self, name: &str, found: &Record, node: &NodeDecl, specification: &CachedConfig) {
         let mut record = Record {
             addr: node.address.clone(),
             name: node.address.name().into(),
@@ -205,13 +205,13 @@ impl Import {
             ..found.clone()
         };
         let origin = record.origin_mut();
-        origin.provider = node.offered.source.clone();
-        origin.provider_key = node.offered.provider_key.clone();
-        record.promise(node.extras.lifecycle.promises(Some(found)));
-        if found.origin.provider != node.offered.source {
+        origin.provider = node.resource_type.source.clone();
+        origin.provider_key = node.resource_type.provider_key.clone();
+        record.promise(node.extras.lifecycle.recorded_lifecycle(Some(found)));
+        if found.origin.provider != node.resource_type.source {
             self.renamed.insert((
                 found.origin.provider.to_string(),
-                node.offered.source.to_string(),
+                node.resource_type.source.to_string(),
             ));
         }
         self.records.push((name.to_owned(), record));

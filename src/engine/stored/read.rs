@@ -52,17 +52,17 @@ impl PlanStore {
     pub(crate) fn find(&self, context: &Context, word: &str) -> Result<Summary, Error> {
         let digits = digits_of(word).ok_or_else(|| {
             format!(
-                "{word} is no id of a stored plan; want at least {SHORTEST} digits of one that \
+                "{word} is not an id of a stored plan; want at least {SHORTEST} digits of one that \
              \"pravo plan list\" shows"
             )
         })?;
-        let (start, place) = (format!("plan-{digits}"), self.state().place());
+        let (start, location) = (format!("plan-{digits}"), self.state().location());
         let mut ids = Vec::from_iter(context.wait(self.state().plan_ids())?);
         ids.retain(|id| id.starts_with(&start));
         match &ids[..] {
             [id] => context.wait(self.state().plan_summary(id)),
             [] => Err(Error::failed(format!(
-                "{place} has no stored plan {word}; it may have been removed, or be in the \
+                "{location} has no stored plan {word}; it may have been removed, or be in the \
                  state of other tags. Run \"pravo plan list\""
             ))),
             many => Err(Error::failed(format!(

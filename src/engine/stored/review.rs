@@ -4,7 +4,7 @@ use super::{PlanStore, StoredPlans, refuse_other_tags};
 use crate::context::Context;
 use crate::error::Error;
 use crate::run::Checkout;
-use pravo_actors::{Judge, Verdict};
+use pravo_actors::{PolicyChecker, PolicyResult};
 use pravo_plan::Plan;
 use pravo_state::policy::{Approval, Demand, Policies, Role};
 use pravo_store::Records;
@@ -73,7 +73,7 @@ impl StoredPlans {
         let mut errors = Vec::from_iter(unreadable.map(|(_, error)| Error::from(error)));
         let mut reviews = Vec::new();
         for summary in listing.found {
-            let review = match context.wait(store.locker.judge_plan(&summary)) {
+            let review = match context.wait(store.locker.plan_status(&summary)) {
                 Ok(stored) if !all && matches!(stored.status, PlanStatus::Applied(_)) => continue,
                 stored => stored.and_then(|stored| self.begin_review(summary, stored)),
             };
@@ -93,7 +93,7 @@ impl StoredPlans {
         let (context, store) = (&self.context, &self.store);
         refuse_other_tags(context, &summary, "plan show")?;
         store.author(&summary)?;
-        let stored = context.wait(store.locker.judge_plan(&summary))?;
+        let stored = context.wait(store.locker.plan_status(&summary))?;
         let saved = store.read(context, &summary, &stored.progress)?;
         let mut review = self.begin_review(summary, stored)?;
         if !matches!(review.stored.status, PlanStatus::Applied(_)) {
@@ -168,11 +168,11 @@ impl<'a> Reviewer<'a> {
 
     /// Adds the findings about the changes that are left of a plan.
     fn complete(&self, review: &mut Review, rest: &Plan) {
-        let rules = rest.judging_rules(&self.policies);
+        let rules = rest.rules_to_check(&self.policies);
         let verdict = if rules.is_empty() {
-            Verdict::default()
+            PolicyResult::default()
         } else {
-            Judge::of_records(&self.records, rest, rules).verdict()
+            PolicyChecker::of_records(&self.records, rest, rules).verdict()
         };
         let own = rest.own_demand(&self.policies);
         let own = own.filter(|_| self.store.seal.is_some());

@@ -3,7 +3,7 @@
 use super::PlanStore;
 use crate::context::Context;
 use crate::error::Error;
-use crate::plan::Keep;
+use crate::plan::SaveOptions;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Plan};
 use pravo_state::diagnostic::few;
@@ -11,7 +11,7 @@ use pravo_state::policy::Role;
 use pravo_state::text::one_line;
 use pravo_state::{Address, Holder, Time, hash};
 use pravo_store::Locker;
-use pravo_store::plans::{self, Collection, Counts, Entry, Summary, Tags};
+use pravo_store::plans::{self, Counts, Entry, PlanGc, Summary, Tags};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ impl PlanStore {
         &self,
         context: &Context,
         saved: &Saved,
-        keep: &Keep<'_>,
+        keep: &SaveOptions<'_>,
     ) -> Result<Draft, Error> {
         let bytes = saved
             .to_bytes()
@@ -74,7 +74,7 @@ impl PlanStore {
     pub(crate) fn store(&self, context: &Context, draft: &Draft) -> Result<(), Error> {
         let summary = &draft.summary;
         context.wait(self.state().store_plan(summary, draft.text.clone()))?;
-        let collection = Collection {
+        let collection = PlanGc {
             dry_run: false,
             limit: Some(MOST_COLLECTED),
             spare: Some(&summary.id),
@@ -167,7 +167,7 @@ pub(crate) fn warn_of_overlaps(context: &Context, locker: &Locker, plan: &Plan) 
             .filter(|summary| summary.counted().any(|addr| own.contains(addr)))
         {
             let Ok(stored) = locker
-                .judge_plan(summary)
+                .plan_status(summary)
                 .await
                 .map_err(|error| troubles.push(error))
             else {

@@ -2,7 +2,7 @@
 
 use super::server::{Reply, Server};
 use super::shop::{self, Root, archive, package, serve, sum};
-use super::{FOLDER, packed, trouble};
+use super::{DIRECTORY, packed, trouble};
 use crate::signature::verify;
 use pgp::composed::SignedPublicKey;
 use pgp::ser::Serialize;
@@ -211,7 +211,7 @@ fn checksums_of_other_platforms_are_locked_whatever_their_files_are_called() {
 
 #[test]
 fn names_in_an_archive_may_begin_with_a_dot() {
-    let root = Root::new(1, FOLDER);
+    let root = Root::new(1, DIRECTORY);
     let files = [
         ("./", ""),
         ("./terraform-provider-thing_v1", "x"),

@@ -8,7 +8,7 @@ use pgp::crypto::hash::HashAlgorithm;
 use pgp::ser::Serialize;
 use pgp::types::Password;
 use pravo_provider::package::{hex, platform, sha256};
-use pravo_provider::{ConfigPlaces, Located};
+use pravo_provider::{ConfigLocations, Located};
 use serde_json::json;
 use std::io::{Cursor, Write};
 use std::path::{Path, PathBuf};
@@ -62,7 +62,7 @@ pub(super) fn archive(files: &[(&str, &str)]) -> Vec<u8> {
     for (name, text) in files {
         let options = SimpleFileOptions::default();
         match name.strip_suffix('/') {
-            Some(folder) => archive.add_directory(folder, options).unwrap(),
+            Some(directory) => archive.add_directory(directory, options).unwrap(),
             None => {
                 archive.start_file(*name, options).unwrap();
                 archive.write_all(text.as_bytes()).unwrap();
@@ -189,7 +189,7 @@ pub(super) fn with(
 
 /// A root with a CLI configuration, and what an installation in it told.
 pub(super) struct Root {
-    pub(super) folder: tempfile::TempDir,
+    pub(super) directory: tempfile::TempDir,
     pub(super) options: Options,
     pub(super) told: Mutex<Vec<String>>,
 }
@@ -198,39 +198,40 @@ impl Root {
     /// A root whose configuration is this text, with `PORT` and `HERE` put in. The host `localhost`
     /// has its providers at that port, and is asked where the text names no other place.
     pub(super) fn new(port: u16, config: &str) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let host = "host \"localhost\" { services = { \"providers.v1\" = \"http://127.0.0.1:PORT/v1\" } }\n";
-        let here = folder.path().to_str().unwrap();
-        let usual = match config.contains("provider_installation") {
-            true => "",
-            false => "\nprovider_installation { direct {} }",
+        let here = directory.path().to_str().unwrap();
+        let usual = if config.contains("provider_installation") {
+            ""
+        } else {
+            "\nprovider_installation { direct {} }"
         };
         let text = format!("{host}{config}{usual}");
         let text = text
             .replace("PORT", &port.to_string())
             .replace("HERE", here);
-        std::fs::write(folder.path().join("rc"), text).unwrap();
+        std::fs::write(directory.path().join("rc"), text).unwrap();
         let plugins = pravo_provider::Options {
-            config: ConfigPlaces {
-                named: Some(folder.path().join("rc")),
-                home: Some(folder.path().join("home")),
-                ..ConfigPlaces::default()
+            config: ConfigLocations {
+                named: Some(directory.path().join("rc")),
+                home: Some(directory.path().join("home")),
+                ..ConfigLocations::default()
             },
-            root: folder.path().join("root"),
+            root: directory.path().join("root"),
             ..pravo_provider::Options::default()
         };
         std::fs::create_dir(&plugins.root).unwrap();
         let mut options = Options::new(plugins, Vec::new());
         options.pause = Duration::from_millis(1);
         Self {
-            folder,
+            directory,
             options,
             told: Mutex::default(),
         }
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
     /// Installs the provider as a command would, with one constraint.
@@ -262,14 +263,14 @@ impl Root {
         std::fs::read_to_string(self.path("root/pravo.lock.hcl")).unwrap_or_default()
     }
 
-    /// Every file and folder below the installed plugins, but what an unfinished download left.
+    /// Every file and directory below the installed plugins, but what an unfinished download left.
     pub(super) fn installed(&self) -> Vec<PathBuf> {
         below(&self.path("root/.pravo/providers/localhost"))
     }
 }
 
-fn below(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+fn below(directory: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     entries
         .flat_map(|entry| {
             let mut found = below(&entry.path());

@@ -32,7 +32,7 @@ pub(crate) struct Embeds {
 
 /// The arguments of an `@embed`.
 #[derive(Debug, Default)]
-struct Wish {
+struct EmbedOptions {
     file: String,
     glob: String,
     kind: String,
@@ -116,25 +116,29 @@ impl Set {
         pos: Pos,
         body: &str,
     ) -> Result<Embedded, Problem> {
-        let wish = read_wish(body).map_err(|text| Problem::at(pos, text))?;
-        if !wish.file.is_empty() {
-            self.same_module(dir, &wish.file, pos)?;
-            return Ok(Embedded::File(
-                self.document(ev, dir, &wish.file, &wish.kind, pos)?,
-            ));
+        let options = read_options(body).map_err(|text| Problem::at(pos, text))?;
+        if !options.file.is_empty() {
+            self.same_module(dir, &options.file, pos)?;
+            return Ok(Embedded::File(self.document(
+                ev,
+                dir,
+                &options.file,
+                &options.kind,
+                pos,
+            )?));
         }
-        let names = self.matching(dir, &wish.glob);
+        let names = self.matching(dir, &options.glob);
         let names = names.map_err(|problem| Problem { pos, ..problem })?;
-        if names.is_empty() && !wish.allow_empty {
-            let text = format!("no matches for glob pattern \"{}\"", wish.glob);
+        if names.is_empty() && !options.allow_empty {
+            let text = format!("no matches for glob pattern \"{}\"", options.glob);
             return Err(Problem::at(pos, text));
         }
         let mut files = Vec::new();
         for name in names {
-            if self.disk.kind(path::join(dir, &name)) == Some(Kind::Folder) {
+            if self.disk.kind(path::join(dir, &name)) == Some(Kind::Directory) {
                 continue;
             }
-            let tree = self.document(ev, dir, &name, &wish.kind, pos)?;
+            let tree = self.document(ev, dir, &name, &options.kind, pos)?;
             files.push((name, tree));
         }
         for (name, _) in &files {
@@ -146,13 +150,13 @@ impl Set {
     /// A file in a directory that is a module of its own belongs to that one.
     fn same_module(&self, dir: &str, name: &str, pos: Pos) -> Result<(), Problem> {
         let mut at = path::parent(name);
-        while let Some(folder) = at.filter(|f| !f.is_empty() && *f != "." && *f != "/") {
-            let marker = path::join(dir, &format!("{folder}/cue.mod"));
+        while let Some(directory) = at.filter(|f| !f.is_empty() && *f != "." && *f != "/") {
+            let marker = path::join(dir, &format!("{directory}/cue.mod"));
             if self.disk.kind(&marker).is_some() {
                 let text = format!("cannot embed file \"{name}\": in different module");
                 return Err(Problem::at(pos, text));
             }
-            at = path::parent(folder);
+            at = path::parent(directory);
         }
         Ok(())
     }
@@ -168,10 +172,13 @@ impl Set {
             };
             let mut next = Vec::new();
             for above in &found {
-                let folder = path::join(dir, above);
+                let directory = path::join(dir, above);
                 let mut names = Vec::new();
-                for listed in [self.disk.files(&folder), self.disk.folders(&folder)] {
-                    let listed = self.present(&folder, listed, fits)?;
+                for listed in [
+                    self.disk.files(&directory),
+                    self.disk.directories(&directory),
+                ] {
+                    let listed = self.present(&directory, listed, fits)?;
                     names.extend(listed.unwrap_or_default().known);
                 }
                 names.sort();
@@ -205,7 +212,7 @@ impl Set {
         let full = path::join(dir, name);
         match self.disk.kind(&full) {
             None => return fail(format!("open {name}: no such file or directory")),
-            Some(Kind::Folder) => return fail("cannot embed directories".to_owned()),
+            Some(Kind::Directory) => return fail("cannot embed directories".to_owned()),
             Some(Kind::File) => {}
         }
         let first = |problems: Problems| problems.into_iter().next();
@@ -294,26 +301,26 @@ fn attributes(tree: &Tree) -> Vec<(DeclId, AttrId)> {
     out
 }
 
-fn read_wish(body: &str) -> Result<Wish, String> {
-    let mut wish = Wish::default();
+fn read_options(body: &str) -> Result<EmbedOptions, String> {
+    let mut options = EmbedOptions::default();
     for argument in arguments(body) {
         let value = argument.value();
         match argument.key {
-            "file" if wish.file.is_empty() => wish.file = value,
-            "glob" if wish.glob.is_empty() => wish.glob = value,
-            "type" if wish.kind.is_empty() => wish.kind = value,
-            "" if value == "allowEmptyGlob" => wish.allow_empty = true,
+            "file" if options.file.is_empty() => options.file = value,
+            "glob" if options.glob.is_empty() => options.glob = value,
+            "type" if options.kind.is_empty() => options.kind = value,
+            "" if value == "allowEmptyGlob" => options.allow_empty = true,
             _ => {}
         }
     }
-    check(&wish)?;
-    Ok(wish)
+    check(&options)?;
+    Ok(options)
 }
 
-fn check(wish: &Wish) -> Result<(), String> {
-    let name = match (wish.file.as_str(), wish.glob.as_str()) {
+fn check(options: &EmbedOptions) -> Result<(), String> {
+    let name = match (options.file.as_str(), options.glob.as_str()) {
         ("", "") => return Err("attribute must have file or glob field".to_owned()),
-        (_, "") if wish.allow_empty => {
+        (_, "") if options.allow_empty => {
             return Err("allowEmptyGlob must be specified with a glob field".to_owned());
         }
         (file, "") => file,
@@ -330,10 +337,10 @@ fn check(wish: &Wish) -> Result<(), String> {
     if name == ".." || name.starts_with("../") {
         return Err("cannot refer to parent directory".to_owned());
     }
-    if !wish.glob.is_empty() {
+    if !options.glob.is_empty() {
         path_matches(name, "").map_err(|e| format!("invalid glob pattern \"{name}\": {e}"))?;
         let extension = path::extension(path::base(name));
-        if wish.kind.is_empty()
+        if options.kind.is_empty()
             && (extension.is_empty() || extension.contains(['*', '?', '[', '\\']))
         {
             return Err("extension not fully specified; type argument required".to_owned());

@@ -2,7 +2,7 @@
 
 use super::{Call, address, is_under};
 use crate::answer::{Answer, compact};
-use pravo_engine::plan::{Keep, Pending, Purpose};
+use pravo_engine::plan::{Pending, Purpose, SaveOptions};
 use pravo_engine::saved::{self, PlanRef};
 use pravo_engine::stored::StoredPlans;
 use pravo_engine::{ApplyOptions, Error, PlanOptions, Project, Selection};
@@ -159,10 +159,10 @@ pub(super) fn plan(call: &Call, arguments: Make) -> Result<Answer, Error> {
     if !arguments.only.is_empty() {
         options.selection = Selection::Only(addresses(&arguments.only)?);
     }
-    let keep = Keep {
+    let keep = SaveOptions {
         store: true,
         reserve: arguments.reserve.as_deref().map(parse_span).transpose()?,
-        ..Keep::default()
+        ..SaveOptions::default()
     };
     let mut pending = Pending::new(
         &because(call, arguments.reason)?,

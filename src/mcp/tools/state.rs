@@ -17,11 +17,11 @@ pub(super) fn summary(call: &Call, _: Nothing) -> Result<Answer, Error> {
     let reader = Reader::open(&call.project)?;
     let (records, mut types) = (reader.records()?, BTreeMap::<_, usize>::new());
     for record in records.values() {
-        *types.entry(&record.origin.kind).or_default() += 1;
+        *types.entry(&record.origin.type_name).or_default() += 1;
     }
     let drifted = records.values().filter(|record| has_drifted(record));
     let fields = json!({
-        "state": reader.place(),
+        "state": reader.location(),
         "sealed": reader.is_sealed(),
         "resources": records.len(),
         "drifted": drifted.count(),
@@ -41,7 +41,7 @@ fn has_drifted(record: &Record) -> bool {
 fn row(record: &Record) -> Value {
     compact(json!({
         "address": record.addr,
-        "type": record.origin.kind,
+        "type": record.origin.type_name,
         "data_source": record.mode == pravo_state::Mode::Data,
         "drifted": has_drifted(record),
         "gone": record.gone,
@@ -75,7 +75,7 @@ pub(super) fn list(call: &Call, filter: List) -> Result<Answer, Error> {
     };
     let matches = records.values().filter(|record| {
         is_under(&record.addr, &filter.under)
-            && (filter.kind.is_empty() || record.origin.kind == filter.kind)
+            && (filter.kind.is_empty() || record.origin.type_name == filter.kind)
             && (!filter.drifted || has_drifted(record))
             && (wanted.is_empty() || text(record).to_lowercase().contains(&wanted))
     });

@@ -3,7 +3,7 @@
 //! Every delete passes through [`decide`] twice: when it is planned, and when its apply holds the
 //! locks. That covers plans, destroys, replacements, deposed objects, and saved and stored plans.
 
-use pravo_state::{Address, Promises, Record};
+use pravo_state::{Address, Record, RecordedLifecycle};
 
 /// The reason why an object would be destroyed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub struct Request<'a> {
     pub cause: Cause,
     /// The `$lifecycle` of each resource that names the record, by its address or with `$from`. The
     /// strictest one applies. If there is none, the recorded settings apply.
-    pub written: Vec<Promises>,
+    pub written: Vec<RecordedLifecycle>,
     /// A resource at another address that names the record.
     pub named_by: Option<&'a Address>,
     /// The position of a `prevent_destroy` in source that could not be evaluated.
@@ -40,7 +40,7 @@ pub struct Request<'a> {
 
 /// The decision about the object.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum DestroyDecision {
     /// It is destroyed.
     Destroy,
     /// It is kept, and removed from its record.
@@ -69,28 +69,33 @@ pub enum Objection {
 }
 
 /// Decides what happens to an object that would be destroyed.
-pub fn decide(request: &Request<'_>) -> Verdict {
+pub fn decide(request: &Request<'_>) -> DestroyDecision {
     let Request { record, cause, .. } = *request;
-    let recorded = [record.promises()];
-    let promises = match &request.written[..] {
+    let recorded = [record.recorded_lifecycle()];
+    let recorded_lifecycle = match &request.written[..] {
         [] => &recorded,
         written => written,
     };
-    let is_protected = promises.iter().any(|promises| promises.prevent_destroy);
+    let is_protected = recorded_lifecycle
+        .iter()
+        .any(|recorded_lifecycle| recorded_lifecycle.prevent_destroy);
     if is_protected && cause == Cause::Replaced {
-        return Verdict::Refuse(Objection::Protected);
+        return DestroyDecision::Refuse(Objection::Protected);
     }
-    if promises.iter().any(|promises| promises.forget) {
-        return Verdict::Leave(Objection::Kept);
+    if recorded_lifecycle
+        .iter()
+        .any(|recorded_lifecycle| recorded_lifecycle.forget)
+    {
+        return DestroyDecision::Leave(Objection::Kept);
     }
     if is_unconfirmed_import(request) {
-        return Verdict::Leave(Objection::UnconfirmedImport);
+        return DestroyDecision::Leave(Objection::UnconfirmedImport);
     }
     if let Some(other) = request.also_held_by {
         let objection = Objection::AlsoHeld(other.clone());
         return match cause {
-            Cause::Replaced => Verdict::Refuse(objection),
-            Cause::Removed | Cause::Destroy | Cause::Deposed => Verdict::Leave(objection),
+            Cause::Replaced => DestroyDecision::Refuse(objection),
+            Cause::Removed | Cause::Destroy | Cause::Deposed => DestroyDecision::Leave(objection),
         };
     }
     let named_by = request
@@ -99,11 +104,11 @@ pub fn decide(request: &Request<'_>) -> Verdict {
     let objections = [
         is_protected.then_some(Objection::Protected),
         named_by.cloned().map(Objection::Named),
-        (request.unread_protection).map(|place| Objection::UnreadProtection(place.to_owned())),
+        (request.unread_protection).map(|index| Objection::UnreadProtection(index.to_owned())),
         request.new_dependent.cloned().map(Objection::NewDependent),
     ];
     let first = objections.into_iter().flatten().next();
-    first.map_or(Verdict::Destroy, Verdict::Refuse)
+    first.map_or(DestroyDecision::Destroy, DestroyDecision::Refuse)
 }
 
 /// Returns true if the object was imported and nobody has confirmed that pravo should manage it.
@@ -117,7 +122,7 @@ fn is_unconfirmed_import(request: &Request<'_>) -> bool {
     }
 }
 
-impl Verdict {
+impl DestroyDecision {
     /// Returns why the object is not destroyed, if it is not.
     pub fn objection(&self) -> Option<&Objection> {
         match self {
@@ -135,7 +140,7 @@ impl std::fmt::Display for Objection {
             Self::UnconfirmedImport => f.write_str("no apply has confirmed its import"),
             Self::AlsoHeld(other) => write!(f, "{other} is the same object"),
             Self::Named(other) => write!(f, "{other} names its record"),
-            Self::UnreadProtection(place) => write!(f, "the $lifecycle at {place} may protect it"),
+            Self::UnreadProtection(index) => write!(f, "the $lifecycle at {index} may protect it"),
             Self::NewDependent(other) => {
                 write!(
                     f,

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 /// Returns a key that is equal for two records of one type if they hold the same object.
 pub fn key(record: &Record) -> String {
-    let id = record.attributes.id().filter(|id| is_telling(id));
+    let id = record.attributes.id().filter(|id| is_distinctive(id));
     let identity = record.extras.identity.as_ref();
     id.unwrap_or_else(|| identity.unwrap_or(&record.attributes).value().to_string())
 }
@@ -19,7 +19,7 @@ pub fn has_same_provider_name(one: &Record, other: &Record) -> bool {
     one.origin.provider.rsplit('/').next() == other.origin.provider.rsplit('/').next()
 }
 
-fn is_telling(id: &str) -> bool {
+fn is_distinctive(id: &str) -> bool {
     !matches!(id, "" | "-" | "none")
 }
 
@@ -50,7 +50,7 @@ fn is_unset(one: &Value, other: &Value) -> bool {
 
 /// Returns true if pravo did not create the object of a record.
 pub fn is_imported(record: &Record) -> bool {
-    record.extras.adopted || record.extras.imported.is_some()
+    record.extras.is_imported || record.extras.imported.is_some()
 }
 
 /// Returns true if two records are the halves of a move that was killed.
@@ -89,7 +89,7 @@ impl Succession<'_> {
         let changed = differing(self.old, self.new);
         let has_turned = |name: &String| self.found.get(name) == self.new.get(name);
         match id(self.found).filter(|found| Some(*found) == id(self.new)) {
-            Some(id) if is_telling(id) => changed.iter().filter(tells).all(has_turned),
+            Some(id) if is_distinctive(id) => changed.iter().filter(tells).all(has_turned),
             Some(_) => changed.iter().all(has_turned),
             None => false,
         }

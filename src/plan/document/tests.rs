@@ -52,7 +52,7 @@ fn created() -> Change {
 fn plan() -> Plan {
     Plan {
         policies: Vec::new(),
-        transients: Vec::new(),
+        ephemerals: Vec::new(),
         header: Header {
             user: None,
             host: None,
@@ -91,7 +91,7 @@ fn plan() -> Plan {
         warnings: vec![],
         expects: BTreeMap::new(),
         reads: BTreeMap::new(),
-        frozen: BTreeMap::new(),
+        planned_states: BTreeMap::new(),
     }
 }
 

@@ -28,7 +28,7 @@ fn read(record: &Record, object: Data) -> Record {
     let recorded = record.attributes.data(&kind).unwrap();
     let txn = TransactionId::parse("T1").unwrap();
     let back = ReadBack {
-        found: Found::judge(record, &recorded, &object),
+        found: Found::classify(record, &recorded, &object),
         object: &object,
         private: b"p",
         provider_config: Some("d"),
@@ -66,7 +66,7 @@ fn empty_and_null_are_no_difference() {
     ];
     for (recorded, read, same) in cases {
         let (was, is) = (map(&[("a", recorded)]), map(&[("a", read)]));
-        let found = Found::judge(&record(), &was, &is);
+        let found = Found::classify(&record(), &was, &is);
         assert_eq!(found == Found::Same, same, "{was:?} {is:?}");
     }
 }

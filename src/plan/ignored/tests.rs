@@ -120,7 +120,13 @@ fn drift_is_ignored_only_where_nothing_else_drifted() {
             read.insert((*name).to_owned(), value.clone());
         }
         let objects = (&recorded, &Data::Map(read));
-        differs_only_there(&schema(), objects, Some(&config), &paths(texts))
+        differs_only_there(
+            &schema(),
+            objects.0,
+            objects.1,
+            Some(&config),
+            &paths(texts),
+        )
     };
     let eve = || tags(&[("owner", "eve")]);
     let new = ("etag", Data::from("2"));

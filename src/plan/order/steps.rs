@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 /// The kind of work that an apply does for a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum StepKind {
     /// Its object is created or read, or only its record is written.
     Made,
     /// Its object is changed in place.
@@ -19,7 +19,7 @@ pub enum Fate {
     Gone,
 }
 
-impl Fate {
+impl StepKind {
     fn ends(self) -> bool {
         matches!(self, Self::Replaced | Self::Renewed | Self::Gone)
     }
@@ -31,7 +31,7 @@ pub struct Task<'a> {
     /// The node.
     pub address: &'a Address,
     /// The kind of work.
-    pub fate: Fate,
+    pub step_kind: StepKind,
     /// Its declared dependencies, sorted. Empty if the node is removed.
     pub declared: &'a [Address],
     /// Its recorded dependencies. Empty if it has no record.
@@ -41,7 +41,7 @@ pub struct Task<'a> {
     /// The nodes whose changes a data source waits for. It is read after those that are removed.
     pub awaited: &'a [Address],
     /// The node that creates an object which may be the one that is destroyed here.
-    pub heir: Option<&'a Address>,
+    pub successor: Option<&'a Address>,
 }
 
 /// A step of an apply, with the index of its task. A replacement has two steps.
@@ -133,8 +133,8 @@ pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Addr
     }
     let mut steps = Vec::with_capacity(count);
     for (at, task) in tasks.iter().enumerate() {
-        let end = task.fate.ends().then_some(Step::End(at));
-        let make = (task.fate != Fate::Gone).then_some(Step::Make(at));
+        let end = task.step_kind.ends().then_some(Step::End(at));
+        let make = (task.step_kind != StepKind::Gone).then_some(Step::Make(at));
         steps.extend([end.unwrap_or(Step::Pass), make.unwrap_or(Step::Pass)]);
     }
     steps.resize(count, Step::Pass);
@@ -157,22 +157,22 @@ fn make_of(task: usize) -> usize {
 
 /// Returns the indexes of the nodes that have no task but lie between two tasks.
 fn between(tasks: &[Task<'_>], estate: &Graph) -> Vec<usize> {
-    let places: Vec<usize> = tasks
+    let indexes: Vec<usize> = tasks
         .iter()
-        .filter_map(|task| estate.place(task.address))
+        .filter_map(|task| estate.index(task.address))
         .collect();
-    let mut between = estate.reachable(places.iter().copied());
-    let needed = estate.needed(places.iter().copied());
-    for place in places {
-        between[place] = false;
+    let mut between = estate.reachable(indexes.iter().copied());
+    let needed = estate.needed(indexes.iter().copied());
+    for index in indexes {
+        between[index] = false;
     }
     let both = between.iter().zip(&needed).enumerate();
-    both.filter_map(|(place, (below, above))| (*below && *above).then_some(place))
+    both.filter_map(|(index, (below, above))| (*below && *above).then_some(index))
         .collect()
 }
 
 fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
-    let places: HashMap<&Address, usize> = tasks
+    let indexes: HashMap<&Address, usize> = tasks
         .iter()
         .enumerate()
         .map(|(at, task)| (task.address, at))
@@ -180,30 +180,30 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
     let passes: HashMap<usize, usize> = kept
         .iter()
         .enumerate()
-        .map(|(at, place)| (*place, 2 * tasks.len() + at))
+        .map(|(at, index)| (*index, 2 * tasks.len() + at))
         .collect();
-    let made = |address: &Address| match places.get(address) {
+    let made = |address: &Address| match indexes.get(address) {
         Some(at) => Some(make_of(*at)),
-        None => passes.get(&estate.place(address)?).copied(),
+        None => passes.get(&estate.index(address)?).copied(),
     };
     let mut edges = Vec::new();
     let mut tie = |first, then, tie| edges.push(Edge { first, then, tie });
-    for (at, place) in kept.iter().enumerate() {
-        let upstream = estate.upstream(*place).iter();
+    for (at, index) in kept.iter().enumerate() {
+        let upstream = estate.upstream(*index).iter();
         for first in upstream.filter_map(|up| made(estate.address(*up))) {
             tie(first, 2 * tasks.len() + at, Tie::Must);
         }
     }
     for (at, task) in tasks.iter().enumerate() {
         let (end, make) = (end_of(at), make_of(at));
-        let replaced = task.fate == Fate::Replaced;
-        match task.fate {
-            Fate::Replaced => tie(end, make, Tie::Must),
-            Fate::Renewed => tie(make, end, Tie::Must),
-            Fate::Made | Fate::Changed | Fate::Gone => {}
+        let replaced = task.step_kind == StepKind::Replaced;
+        match task.step_kind {
+            StepKind::Replaced => tie(end, make, Tie::Must),
+            StepKind::Renewed => tie(make, end, Tie::Must),
+            StepKind::Made | StepKind::Changed | StepKind::Gone => {}
         }
-        if let Some(heir) = task.heir.and_then(|heir| places.get(heir)) {
-            tie(end, make_of(*heir), Tie::Same);
+        if let Some(successor) = task.successor.and_then(|successor| indexes.get(successor)) {
+            tie(end, make_of(*successor), Tie::Same);
         }
         for first in task.declared.iter().filter_map(made) {
             tie(first, make, Tie::Must);
@@ -211,24 +211,24 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
                 tie(first, end, Tie::Care);
             }
         }
-        let awaited = task.awaited.iter().filter_map(|node| places.get(node));
-        for gone in awaited.filter(|at| tasks[**at].fate == Fate::Gone) {
+        let awaited = task.awaited.iter().filter_map(|node| indexes.get(node));
+        for gone in awaited.filter(|at| tasks[**at].step_kind == StepKind::Gone) {
             tie(end_of(*gone), make, Tie::Same);
         }
-        let used = task.deposed.iter().filter_map(|used| places.get(used));
-        for used in used.filter(|used| **used != at && tasks[**used].fate.ends()) {
+        let used = task.deposed.iter().filter_map(|used| indexes.get(used));
+        for used in used.filter(|used| **used != at && tasks[**used].step_kind.ends()) {
             tie(end, end_of(*used), Tie::Deposed);
         }
-        for used in task.recorded.iter().filter_map(|used| places.get(used)) {
+        for used in task.recorded.iter().filter_map(|used| indexes.get(used)) {
             let other = &tasks[*used];
             let leaves = || task.declared.binary_search(other.address).is_err();
-            match (task.fate, other.fate) {
+            match (task.step_kind, other.step_kind) {
                 (by, of) if by.ends() && of.ends() => tie(end, end_of(*used), Tie::Must),
-                (Fate::Replaced | Fate::Gone, Fate::Changed) => {
+                (StepKind::Replaced | StepKind::Gone, StepKind::Changed) => {
                     tie(end, make_of(*used), Tie::Reach);
                 }
-                (Fate::Changed, Fate::Renewed) => tie(make, end_of(*used), Tie::Leave),
-                (Fate::Changed, Fate::Replaced | Fate::Gone) if leaves() => {
+                (StepKind::Changed, StepKind::Renewed) => tie(make, end_of(*used), Tie::Leave),
+                (StepKind::Changed, StepKind::Replaced | StepKind::Gone) if leaves() => {
                     tie(make, end_of(*used), Tie::Leave);
                 }
                 _ => {}

@@ -1,6 +1,6 @@
 //! Tests for the order of an apply.
 
-use super::{Fate, Graph, Making, Order, Step, Task, Turn, apply_order, heirs};
+use super::{Graph, Making, ObjectChange, Order, Step, StepKind, Task, apply_order, successors};
 use pravo_state::Address;
 use proptest::prelude::*;
 
@@ -16,8 +16,8 @@ fn graph(nodes: &[(&str, &[&str])]) -> Graph {
     Graph::new(nodes.iter().map(|(a, deps)| (a.clone(), deps.iter())))
 }
 
-fn names(graph: &Graph, places: &[usize]) -> Vec<String> {
-    places
+fn names(graph: &Graph, indexes: &[usize]) -> Vec<String> {
+    indexes
         .iter()
         .map(|at| graph.address(*at).to_string())
         .collect()
@@ -41,22 +41,25 @@ fn a_cycle_is_named_without_its_followers() {
 }
 
 /// Returns the steps of an apply in a valid order, with `-a` for a destroy and `+a` for a create.
-fn order(tasks: &[(&str, Fate, &[&str], &[&str])], estate: &Graph) -> Result<String, Vec<Address>> {
+fn order(
+    tasks: &[(&str, StepKind, &[&str], &[&str])],
+    estate: &Graph,
+) -> Result<String, Vec<Address>> {
     order_with(tasks, &[], estate)
 }
 
 /// Does the same, given pairs of a node and its successor.
 fn order_with(
-    tasks: &[(&str, Fate, &[&str], &[&str])],
-    heirs: &[(&str, &str)],
+    tasks: &[(&str, StepKind, &[&str], &[&str])],
+    successors: &[(&str, &str)],
     estate: &Graph,
 ) -> Result<String, Vec<Address>> {
-    let heirs: Vec<(&str, Address)> = heirs
+    let successors: Vec<(&str, Address)> = successors
         .iter()
         .map(|(old, new)| (*old, address(new)))
         .collect();
-    let heir = |name: &str| {
-        heirs
+    let successor = |name: &str| {
+        successors
             .iter()
             .find(|(old, _)| *old == name)
             .map(|(_, new)| new)
@@ -68,15 +71,17 @@ fn order_with(
         .collect();
     let given = lists.iter().zip(tasks);
     let given: Vec<Task<'_>> = given
-        .map(|((address, declared, recorded), (name, fate, _, _))| Task {
-            address,
-            fate: *fate,
-            declared,
-            recorded,
-            deposed: &[],
-            awaited: &[],
-            heir: heir(name),
-        })
+        .map(
+            |((address, declared, recorded), (name, step_kind, _, _))| Task {
+                address,
+                step_kind: *step_kind,
+                declared,
+                recorded,
+                deposed: &[],
+                awaited: &[],
+                successor: successor(name),
+            },
+        )
         .collect();
     let done = walk(&apply_order(&given, estate)?);
     let names = done.iter().filter_map(|step| match step {
@@ -106,9 +111,9 @@ fn walk(order: &Order) -> Vec<Step> {
 
 #[test]
 fn objects_end_against_the_recorded_edges_and_are_made_along_the_declared_ones() {
-    use Fate::{Changed, Gone, Made, Replaced};
+    use StepKind::{Changed, Gone, Made, Replaced};
     let none = Graph::default();
-    let of = |tasks: &[(&str, Fate, &[&str], &[&str])]| order(tasks, &none).unwrap();
+    let of = |tasks: &[(&str, StepKind, &[&str], &[&str])]| order(tasks, &none).unwrap();
     // The old objects go first the other way round.
     assert_eq!(
         of(&[
@@ -169,10 +174,10 @@ fn objects_end_against_the_recorded_edges_and_are_made_along_the_declared_ones()
 
 #[test]
 fn the_old_object_of_a_renewed_node_goes_after_all_that_used_it_turned_to_the_new_one() {
-    use Fate::{Changed, Gone, Renewed, Replaced};
+    use StepKind::{Changed, Gone, Renewed, Replaced};
     let none = Graph::default();
-    let on_net = |net: Fate, host: Fate, declared: &[&str]| {
-        let tasks: [(&str, Fate, &[&str], &[&str]); 2] =
+    let on_net = |net: StepKind, host: StepKind, declared: &[&str]| {
+        let tasks: [(&str, StepKind, &[&str], &[&str]); 2] =
             [("net", net, &[], &[]), ("host", host, declared, &["net"])];
         order(&tasks, &none).unwrap()
     };
@@ -184,11 +189,11 @@ fn the_old_object_of_a_renewed_node_goes_after_all_that_used_it_turned_to_the_ne
 }
 
 #[test]
-fn an_object_ends_before_its_heir_is_made_unless_that_cannot_be() {
-    use Fate::{Changed, Gone, Made, Replaced};
+fn an_object_ends_before_its_successor_is_made_unless_that_cannot_be() {
+    use StepKind::{Changed, Gone, Made, Replaced};
     let none = Graph::default();
-    let of = |tasks: &[(&str, Fate, &[&str], &[&str])], heirs: &[(&str, &str)]| {
-        order_with(tasks, heirs, &none).unwrap()
+    let of = |tasks: &[(&str, StepKind, &[&str], &[&str])], successors: &[(&str, &str)]| {
+        order_with(tasks, successors, &none).unwrap()
     };
     let renamed = [("new", Made, &[][..], &[][..]), ("old", Gone, &[], &[])];
     assert_eq!(of(&renamed, &[]), "+new -old");
@@ -231,35 +236,35 @@ fn an_object_ends_before_its_heir_is_made_unless_that_cannot_be() {
 type Line = (&'static str, &'static str, &'static str);
 
 /// Returns the successors, with `=>` for those that look like a rename.
-fn heirs_of(lines: &[Line]) -> String {
+fn successors_of(lines: &[Line]) -> String {
     let addresses: Vec<Address> = lines.iter().map(|(name, _, _)| address(name)).collect();
     let making = |config_hash: &'static str| {
         (!config_hash.is_empty()).then_some(Making {
             provider: "hashicorp/local",
-            kind: "local_file",
+            type_name: "local_file",
             config_hash,
         })
     };
-    let turns: Vec<Turn<'_>> = addresses
+    let turns: Vec<ObjectChange<'_>> = addresses
         .iter()
         .zip(lines)
-        .map(|(address, (_, old, new))| Turn {
+        .map(|(address, (_, old, new))| ObjectChange {
             address,
             old: making(old),
             new: making(new),
         })
         .collect();
-    let heirs = heirs(turns.into_iter().enumerate())
+    let successors = successors(turns.into_iter().enumerate())
         .into_iter()
-        .map(|heir| {
-            let sign = if heir.renamed { "=>" } else { "->" };
-            format!("{}{sign}{}", lines[heir.old].0, lines[heir.new].0)
+        .map(|successor| {
+            let sign = if successor.renamed { "=>" } else { "->" };
+            format!("{}{sign}{}", lines[successor.old].0, lines[successor.new].0)
         });
-    heirs.collect::<Vec<String>>().join(" ")
+    successors.collect::<Vec<String>>().join(" ")
 }
 
 #[test]
-fn heirs_are_made_as_the_destroyed_objects_were() {
+fn successors_are_made_as_the_destroyed_objects_were() {
     let cases: &[(&[Line], &str)] = &[
         (&[("new", "", "1"), ("old", "1", "")], "old=>new"),
         (&[("new", "", "2"), ("old", "1", "")], ""),
@@ -269,7 +274,7 @@ fn heirs_are_made_as_the_destroyed_objects_were() {
         // Replaced as it was.
         (&[("same", "1", "1"), ("old", "1", "")], ""),
         (&[("a", "1", "2"), ("b", "2", "1")], "a=>b b=>a"),
-        // Many alike: by address, and every one has an heir.
+        // Many alike: by address, and every one has a successor.
         (
             &[
                 ("f2.b", "", "1"),
@@ -286,7 +291,7 @@ fn heirs_are_made_as_the_destroyed_objects_were() {
         (&[("b", "", "1"), ("c", "", "1"), ("a", "1", "")], "a->b"),
     ];
     for (lines, expected) in cases {
-        assert_eq!(heirs_of(lines), *expected, "{lines:?}");
+        assert_eq!(successors_of(lines), *expected, "{lines:?}");
     }
 }
 
@@ -320,38 +325,38 @@ fn a_renamed_node_is_known_by_the_steps_around_it() {
         ),
     ];
     for (lines, expected) in cases {
-        assert_eq!(heirs_of(lines), *expected, "{lines:?}");
+        assert_eq!(successors_of(lines), *expected, "{lines:?}");
     }
 }
 
 #[test]
 fn an_order_holds_through_nodes_of_which_nothing_is_done() {
     let estate = graph(&[("a", &[]), ("b", &["a"]), ("c", &["b"]), ("d", &["c"])]);
-    let tasks: [(&str, Fate, &[&str], &[&str]); 2] = [
-        ("d", Fate::Made, &["c"], &[]),
-        ("a", Fate::Changed, &[], &[]),
+    let tasks: [(&str, StepKind, &[&str], &[&str]); 2] = [
+        ("d", StepKind::Made, &["c"], &[]),
+        ("a", StepKind::Changed, &[], &[]),
     ];
     assert_eq!(order(&tasks, &estate).unwrap(), "+a +d");
 }
 
 #[test]
 fn a_cycle_of_records_is_an_error_that_names_them() {
-    let tasks: [(&str, Fate, &[&str], &[&str]); 3] = [
-        ("a", Fate::Gone, &[], &["b"]),
-        ("b", Fate::Replaced, &[], &["a"]),
-        ("c", Fate::Gone, &[], &["a"]),
+    let tasks: [(&str, StepKind, &[&str], &[&str]); 3] = [
+        ("a", StepKind::Gone, &[], &["b"]),
+        ("b", StepKind::Replaced, &[], &["a"]),
+        ("c", StepKind::Gone, &[], &["a"]),
     ];
     let cycle = order(&tasks, &Graph::default()).unwrap_err();
     assert_eq!(cycle, [address("a"), address("b")]);
 }
 
-fn fate() -> impl Strategy<Value = Fate> {
+fn step_kind() -> impl Strategy<Value = StepKind> {
     prop_oneof![
-        Just(Fate::Made),
-        Just(Fate::Changed),
-        Just(Fate::Replaced),
-        Just(Fate::Renewed),
-        Just(Fate::Gone),
+        Just(StepKind::Made),
+        Just(StepKind::Changed),
+        Just(StepKind::Replaced),
+        Just(StepKind::Renewed),
+        Just(StepKind::Gone),
     ]
 }
 
@@ -370,13 +375,13 @@ proptest! {
         let graph = Graph::new(nodes.iter().cloned().zip(&deps));
         let order = graph.sorted().unwrap();
         prop_assert_eq!(order.len(), 30);
-        let mut place = [0; 30];
+        let mut index = [0; 30];
         for (position, at) in order.iter().enumerate() {
-            place[*at] = position;
+            index[*at] = position;
         }
         for at in 0..30 {
             for up in graph.upstream(at) {
-                prop_assert!(place[*up] < place[at]);
+                prop_assert!(index[*up] < index[at]);
             }
         }
         let all = graph.reachable(0..30);
@@ -389,28 +394,28 @@ proptest! {
     /// The declared edges follow one order of the nodes, the recorded ones another.
     #[test]
     fn every_apply_comes_to_its_end_in_an_order_that_works(
-        mut fates in prop::collection::vec(prop::option::weighted(0.8, fate()), 12),
+        mut step_kinds in prop::collection::vec(prop::option::weighted(0.8, step_kind()), 12),
         declared in prop::collection::vec((0usize..12, 0usize..12), 0..30),
         recorded in prop::collection::vec((0usize..12, 0usize..12), 0..30),
-        places in Just((0..12).collect::<Vec<usize>>()).prop_shuffle(),
-        heirs in prop::collection::vec(prop::option::of(0usize..12), 12),
+        indexes in Just((0..12).collect::<Vec<usize>>()).prop_shuffle(),
+        successors in prop::collection::vec(prop::option::of(0usize..12), 12),
     ) {
         let nodes: Vec<Address> = (0..12).map(|n| address(&format!("n{n:02}"))).collect();
         // `create_before_destroy` extends to the dependencies of a node.
         let mut follows = [false; 12];
         for by in (0..12).rev() {
-            if fates[by] == Some(Fate::Gone) {
+            if step_kinds[by] == Some(StepKind::Gone) {
                 continue;
             }
-            let renews = fates[by] == Some(Fate::Renewed) || follows[by];
+            let creates_first = step_kinds[by] == Some(StepKind::Renewed) || follows[by];
             for (_, read) in declared.iter().filter(|(from, read)| *from == by && by > *read) {
-                follows[*read] |= renews;
+                follows[*read] |= creates_first;
             }
-            if follows[by] && fates[by] == Some(Fate::Replaced) {
-                fates[by] = Some(Fate::Renewed);
+            if follows[by] && step_kinds[by] == Some(StepKind::Replaced) {
+                step_kinds[by] = Some(StepKind::Renewed);
             }
         }
-        let gone = |node: usize| fates[node] == Some(Fate::Gone);
+        let gone = |node: usize| step_kinds[node] == Some(StepKind::Gone);
         let (mut reads, mut used) = (vec![Vec::new(); 12], vec![Vec::new(); 12]);
         for (by, read) in declared {
             if by > read && !gone(by) && !gone(read) {
@@ -418,7 +423,7 @@ proptest! {
             }
         }
         for (by, read) in recorded {
-            if places[by] > places[read] && fates[by] != Some(Fate::Made) {
+            if indexes[by] > indexes[read] && step_kinds[by] != Some(StepKind::Made) {
                 used[by].push(nodes[read].clone());
             }
         }
@@ -431,31 +436,31 @@ proptest! {
         let tasks: Vec<Task<'_>> = (0..12)
             .filter_map(|node| Some(Task {
                 address: &nodes[node],
-                fate: fates[node]?,
+                step_kind: step_kinds[node]?,
                 declared: &reads[node],
                 recorded: &used[node],
                 deposed: &used[11 - node],
                 awaited: &[],
-                heir: heirs[node].map(|heir| &nodes[heir]),
+                successor: successors[node].map(|successor| &nodes[successor]),
             }))
             .collect();
         let order = apply_order(&tasks, &estate).unwrap();
         let done = walk(&order);
         prop_assert_eq!(done.len(), order.steps.len());
-        let place = |step: Step| done.iter().position(|other| *other == step);
+        let index = |step: Step| done.iter().position(|other| *other == step);
         let task = |address: &Address| tasks.iter().position(|task| task.address == address);
         for (at, by) in tasks.iter().enumerate() {
-            let (end, make) = (place(Step::End(at)), place(Step::Make(at)));
-            let ends = matches!(by.fate, Fate::Replaced | Fate::Renewed | Fate::Gone);
+            let (end, make) = (index(Step::End(at)), index(Step::Make(at)));
+            let ends = matches!(by.step_kind, StepKind::Replaced | StepKind::Renewed | StepKind::Gone);
             prop_assert_eq!(end.is_some(), ends);
-            prop_assert_eq!(make.is_some(), by.fate != Fate::Gone);
+            prop_assert_eq!(make.is_some(), by.step_kind != StepKind::Gone);
             let both = end.is_some() && make.is_some();
-            prop_assert!(!both || (end < make) != (by.fate == Fate::Renewed));
+            prop_assert!(!both || (end < make) != (by.step_kind == StepKind::Renewed));
             for read in by.declared.iter().filter_map(task) {
-                prop_assert!(place(Step::Make(read)) < make);
+                prop_assert!(index(Step::Make(read)) < make);
             }
             for used in by.recorded.iter().filter_map(task) {
-                let used = place(Step::End(used));
+                let used = index(Step::End(used));
                 prop_assert!(end.is_none() || used.is_none() || end < used);
             }
         }

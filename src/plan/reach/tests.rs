@@ -2,7 +2,9 @@
 
 use super::{Age, Look, Present, ReadCause, causes, fits, not_read, read_cause};
 use crate::{Reason, Refresh};
-use pravo_state::{Address, Host, Lock, LockKind, Mode, Promises, Record, Time, TransactionId};
+use pravo_state::{
+    Address, Host, Lock, LockKind, Mode, Record, RecordedLifecycle, Time, TransactionId,
+};
 use std::time::Duration;
 
 fn address(text: &str) -> Address {
@@ -29,7 +31,7 @@ const SOURCE: &str = "example.com/acme/demo";
 fn present(dependencies: &[Address]) -> Present<'_> {
     Present {
         mode: Mode::Managed,
-        kind: "thing",
+        type_name: "thing",
         source: SOURCE,
         provider_key: "demo",
         provider_version: "1.0.0",
@@ -37,7 +39,7 @@ fn present(dependencies: &[Address]) -> Present<'_> {
         config_hash: Some("h1"),
         waits_for: &[],
         dependencies,
-        promises: Promises::default(),
+        recorded_lifecycle: RecordedLifecycle::default(),
         ignored: &[],
         triggers: None,
     }
@@ -98,7 +100,7 @@ fn each_difference_is_a_cause() {
         ),
         (
             Present {
-                kind: "other",
+                type_name: "other",
                 ..now
             },
             "the type changed (thing -> other)",

@@ -31,7 +31,7 @@ fn plan() -> Plan {
     ];
     Plan {
         policies: Vec::new(),
-        transients: Vec::new(),
+        ephemerals: Vec::new(),
         header: Header {
             user: None,
             host: None,
@@ -64,7 +64,7 @@ fn plan() -> Plan {
         warnings: vec![],
         expects: expects.map(|(a, r)| (address(a), r)).into(),
         reads: [(address("b"), revision(2, "T1"))].into(),
-        frozen: BTreeMap::new(),
+        planned_states: BTreeMap::new(),
     }
 }
 

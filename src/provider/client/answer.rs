@@ -18,9 +18,10 @@ use wire::deferred::Reason;
 /// Returns all diagnostics if one of them is an error.
 pub(super) fn warnings(diagnostics: Vec<wire::Diagnostic>) -> Result<Vec<Diagnostic>, CallError> {
     let read = diagnostic::from_wire(diagnostics);
-    match read.iter().any(|d| d.severity == Severity::Error) {
-        true => Err(CallError::Diagnostics(read)),
-        false => Ok(read),
+    if read.iter().any(|d| d.severity == Severity::Error) {
+        Err(CallError::Diagnostics(read))
+    } else {
+        Ok(read)
     }
 }
 
@@ -31,9 +32,9 @@ pub(super) fn end_at_sets(
     of: &Type,
 ) -> Vec<wire::Diagnostic> {
     for path in diagnostics.iter_mut().filter_map(|d| d.attribute.as_mut()) {
-        let mut kind = Some(of);
+        let mut type_name = Some(of);
         for at in 0..path.steps.len() {
-            kind = match (kind, &path.steps[at].selector) {
+            type_name = match (type_name, &path.steps[at].selector) {
                 (Some(Type::Set(_)), _) => {
                     path.steps.truncate(at);
                     break;
@@ -56,9 +57,9 @@ pub(super) fn end_at_sets(
 pub(super) fn to_wire(
     what: &'static str,
     value: &Data,
-    kind: &Type,
+    type_name: &Type,
 ) -> Result<Option<wire::DynamicValue>, CallError> {
-    value::to_wire(value, kind)
+    value::to_wire(value, type_name)
         .map(Some)
         .map_err(|error| CallError::Value { what, error })
 }
@@ -84,10 +85,12 @@ impl Client {
         &self,
         what: &str,
         value: Option<&wire::DynamicValue>,
-        kind: &Type,
+        type_name: &Type,
     ) -> Result<Data, CallError> {
-        value::from_wire(value, kind).map_err(|error| {
-            self.breach(format!("gave {what} that does not fit its schema: {error}"))
+        value::from_wire(value, type_name).map_err(|error| {
+            self.breach(format!(
+                "gave {what} that does not match its schema: {error}"
+            ))
         })
     }
 
@@ -123,14 +126,15 @@ impl Client {
     /// Decodes the identity of a response.
     pub(super) async fn identity_from_wire(
         &self,
-        kind: &str,
+        type_name: &str,
         identity: Option<wire::ResourceIdentityData>,
     ) -> Result<Option<Identity>, CallError> {
         let Some(data) = identity.and_then(|identity| identity.identity_data) else {
             return Ok(None);
         };
-        let Some(IdentitySchema { version, of, .. }) = self.identities().await?.get(kind) else {
-            return Err(self.breach(format!("gave an identity for {kind}, which has none")));
+        let Some(IdentitySchema { version, of, .. }) = self.identities().await?.get(type_name)
+        else {
+            return Err(self.breach(format!("gave an identity for {type_name}, which has none")));
         };
         let data = self.read_value("an identity", Some(&data), of)?;
         Ok((!data.is_null()).then_some(Identity {
@@ -143,17 +147,18 @@ impl Client {
     /// the type no longer has identities.
     pub(super) async fn identity_to_wire(
         &self,
-        kind: &str,
+        type_name: &str,
         identity: Option<&Identity>,
     ) -> Result<Option<wire::ResourceIdentityData>, CallError> {
         let Some(identity) = identity else {
             return Ok(None);
         };
-        let Some(IdentitySchema { version, of, .. }) = self.identities().await?.get(kind) else {
+        let Some(IdentitySchema { version, of, .. }) = self.identities().await?.get(type_name)
+        else {
             return Ok(None);
         };
         match identity.version.cmp(version) {
-            Ordering::Less => self.upgrade_identity(kind, identity).await.map(Some),
+            Ordering::Less => self.upgrade_identity(type_name, identity).await.map(Some),
             Ordering::Equal => {
                 let identity_data = to_wire("the identity", &identity.data, of)?;
                 Ok(Some(wire::ResourceIdentityData { identity_data }))
@@ -161,7 +166,7 @@ impl Client {
             Ordering::Greater => Err(CallError::Newer {
                 plugin: self.0.plugin.clone(),
                 what: "the identity in the record",
-                kind: kind.to_owned(),
+                kind: type_name.to_owned(),
                 recorded: identity.version,
                 known: *version,
             }),
@@ -170,13 +175,13 @@ impl Client {
 
     async fn upgrade_identity(
         &self,
-        kind: &str,
+        type_name: &str,
         identity: &Identity,
     ) -> Result<wire::ResourceIdentityData, CallError> {
         let json = pravo_state::json::to_plain(&identity.data)
             .map_err(|error| self.breach(format!("gave an identity of which {error}")))?;
         let request = wire::upgrade_resource_identity::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             version: identity.version,
             raw_identity: Some(value::raw_state(json.to_string().into_bytes())),
         };
@@ -184,6 +189,6 @@ impl Client {
         let answer: wire::upgrade_resource_identity::Response = answer;
         warnings(answer.diagnostics)?;
         let upgraded = answer.upgraded_identity;
-        upgraded.ok_or_else(|| self.breach(format!("gave no upgraded identity for a {kind}")))
+        upgraded.ok_or_else(|| self.breach(format!("gave no upgraded identity for a {type_name}")))
     }
 }

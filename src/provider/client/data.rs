@@ -14,14 +14,14 @@ impl Client {
     /// Fails if the plugin reports errors or the call fails.
     pub async fn validate_data(
         &self,
-        kind: &str,
+        type_name: &str,
         config: &Data,
     ) -> Result<Vec<Diagnostic>, CallError> {
         let offer = self.schema().await?;
-        let schema = self.find_schema(&offer.schema.data_sources, "data source", kind)?;
+        let schema = self.find_schema(&offer.schema.data_sources, "data source", type_name)?;
         let of = schema.block.implied_type();
         let request = wire::validate_data_resource_config::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             config: to_wire("the configuration", config, &of)?,
         };
         let name = self.names().validate_data;
@@ -34,12 +34,12 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the plugin reports errors, the call fails, or the result is null or unknown.
-    pub async fn read_data(&self, kind: &str, config: &Data) -> Result<ReadData, CallError> {
+    pub async fn read_data(&self, type_name: &str, config: &Data) -> Result<ReadData, CallError> {
         let offer = self.schema().await?;
-        let schema = self.find_schema(&offer.schema.data_sources, "data source", kind)?;
+        let schema = self.find_schema(&offer.schema.data_sources, "data source", type_name)?;
         let of = schema.block.implied_type();
         let request = wire::read_data_source::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             config: to_wire("the configuration", config, &of)?,
             provider_meta: self.meta(&offer)?,
             client_capabilities: capabilities(),
@@ -51,10 +51,12 @@ impl Client {
         let state = self.read_value("a data source", answer.state.as_ref(), &of)?;
         let state = object::normalise(&schema.block, state);
         if state.is_null() {
-            return Err(self.breach(format!("gave nothing for the data source {kind}")));
+            return Err(self.breach(format!("gave nothing for the data source {type_name}")));
         }
         if !state.is_wholly_known() {
-            return Err(self.breach(format!("gave unknown values for the data source {kind}")));
+            return Err(self.breach(format!(
+                "gave unknown values for the data source {type_name}"
+            )));
         }
         Ok(ReadData { state, warnings })
     }

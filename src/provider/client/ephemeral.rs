@@ -15,13 +15,13 @@ impl Client {
     /// Fails if the plugin reports errors or the call fails.
     pub async fn validate_ephemeral(
         &self,
-        kind: &str,
+        type_name: &str,
         config: &Data,
     ) -> Result<Vec<Diagnostic>, CallError> {
         let offer = self.schema().await?;
-        let schema = self.find_schema(&offer.schema.ephemerals, "ephemeral resource", kind)?;
+        let schema = self.find_schema(&offer.schema.ephemerals, "ephemeral resource", type_name)?;
         let request = wire::validate_ephemeral_resource_config::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             config: to_wire("the configuration", config, &schema.block.implied_type())?,
         };
         let answer = self
@@ -36,12 +36,12 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the plugin reports errors, the call fails, or the result is null or unknown.
-    pub async fn open(&self, kind: &str, config: &Data) -> Result<Opened, CallError> {
+    pub async fn open(&self, type_name: &str, config: &Data) -> Result<Opened, CallError> {
         let offer = self.schema().await?;
-        let schema = self.find_schema(&offer.schema.ephemerals, "ephemeral resource", kind)?;
+        let schema = self.find_schema(&offer.schema.ephemerals, "ephemeral resource", type_name)?;
         let of = schema.block.implied_type();
         let request = wire::open_ephemeral_resource::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             config: to_wire("the configuration", config, &of)?,
             client_capabilities: capabilities(),
         };
@@ -51,14 +51,15 @@ impl Client {
         self.refuse_deferral(answer.deferred)?;
         let result = self
             .read_value("an ephemeral resource", answer.result.as_ref(), &of)
-            .and_then(
-                |result| match result.is_null() || !result.is_wholly_known() {
-                    true => Err(self.breach(format!(
-                        "gave no known value for the ephemeral resource {kind}"
-                    ))),
-                    false => Ok(result),
-                },
-            );
+            .and_then(|result| {
+                if result.is_null() || !result.is_wholly_known() {
+                    Err(self.breach(format!(
+                        "gave no known value for the ephemeral resource {type_name}"
+                    )))
+                } else {
+                    Ok(result)
+                }
+            });
         match result {
             Ok(result) => Ok(Opened {
                 result,
@@ -67,8 +68,8 @@ impl Client {
                 warnings,
             }),
             Err(error) => {
-                if let Err(second) = self.close_ephemeral(kind, answer.private).await {
-                    tracing::debug!(kind, "an ephemeral resource was not closed: {second}");
+                if let Err(second) = self.close_ephemeral(type_name, answer.private).await {
+                    tracing::debug!(type_name, "an ephemeral resource was not closed: {second}");
                 }
                 Err(error)
             }
@@ -79,9 +80,13 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the plugin reports errors or the call fails.
-    pub async fn renew(&self, kind: &str, private: Option<Vec<u8>>) -> Result<Renewed, CallError> {
+    pub async fn renew(
+        &self,
+        type_name: &str,
+        private: Option<Vec<u8>>,
+    ) -> Result<Renewed, CallError> {
         let request = wire::renew_ephemeral_resource::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             private,
         };
         let answer = self.call("RenewEphemeralResource", request).await?;
@@ -99,11 +104,11 @@ impl Client {
     /// Fails if the plugin reports errors or the call fails.
     pub async fn close_ephemeral(
         &self,
-        kind: &str,
+        type_name: &str,
         private: Option<Vec<u8>>,
     ) -> Result<Vec<Diagnostic>, CallError> {
         let request = wire::close_ephemeral_resource::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             private,
         };
         let answer = self.call("CloseEphemeralResource", request).await?;

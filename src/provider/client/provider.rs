@@ -56,16 +56,16 @@ impl Client {
                 answer => answer?,
             };
             warnings(answer.diagnostics)?;
-            let one = |(kind, schema): (String, wire::ResourceIdentitySchema)| {
+            let one = |(type_name, schema): (String, wire::ResourceIdentitySchema)| {
                 let of = identity_type(&schema).map_err(|error| {
-                    self.breach(format!("has an invalid identity of {kind}: {error}"))
+                    self.breach(format!("has an invalid identity of {type_name}: {error}"))
                 })?;
                 let schema = IdentitySchema {
                     version: schema.version,
                     of,
                     attributes: schema.identity_attributes,
                 };
-                Ok((kind, schema))
+                Ok((type_name, schema))
             };
             answer.identity_schemas.into_iter().map(one).collect()
         };

@@ -19,14 +19,14 @@ impl Client {
     /// Fails if the plugin reports errors or the call fails.
     pub async fn validate_resource(
         &self,
-        kind: &str,
+        type_name: &str,
         config: &Data,
     ) -> Result<Vec<Diagnostic>, CallError> {
         let offer = self.schema().await?;
-        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = self.type_of(kind, schema);
+        let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
+        let of = self.type_of(type_name, schema);
         let request = wire::validate_resource_config::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             config: to_wire("the configuration", config, &of)?,
             client_capabilities: capabilities(),
         };
@@ -42,18 +42,18 @@ impl Client {
     /// Fails if the plugin reports errors, the call fails, or the record has a newer version.
     pub async fn upgrade(
         &self,
-        kind: &str,
+        type_name: &str,
         version: i64,
         mut raw: serde_json::Value,
     ) -> Result<Upgraded, CallError> {
         let offer = self.schema().await?;
-        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = self.type_of(kind, schema);
+        let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
+        let of = self.type_of(type_name, schema);
         if version > schema.version {
             return Err(CallError::Newer {
                 plugin: self.0.plugin.clone(),
                 what: "the record",
-                kind: kind.to_owned(),
+                kind: type_name.to_owned(),
                 recorded: version,
                 known: schema.version,
             });
@@ -62,7 +62,7 @@ impl Client {
             json::strip(&mut raw, &of);
         }
         let request = wire::upgrade_resource_state::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             version,
             raw_state: Some(value::raw_state(raw.to_string().into_bytes())),
         };
@@ -84,17 +84,17 @@ impl Client {
     /// Fails if the plugin reports errors or the call fails.
     pub async fn read(&self, request: &ReadRequest) -> Result<Read, CallError> {
         let offer = self.schema().await?;
-        let kind = request.kind.as_str();
-        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = self.type_of(kind, schema);
+        let type_name = request.type_name.as_str();
+        let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
+        let of = self.type_of(type_name, schema);
         let identity = request.identity.as_ref();
         let request = wire::read_resource::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             current_state: to_wire("the object", &request.state, &of)?,
             private: request.private.clone(),
             provider_meta: self.meta(&offer)?,
             client_capabilities: capabilities(),
-            current_identity: self.identity_to_wire(kind, identity).await?,
+            current_identity: self.identity_to_wire(type_name, identity).await?,
         };
         let answer = self.call("ReadResource", request).await?;
         let answer: wire::read_resource::Response = answer;
@@ -109,7 +109,9 @@ impl Client {
         Ok(Read {
             state,
             private: answer.private,
-            identity: self.identity_from_wire(kind, answer.new_identity).await?,
+            identity: self
+                .identity_from_wire(type_name, answer.new_identity)
+                .await?,
             warnings,
         })
     }
@@ -120,19 +122,19 @@ impl Client {
     /// Fails if the plugin reports errors or the call fails.
     pub async fn plan(&self, request: &PlanRequest) -> Result<Planned, CallError> {
         let offer = self.schema().await?;
-        let kind = request.kind.as_str();
-        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = self.type_of(kind, schema);
+        let type_name = request.type_name.as_str();
+        let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
+        let of = self.type_of(type_name, schema);
         let identity = request.identity.as_ref();
         let request = wire::plan_resource_change::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             prior_state: to_wire("the prior object", &request.prior, &of)?,
             proposed_new_state: to_wire("the proposed object", &request.proposed, &of)?,
             config: to_wire("the configuration", &request.config, &of)?,
             prior_private: request.private.clone(),
             provider_meta: self.meta(&offer)?,
             client_capabilities: capabilities(),
-            prior_identity: self.identity_to_wire(kind, identity).await?,
+            prior_identity: self.identity_to_wire(type_name, identity).await?,
         };
         let answer = self.call("PlanResourceChange", request).await?;
         let answer: wire::plan_resource_change::Response = answer;
@@ -144,7 +146,7 @@ impl Client {
             planned,
             private: answer.planned_private,
             identity: self
-                .identity_from_wire(kind, answer.planned_identity)
+                .identity_from_wire(type_name, answer.planned_identity)
                 .await?,
             requires_replace: paths.map(diagnostic::path_from_wire).collect(),
             legacy: answer.legacy_type_system,
@@ -153,24 +155,24 @@ impl Client {
     }
 
     /// Applies a change. The plugin's errors are part of the result, because an object may come
-    /// with them. [`crate::contract::settle`] decides what to record.
+    /// with them. [`crate::contract::check_applied`] decides what to record.
     ///
     /// # Errors
     /// Fails if there is no readable response. See [`CallError::is_outcome_unknown`].
     pub async fn apply(&self, request: &ApplyRequest) -> Result<Applied, CallError> {
         let offer = self.schema().await?;
-        let kind = request.kind.as_str();
-        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
-        let of = self.type_of(kind, schema);
+        let type_name = request.type_name.as_str();
+        let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
+        let of = self.type_of(type_name, schema);
         let identity = request.identity.as_ref();
         let request = wire::apply_resource_change::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             prior_state: to_wire("the prior object", &request.prior, &of)?,
             planned_state: to_wire("the planned object", &request.planned, &of)?,
             config: to_wire("the configuration", &request.config, &of)?,
             planned_private: request.private.clone(),
             provider_meta: self.meta(&offer)?,
-            planned_identity: self.identity_to_wire(kind, identity).await?,
+            planned_identity: self.identity_to_wire(type_name, identity).await?,
         };
         let answer = self.call("ApplyResourceChange", request).await?;
         let answer: wire::apply_resource_change::Response = answer;
@@ -179,7 +181,9 @@ impl Client {
             Ok(state) => state,
             Err(error) => return Err(with_reasons(error, &diagnostics)),
         };
-        let identity = self.identity_from_wire(kind, answer.new_identity).await;
+        let identity = self
+            .identity_from_wire(type_name, answer.new_identity)
+            .await;
         let identity = keep_object(identity, &mut diagnostics);
         Ok(Applied {
             state,
@@ -196,8 +200,8 @@ impl Client {
     /// Fails if the plugin does not support that source type, or the call fails.
     pub async fn move_state(&self, request: &MoveRequest) -> Result<Read, CallError> {
         let offer = self.schema().await?;
-        let kind = request.kind.as_str();
-        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
+        let type_name = request.type_name.as_str();
+        let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
         if !offer.capabilities.move_state {
             return Err(refusal("the provider converts no objects".to_owned()));
         }
@@ -209,7 +213,7 @@ impl Client {
             source_type_name: request.from_kind.clone(),
             source_schema_version: request.schema_version,
             source_state: Some(raw(&request.attributes)),
-            target_type_name: kind.to_owned(),
+            target_type_name: type_name.to_owned(),
             source_private: request.private.clone(),
             source_identity: plain.as_ref().map(raw),
             source_identity_schema_version: identity.map_or(0, |old| old.version),
@@ -217,34 +221,40 @@ impl Client {
         let answer = self.call("MoveResourceState", request).await?;
         let answer: wire::move_resource_state::Response = answer;
         let warnings = warnings(answer.diagnostics)?;
-        let of = self.type_of(kind, schema);
+        let of = self.type_of(type_name, schema);
         let state = self.read_value("an object", answer.target_state.as_ref(), &of)?;
         // A null object would be taken for one that is gone.
         if state.is_null() || !state.is_wholly_known() {
-            return Err(refusal("the provider returned no whole object".to_owned()));
+            return Err(refusal(
+                "the provider returned an incomplete object".to_owned(),
+            ));
         }
         self.refuse_write_only(&schema.block, &state)?;
         Ok(Read {
             state: object::normalise(&schema.block, state),
             private: answer.target_private,
             identity: self
-                .identity_from_wire(kind, answer.target_identity)
+                .identity_from_wire(type_name, answer.target_identity)
                 .await?,
             warnings,
         })
     }
 
     /// Checks the attributes that name an object, and adds the optional ones as null.
-    async fn whole_identity(&self, kind: &str, given: &Entries) -> Result<Identity, CallError> {
-        let Some(schema) = self.identities().await?.get(kind) else {
-            let text = format!("a {kind} has no identity; give its ID as a string");
+    async fn whole_identity(
+        &self,
+        type_name: &str,
+        given: &Entries,
+    ) -> Result<Identity, CallError> {
+        let Some(schema) = self.identities().await?.get(type_name) else {
+            let text = format!("a {type_name} has no identity; give its ID as a string");
             return Err(refusal(text));
         };
         let names = || schema.attributes.iter().map(|a| a.name.as_str());
         let wrong = |what: String| {
             let all = Vec::from_iter(names()).join(", ");
             Err(refusal(format!(
-                "{what}; the identity of a {kind} has {all}"
+                "{what}; the identity of a {type_name} has {all}"
             )))
         };
         if let Some((name, _)) = given.iter().find(|(name, _)| !names().any(|n| n == *name)) {
@@ -265,20 +275,21 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the plugin reports errors, the call fails, or it does not find exactly one object.
-    pub async fn import(&self, kind: &str, key: &ImportKey) -> Result<Imported, CallError> {
+    pub async fn import(&self, type_name: &str, key: &ImportKey) -> Result<Imported, CallError> {
         let offer = self.schema().await?;
-        let schema = self.find_schema(&offer.schema.resources, "resource", kind)?;
+        let schema = self.find_schema(&offer.schema.resources, "resource", type_name)?;
         let (id, identity) = match key {
             ImportKey::Id(id) => (id.clone(), None),
-            ImportKey::Identity(given) => {
-                (String::new(), Some(self.whole_identity(kind, given).await?))
-            }
+            ImportKey::Identity(given) => (
+                String::new(),
+                Some(self.whole_identity(type_name, given).await?),
+            ),
         };
         let request = wire::import_resource_state::Request {
-            type_name: kind.to_owned(),
+            type_name: type_name.to_owned(),
             id,
             client_capabilities: capabilities(),
-            identity: self.identity_to_wire(kind, identity.as_ref()).await?,
+            identity: self.identity_to_wire(type_name, identity.as_ref()).await?,
         };
         let answer = self.call("ImportResourceState", request).await?;
         let mut answer: wire::import_resource_state::Response = answer;
@@ -288,21 +299,23 @@ impl Client {
         let imported = answer.imported_resources.pop().filter(|_| count == 1);
         let imported =
             imported.ok_or_else(|| self.breach(format!("gave {count} objects for one import")))?;
-        if imported.type_name != kind {
+        if imported.type_name != type_name {
             let other = imported.type_name;
-            return Err(self.breach(format!("gave a {other:?} for the import of a {kind}")));
+            return Err(self.breach(format!("gave a {other:?} for the import of a {type_name}")));
         }
-        let of = self.type_of(kind, schema);
+        let of = self.type_of(type_name, schema);
         let state = self.read_value("an object", imported.state.as_ref(), &of)?;
         if state.is_null() {
             return Err(self.breach("gave no object for an import"));
         }
         self.refuse_write_only(&schema.block, &state)?;
         Ok(Imported {
-            kind: kind.to_owned(),
+            type_name: type_name.to_owned(),
             state,
             private: imported.private,
-            identity: self.identity_from_wire(kind, imported.identity).await?,
+            identity: self
+                .identity_from_wire(type_name, imported.identity)
+                .await?,
             warnings,
         })
     }
@@ -319,9 +332,10 @@ fn with_reasons(error: CallError, diagnostics: &[Diagnostic]) -> CallError {
     };
     let errors = diagnostics.iter().filter(|d| d.severity == Severity::Error);
     let texts: Vec<&str> = errors.map(|d| d.summary.as_str()).collect();
-    let problem = match texts.is_empty() {
-        true => problem,
-        false => format!("{problem} (it also said: {})", texts.join("; ")),
+    let problem = if texts.is_empty() {
+        problem
+    } else {
+        format!("{problem} (it also said: {})", texts.join("; "))
     };
     CallError::Breach { plugin, problem }
 }

@@ -7,7 +7,7 @@ use pravo_state::{AttributePath, Data, Severity};
 
 /// The result of an apply call, cleaned up so that it can be recorded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settled {
+pub struct CheckedResult {
     /// The object, without unknown and write-only values; null when there is none.
     pub state: Data,
     /// The violations that count as errors.
@@ -18,7 +18,8 @@ pub struct Settled {
 
 /// Checks the result of an apply call against its plan. Depending on the errors, the caller then
 /// records the new object, the prior one, or nothing.
-pub fn settle((block, of): Typed<'_>, planned: &Data, answer: &Applied) -> Settled {
+pub fn check_applied(typed: Typed<'_>, planned: &Data, answer: &Applied) -> CheckedResult {
+    let (block, of) = typed;
     let mut errors = Report::default();
     let mut state = answer.state.clone();
     if !state.is_wholly_known() {
@@ -39,19 +40,21 @@ pub fn settle((block, of): Typed<'_>, planned: &Data, answer: &Applied) -> Settl
     let mut tolerated = Vec::new();
     if !failed(&errors) && !planned.is_null() && !state.is_null() {
         let broken = check_result((block, of), planned, &state);
-        match answer.legacy {
-            true => tolerated = broken,
-            false => errors.0.extend(broken),
+        if answer.legacy {
+            tolerated = broken;
+        } else {
+            errors.0.extend(broken)
         }
     }
     if !failed(&errors) && planned.is_null() != state.is_null() {
-        let problem = match planned.is_null() {
-            true => "the object was to be deleted, but still exists",
-            false => "the object was to exist, but does not",
+        let problem = if planned.is_null() {
+            "the object was to be deleted, but still exists"
+        } else {
+            "the object was to exist, but does not"
         };
         errors.add(&AttributePath::default(), problem);
     }
-    Settled {
+    CheckedResult {
         state,
         errors: errors.0,
         tolerated,

@@ -8,12 +8,8 @@ use pravo_state::{Attribute, AttributeKind, AttributePath, Block, Data, NestedBl
 /// Returns the violations of a plan. It may set what the configuration leaves to the provider, and
 /// keep a prior value that is equivalent to the configured one. Everything else must be as
 /// configured. Neither argument may be null, so this is not for deletes.
-pub fn check_plan(
-    (block, of): Typed<'_>,
-    prior: &Data,
-    config: &Data,
-    planned: &Data,
-) -> Vec<Violation> {
+pub fn check_plan(typed: Typed<'_>, prior: &Data, config: &Data, planned: &Data) -> Vec<Violation> {
+    let (block, of) = typed;
     let mut report = Report::default();
     let root = AttributePath::default();
     let all = [prior, config, planned].map(|value| canonical(value, of));
@@ -101,9 +97,10 @@ impl Report {
     ) {
         let [_, config, planned] = three;
         if is_null(config) != is_null(planned) {
-            let problem = match is_null(planned) {
-                true => "planned to be absent, but it is configured",
-                false => "planned to exist, but it is not configured",
+            let problem = if is_null(planned) {
+                "planned to be absent, but it is configured"
+            } else {
+                "planned to exist, but it is not configured"
             };
             return self.add(path, problem);
         }

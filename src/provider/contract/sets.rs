@@ -19,7 +19,7 @@ pub(super) fn match_up(
         return true;
     }
     let mut lonely: HashSet<&Data> = found.difference(&wanted).copied().collect();
-    for (places, mut groups) in by_fixed_places(planned, &found) {
+    for (places, mut groups) in by_known_parts(planned, &found) {
         for element in actual {
             let Some(group) = groups.get_mut(&places.of(element)) else {
                 continue;
@@ -38,14 +38,14 @@ pub(super) fn match_up(
 
 /// The known parts of a planned element.
 #[derive(PartialEq, Eq, Hash)]
-enum Places<'a> {
+enum KnownParts<'a> {
     /// As a whole.
     Whole,
     /// In these attributes.
     Attributes(Vec<&'a str>),
 }
 
-impl Places<'_> {
+impl KnownParts<'_> {
     /// Returns the values that an element has in those parts.
     fn of<'d>(&self, element: &'d Data) -> Vec<&'d Data> {
         match self {
@@ -63,19 +63,19 @@ struct Group<'a> {
     open: Vec<&'a Data>,
 }
 
-fn by_fixed_places<'a>(
+fn by_known_parts<'a>(
     planned: &'a [Data],
     found: &HashSet<&Data>,
-) -> HashMap<Places<'a>, HashMap<Vec<&'a Data>, Group<'a>>> {
-    let mut all: HashMap<Places<'a>, HashMap<Vec<&'a Data>, Group<'a>>> = HashMap::new();
+) -> HashMap<KnownParts<'a>, HashMap<Vec<&'a Data>, Group<'a>>> {
+    let mut all: HashMap<KnownParts<'a>, HashMap<Vec<&'a Data>, Group<'a>>> = HashMap::new();
     for element in planned {
         let places = match element {
-            element if is_fixed(element) => Places::Whole,
+            element if is_fixed(element) => KnownParts::Whole,
             Data::Map(entries) => {
                 let fixed = entries.iter().filter(|(_, value)| is_fixed(value));
-                Places::Attributes(fixed.map(|(name, _)| name).collect())
+                KnownParts::Attributes(fixed.map(|(name, _)| name).collect())
             }
-            _ => Places::Attributes(Vec::new()),
+            _ => KnownParts::Attributes(Vec::new()),
         };
         let values = places.of(element);
         let group = all.entry(places).or_default().entry(values).or_default();

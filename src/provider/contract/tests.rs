@@ -480,7 +480,7 @@ fn applied(state: Data, legacy: bool, failed: bool) -> Applied {
 }
 
 #[test]
-fn answers_are_settled() {
+fn results_are_checked() {
     let differs = "o: has another value than was planned";
     for (planned, state, legacy, failed, errors, tolerated) in [
         (r#"{"o":1}"#, r#"{"o":1}"#, false, false, "", ""),
@@ -531,11 +531,11 @@ fn answers_are_settled() {
         ),
     ] {
         let answer = applied(full(state), legacy, failed);
-        let settled = settle((&block(), &block().implied_type()), &full(planned), &answer);
-        assert_eq!(lines(&settled.errors), errors, "{planned} {state}");
-        assert_eq!(lines(&settled.tolerated), tolerated, "{planned} {state}");
-        assert!(settled.state.is_wholly_known());
-        assert_eq!(write_only(&block(), &settled.state), []);
+        let checked = check_applied((&block(), &block().implied_type()), &full(planned), &answer);
+        assert_eq!(lines(&checked.errors), errors, "{planned} {state}");
+        assert_eq!(lines(&checked.tolerated), tolerated, "{planned} {state}");
+        assert!(checked.state.is_wholly_known());
+        assert_eq!(write_only(&block(), &checked.state), []);
     }
 }
 

@@ -10,7 +10,8 @@ use pravo_state::{
 
 /// Returns the paths at which an object differs from the planned one. Known values must be the
 /// same, and unknown ones may be anything. It is used for results and for repeated plans.
-pub fn check_result((block, of): Typed<'_>, planned: &Data, actual: &Data) -> Vec<Violation> {
+pub fn check_result(typed: Typed<'_>, planned: &Data, actual: &Data) -> Vec<Violation> {
+    let (block, of) = typed;
     let mut report = Report::default();
     match (canonical(planned, of), canonical(actual, of)) {
         (Ok(planned), Ok(actual)) => {

@@ -7,20 +7,20 @@ use std::path::{Path, PathBuf};
 
 /// The possible locations of the CLI configuration. The caller reads them from the environment.
 #[derive(Clone, Debug, Default)]
-pub struct ConfigPlaces {
+pub struct ConfigLocations {
     /// The root of the specification, from which relative paths in the configuration start.
     pub root: PathBuf,
     /// The value of `TF_CLI_CONFIG_FILE`; when set, no other file is read.
     pub named: Option<PathBuf>,
-    /// The person's home folder.
+    /// The person's home directory.
     pub home: Option<PathBuf>,
     /// The value of `XDG_CONFIG_HOME`.
     pub xdg_config: Option<PathBuf>,
 }
 
-impl ConfigPlaces {
+impl ConfigLocations {
     /// Returns the files that count: the named one alone; or the first that exists of `~/.tofurc`,
-    /// `~/.terraformrc` and `opentofu/tofurc` in the configuration folder, and after it every
+    /// `~/.terraformrc` and `opentofu/tofurc` in the configuration directory, and after it every
     /// `*.tfrc` and `*.tfrc.json` of `~/.terraform.d`, by name.
     fn files(&self) -> Vec<PathBuf> {
         if let Some(named) = &self.named {
@@ -58,12 +58,14 @@ impl ConfigPlaces {
             "/usr/local/share/terraform/plugins",
             "/usr/share/terraform/plugins",
         ];
-        let folders = [self.root.join("terraform.d/plugins")]
+        let directories = [self.root.join("terraform.d/plugins")]
             .into_iter()
             .chain(home);
-        let folders = folders.chain(all.map(PathBuf::from));
-        let folders = folders.filter(|path| path.is_dir()).map(Place::Folder);
-        let places = folders.chain([Place::Registry]);
+        let directories = directories.chain(all.map(PathBuf::from));
+        let directories = directories
+            .filter(|path| path.is_dir())
+            .map(PluginSource::Directory);
+        let places = directories.chain([PluginSource::Registry]);
         places.map(Method::everything).collect()
     }
 
@@ -74,13 +76,13 @@ impl ConfigPlaces {
     }
 }
 
-/// Returns the configuration files of a folder, by name.
-fn fragments(folder: &Path) -> Vec<PathBuf> {
+/// Returns the configuration files of a directory, by name.
+fn fragments(directory: &Path) -> Vec<PathBuf> {
     let is_one = |path: &PathBuf| {
         let name = path.to_string_lossy();
         (name.ends_with(".tfrc") || name.ends_with(".tfrc.json")) && path.is_file()
     };
-    let entries = std::fs::read_dir(folder).into_iter().flatten();
+    let entries = std::fs::read_dir(directory).into_iter().flatten();
     let paths = entries.filter_map(|entry| entry.ok().map(|entry| entry.path()));
     let mut found: Vec<PathBuf> = paths.filter(is_one).collect();
     found.sort();
@@ -92,7 +94,7 @@ fn fragments(folder: &Path) -> Vec<PathBuf> {
 pub struct Config {
     /// The file that holds the `provider_installation`, when there is one.
     file: Option<PathBuf>,
-    /// Folders that hold the executable of a provider.
+    /// Directories that hold the executable of a provider.
     pub overrides: Vec<(Source, PathBuf)>,
     /// The installation methods, in order.
     pub methods: Vec<Method>,
@@ -124,16 +126,16 @@ impl fmt::Debug for Secret {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Method {
     /// The source of plugins.
-    pub place: Place,
+    pub location: PluginSource,
     include: Vec<String>,
     exclude: Vec<String>,
 }
 
 /// A source of plugins.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
-    /// A folder of packages, packed or unpacked: a `filesystem_mirror`.
-    Folder(PathBuf),
+pub enum PluginSource {
+    /// A directory of packages, packed or unpacked: a `filesystem_mirror`.
+    Directory(PathBuf),
     /// The address of a `network_mirror`.
     Mirror(String),
     /// The registry of the provider's own host: `direct`.
@@ -142,10 +144,10 @@ pub enum Place {
     Unsupported(String),
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for PluginSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Folder(path) => write!(f, "filesystem_mirror {}", path.display()),
+            Self::Directory(path) => write!(f, "filesystem_mirror {}", path.display()),
             Self::Mirror(address) => write!(f, "network_mirror {address}"),
             Self::Registry => f.write_str("registry"),
             Self::Unsupported(name) => f.write_str(name),
@@ -155,9 +157,9 @@ impl fmt::Display for Place {
 
 impl Method {
     /// Creates a method that is used for every provider.
-    fn everything(place: Place) -> Self {
+    fn everything(location: PluginSource) -> Self {
         Self {
-            place,
+            location,
             include: Vec::new(),
             exclude: Vec::new(),
         }
@@ -174,7 +176,7 @@ impl Method {
 ///
 /// # Errors
 /// Fails if a file is unreadable or invalid.
-pub fn load(places: &ConfigPlaces) -> Result<Config, FindError> {
+pub fn load(places: &ConfigLocations) -> Result<Config, FindError> {
     let mut config = Config::default();
     for file in places.files() {
         if !file.exists() {
@@ -198,12 +200,12 @@ pub fn load(places: &ConfigPlaces) -> Result<Config, FindError> {
             config.file = Some(file);
         }
     }
-    for (_, folder) in &mut config.overrides {
-        *folder = places.root.join(&folder);
+    for (_, directory) in &mut config.overrides {
+        *directory = places.root.join(&directory);
     }
     for method in &mut config.methods {
-        if let Place::Folder(folder) = &mut method.place {
-            *folder = places.root.join(&folder);
+        if let PluginSource::Directory(directory) = &mut method.location {
+            *directory = places.root.join(&directory);
         }
     }
     if config.file.is_none() {
@@ -226,27 +228,27 @@ impl Config {
             return Err("there are two provider_installation blocks".into());
         }
         for (name, body) in block.entries() {
-            let place = match name {
+            let location = match name {
                 "dev_overrides" => {
                     for (source, path) in body.entries() {
                         let path = path
                             .text()
-                            .ok_or(format!("{source}: want a folder in quotes"))?;
+                            .ok_or(format!("{source}: want a directory in quotes"))?;
                         self.overrides.push((Source::parse(source)?, path.into()));
                     }
                     continue;
                 }
-                "filesystem_mirror" => Place::Folder(PathBuf::new()),
-                "network_mirror" => Place::Mirror(String::new()),
-                "direct" => Place::Registry,
+                "filesystem_mirror" => PluginSource::Directory(PathBuf::new()),
+                "network_mirror" => PluginSource::Mirror(String::new()),
+                "direct" => PluginSource::Registry,
                 "oci_mirror" => {
-                    let place = Place::Unsupported(name.to_owned());
-                    self.methods.push(Method::everything(place));
+                    let location = PluginSource::Unsupported(name.to_owned());
+                    self.methods.push(Method::everything(location));
                     continue;
                 }
                 other => return Err(format!("the installation method {other:?} is not known")),
             };
-            self.methods.push(method(name, place, body)?);
+            self.methods.push(method(name, location, body)?);
         }
         Ok(true)
     }
@@ -279,8 +281,8 @@ impl Config {
         }
         for (key, value) in root.entries() {
             match (key, value.text()) {
-                ("plugin_cache_dir", Some(folder)) => {
-                    self.cache.get_or_insert_with(|| folder.to_owned());
+                ("plugin_cache_dir", Some(directory)) => {
+                    self.cache.get_or_insert_with(|| directory.to_owned());
                 }
                 ("plugin_cache_may_break_dependency_lock_file", Some(text)) => {
                     self.cache_without_lock |= text == "true";
@@ -293,14 +295,17 @@ impl Config {
 }
 
 /// Reads the block of an installation method.
-fn method(name: &str, mut place: Place, body: &Value) -> Result<Method, String> {
+fn method(name: &str, mut location: PluginSource, body: &Value) -> Result<Method, String> {
     let (mut include, mut exclude) = (Vec::new(), Vec::new());
     for (key, value) in body.entries() {
-        match (key, &mut place) {
-            ("path", Place::Folder(path)) => {
-                *path = value.text().ok_or("path: want a folder in quotes")?.into();
+        match (key, &mut location) {
+            ("path", PluginSource::Directory(path)) => {
+                *path = value
+                    .text()
+                    .ok_or("path: want a directory in quotes")?
+                    .into();
             }
-            ("url", Place::Mirror(address)) => {
+            ("url", PluginSource::Mirror(address)) => {
                 *address = value.text().ok_or("url: want an address in quotes")?.into();
             }
             ("include", _) => include = value.texts(),
@@ -308,14 +313,16 @@ fn method(name: &str, mut place: Place, body: &Value) -> Result<Method, String> 
             (other, _) => return Err(format!("{name}: {other:?} is not known")),
         }
     }
-    match &place {
-        Place::Folder(path) if path.as_os_str().is_empty() => {
+    match &location {
+        PluginSource::Directory(path) if path.as_os_str().is_empty() => {
             return Err(format!("{name}: path is missing"));
         }
-        Place::Mirror(address) if address.is_empty() => {
+        PluginSource::Mirror(address) if address.is_empty() => {
             return Err(format!("{name}: url is missing"));
         }
-        Place::Mirror(address) if address.split('/').nth(2).is_some_and(|h| h.contains('@')) => {
+        PluginSource::Mirror(address)
+            if address.split('/').nth(2).is_some_and(|h| h.contains('@')) =>
+        {
             return Err(format!(
                 "{name}: url holds a name or a password; write a credentials block for the host"
             ));
@@ -323,7 +330,7 @@ fn method(name: &str, mut place: Place, body: &Value) -> Result<Method, String> 
         _ => {}
     }
     Ok(Method {
-        place,
+        location,
         include,
         exclude,
     })

@@ -78,7 +78,7 @@ pub(crate) fn read(text: &str) -> Result<Value, String> {
         let json = serde_json::from_str(text);
         return json
             .map(from_json)
-            .map_err(|error| format!("line {}: it is no JSON: {error}", error.line()));
+            .map_err(|error| format!("line {}: it is not valid JSON: {error}", error.line()));
     }
     let mut reader = Reader {
         characters: text.chars().peekable(),
@@ -236,7 +236,7 @@ impl Reader<'_> {
                     self.line += usize::from(c == '\n');
                     last = c;
                 }
-                Err(self.fail("a comment does not end"))
+                Err(self.fail("unterminated comment"))
             }
             _ => Err(self.fail("unexpected '/'")),
         }
@@ -293,11 +293,11 @@ impl Reader<'_> {
         loop {
             let next = self.characters.next();
             match next {
-                None => return Err(self.fail("a text does not end")),
+                None => return Err(self.fail("unterminated string")),
                 Some('{') if open > 0 || text.ends_with('$') => open += 1,
                 Some('}') if open > 0 => open -= 1,
                 Some(_) if open > 0 => {}
-                Some('\n') => return Err(self.fail("a text does not end")),
+                Some('\n') => return Err(self.fail("unterminated string")),
                 Some('"') => return Ok(text),
                 Some('\\') => {
                     text.push(self.escaped()?);

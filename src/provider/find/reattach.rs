@@ -3,14 +3,14 @@
 
 use super::Source;
 use crate::launch::Protocol;
-use crate::launch::handshake::Place;
+use crate::launch::handshake::Listen;
 use serde_json::Value;
 
 /// A plugin that runs already. It serves several commands, so none of them ends it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Running {
     pub(crate) protocol: Protocol,
-    pub(crate) place: Place,
+    pub(crate) location: Listen,
 }
 
 /// Returns the running plugin of a provider, if the variable names one.
@@ -40,11 +40,11 @@ fn understand(about: &Value) -> Result<Running, String> {
         other => return Err(format!("ProtocolVersion is {other}, want 5 or 6")),
     };
     let address = &about["Addr"];
-    let place = match (address["Network"].as_str(), address["String"].as_str()) {
+    let location = match (address["Network"].as_str(), address["String"].as_str()) {
         (_, None | Some("")) => return Err("Addr.String is missing".into()),
-        (Some("unix"), Some(path)) => Place::Unix(path.into()),
-        (Some("tcp"), Some(address)) => Place::Tcp(address.to_owned()),
+        (Some("unix"), Some(path)) => Listen::Unix(path.into()),
+        (Some("tcp"), Some(address)) => Listen::Tcp(address.to_owned()),
         _ => return Err("Addr.Network is neither unix nor tcp".into()),
     };
-    Ok(Running { protocol, place })
+    Ok(Running { protocol, location })
 }

@@ -33,24 +33,24 @@ impl Source {
             [host, namespace, kind] => (*host, *namespace, *kind),
             _ => {
                 return Err(format!(
-                    "{text:?} is no provider source; want HOST/NAMESPACE/TYPE"
+                    "{text:?} is not a provider source; want HOST/NAMESPACE/TYPE"
                 ));
             }
         };
         let host = host.to_lowercase();
         let host = host.strip_suffix(":443").unwrap_or(&host).to_owned();
         if !is_host(&host) {
-            return Err(format!("{host:?} in the source {text:?} is no host"));
+            return Err(format!("{host:?} in the source {text:?} is not a host"));
         }
         for part in [namespace, kind] {
             if !is_label(part) {
-                return Err(format!("{part:?} in the source {text:?} is no name"));
+                return Err(format!("{part:?} in the source {text:?} is not a name"));
             }
         }
         let kind = kind.to_lowercase();
         if let Some(short) = kind.strip_prefix("terraform-provider-") {
             return Err(format!(
-                "{text:?} is no provider source: write {short:?} for {kind:?}"
+                "{text:?} is not a provider source: write {short:?} for {kind:?}"
             ));
         }
         Ok(Self {

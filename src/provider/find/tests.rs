@@ -1,4 +1,4 @@
-//! Sources, versions, CLI configurations and the search itself, in folders made for it.
+//! Sources, versions, CLI configurations and the search itself, in directories made for it.
 
 use super::*;
 
@@ -122,8 +122,8 @@ fn what_is_said_of_servers_is_read_and_tokens_are_never_printed() {
         assert_eq!(config.helper, Some(("store".into(), arguments)));
         let address = "https://two.example.com/p/".to_owned();
         assert_eq!(config.services, [(host, "providers.v1".into(), address)]);
-        let mirror = Place::Mirror("https://three.example.com/".into());
-        assert_eq!(config.methods[0].place, mirror);
+        let mirror = PluginSource::Mirror("https://three.example.com/".into());
+        assert_eq!(config.methods[0].location, mirror);
         assert_eq!(config.cache.as_deref(), Some("$HOME/cache"));
         assert!(config.cache_without_lock);
     }
@@ -149,11 +149,14 @@ fn configurations_are_read_in_both_forms() {
     for text in [text, json] {
         let config = understand(text).unwrap();
         assert_eq!(config.overrides[0].1, Path::new("/over"));
-        assert_eq!(config.methods[0].place, Place::Folder("mirror".into()));
+        assert_eq!(
+            config.methods[0].location,
+            PluginSource::Directory("mirror".into())
+        );
         assert!(config.methods[0].handles(&Source::parse("acme/y").unwrap()));
         assert!(!config.methods[0].handles(&Source::parse("acme/x").unwrap()));
         assert!(!config.methods[0].handles(&Source::parse("other/x").unwrap()));
-        assert_eq!(config.methods[1].place, Place::Registry);
+        assert_eq!(config.methods[1].location, PluginSource::Registry);
     }
 }
 
@@ -163,8 +166,8 @@ fn broken_configurations_name_the_line() {
         ("a =\n\n", "line 3: expected a value"),
         ("a {", "line 1: expected }"),
         ("a", "line 1: expected = or { after a"),
-        ("a = \"x", "line 1: a text does not end"),
-        ("/* \n", "line 2: a comment does not end"),
+        ("a = \"x", "line 1: unterminated string"),
+        ("/* \n", "line 2: unterminated comment"),
         ("a = <<X\nY", "line 2: X is missing"),
         ("a = <<\n", "line 2: expected a name after <<"),
         ("a = <X", "line 1: unexpected '<'"),
@@ -220,11 +223,11 @@ fn every_form_of_text_is_read() {
     }
 }
 
-/// A folder with a CLI configuration `rc` and a mirror `m` of two versions of one provider.
-fn folder(config: &str) -> (tempfile::TempDir, Options) {
-    let folder = tempfile::tempdir().unwrap();
+/// A directory with a CLI configuration `rc` and a mirror `m` of two versions of one provider.
+fn directory(config: &str) -> (tempfile::TempDir, Options) {
+    let directory = tempfile::tempdir().unwrap();
     for version in ["1.0.0", "1.10.0", "2.0.0-rc1", "junk"] {
-        let at = folder
+        let at = directory
             .path()
             .join("m/registry.terraform.io/acme/thing")
             .join(version);
@@ -233,12 +236,12 @@ fn folder(config: &str) -> (tempfile::TempDir, Options) {
         std::fs::write(at.join(format!("terraform-provider-thing_v{version}")), "").unwrap();
         std::fs::write(at.join("terraform-provider-thingy"), "").unwrap();
     }
-    let config = config.replace("HERE", folder.path().to_str().unwrap());
-    std::fs::write(folder.path().join("rc"), config).unwrap();
+    let config = config.replace("HERE", directory.path().to_str().unwrap());
+    std::fs::write(directory.path().join("rc"), config).unwrap();
     let options = Options {
-        config: ConfigPlaces {
-            named: Some(folder.path().join("rc")),
-            ..ConfigPlaces::default()
+        config: ConfigLocations {
+            named: Some(directory.path().join("rc")),
+            ..ConfigLocations::default()
         },
         own_binary: "/bin/own".into(),
         bundled: vec![Bundled {
@@ -247,22 +250,22 @@ fn folder(config: &str) -> (tempfile::TempDir, Options) {
         }],
         reattach: None,
         checksums: None,
-        root: folder.path().join("root"),
+        root: directory.path().join("root"),
     };
-    (folder, options)
+    (directory, options)
 }
 
 const MIRROR: &str = "provider_installation { filesystem_mirror { path = \"HERE/m\" } }";
 
 #[test]
 fn a_mirror_gives_the_newest_version_that_fits() {
-    let (folder, options) = folder(MIRROR);
+    let (directory, options) = directory(MIRROR);
     let found = find("acme/thing", "", &options).unwrap();
     assert_eq!(
         (found.version.as_str(), found.origin),
         ("1.10.0", Origin::Mirror)
     );
-    assert!(found.path.starts_with(folder.path()));
+    assert!(found.path.starts_with(directory.path()));
     assert!(found.path.ends_with("terraform-provider-thing_v1.10.0"));
     assert_eq!(
         find("acme/thing", "~> 1.0.0", &options).unwrap().version,
@@ -283,12 +286,12 @@ fn a_mirror_gives_the_newest_version_that_fits() {
 
 #[test]
 fn an_override_wins_and_must_hold_the_executable() {
-    let (folder, options) =
-        folder("provider_installation { dev_overrides { \"random\" = \"HERE/o\" } }");
+    let (directory, options) =
+        directory("provider_installation { dev_overrides { \"random\" = \"HERE/o\" } }");
     let error = find("hashicorp/random", "", &options).unwrap_err();
     assert!(matches!(error, FindError::Override { .. }), "{error}");
-    std::fs::create_dir_all(folder.path().join("o")).unwrap();
-    std::fs::write(folder.path().join("o/terraform-provider-random"), "").unwrap();
+    std::fs::create_dir_all(directory.path().join("o")).unwrap();
+    std::fs::write(directory.path().join("o/terraform-provider-random"), "").unwrap();
     let found = find("registry.terraform.io/hashicorp/random", "9.9", &options).unwrap();
     assert_eq!(
         (found.version.as_str(), found.origin),
@@ -298,7 +301,7 @@ fn an_override_wins_and_must_hold_the_executable() {
 
 #[test]
 fn bundled_plugins_come_last() {
-    let (_folder, options) = folder(MIRROR);
+    let (_directory, options) = directory(MIRROR);
     let found = find("random", ">= 3", &options).unwrap();
     assert_eq!(found.origin, Origin::Bundled);
     assert_eq!(found.path, Path::new("/bin/own"));
@@ -317,29 +320,29 @@ fn bundled_plugins_come_last() {
 
 #[test]
 fn a_missing_file_can_be_told_and_a_broken_one_is_named() {
-    let (folder, mut options) = folder("{{");
+    let (directory, mut options) = directory("{{");
     let error = find("random", "", &options).unwrap_err().to_string();
     assert!(error.contains("rc: line 1"), "{error}");
     assert_eq!(options.config.missing(), None);
-    options.config.named = Some(folder.path().join("none"));
+    options.config.named = Some(directory.path().join("none"));
     assert_eq!(options.config.missing(), options.config.named.as_deref());
     find("random", "", &options).unwrap();
     options.config.named = None;
-    options.config.home = Some(folder.path().into());
-    std::fs::write(folder.path().join(".terraformrc"), "{{").unwrap();
+    options.config.home = Some(directory.path().into());
+    std::fs::write(directory.path().join(".terraformrc"), "{{").unwrap();
     find("random", "", &options).unwrap_err();
-    std::fs::write(folder.path().join(".tofurc"), "").unwrap();
+    std::fs::write(directory.path().join(".tofurc"), "").unwrap();
     find("random", "", &options).unwrap();
 }
 
 #[test]
-fn fragments_in_the_home_folder_count() {
-    let (folder, mut options) = folder("");
+fn fragments_in_the_home_directory_count() {
+    let (directory, mut options) = directory("");
     options.config.named = None;
-    options.config.home = Some(folder.path().into());
-    let more = folder.path().join(".terraform.d");
+    options.config.home = Some(directory.path().into());
+    let more = directory.path().join(".terraform.d");
     std::fs::create_dir_all(more.join("x.tfrc")).unwrap();
-    let mirror = folder.path().join("m");
+    let mirror = directory.path().join("m");
     let json = serde_json::json!({
         "provider_installation": {"filesystem_mirror": {"path": mirror}}
     });
@@ -355,15 +358,15 @@ fn fragments_in_the_home_folder_count() {
 }
 
 #[test]
-fn without_a_configuration_the_usual_folders_are_mirrors() {
-    let (folder, mut options) = folder("");
-    options.config.home = Some(folder.path().into());
-    let plugins = folder.path().join(".terraform.d/plugins");
+fn without_a_configuration_the_usual_directories_are_mirrors() {
+    let (directory, mut options) = directory("");
+    options.config.home = Some(directory.path().into());
+    let plugins = directory.path().join(".terraform.d/plugins");
     std::fs::create_dir_all(plugins.parent().unwrap()).unwrap();
-    std::fs::rename(folder.path().join("m"), &plugins).unwrap();
+    std::fs::rename(directory.path().join("m"), &plugins).unwrap();
     let found = find("acme/thing", "", &options).unwrap();
     assert!(found.path.starts_with(plugins), "{found:?}");
-    std::fs::write(folder.path().join("rc"), "provider_installation {}").unwrap();
+    std::fs::write(directory.path().join("rc"), "provider_installation {}").unwrap();
     find("acme/thing", "", &options).unwrap_err();
 }
 
@@ -379,7 +382,7 @@ fn lock(options: &Options, version: &str, hashes: &str) {
 
 #[test]
 fn the_locked_version_is_taken_wherever_it_lies() {
-    let (folder, options) = folder(MIRROR);
+    let (directory, options) = directory(MIRROR);
     lock(&options, "1.0.0", "");
     let found = find("acme/thing", "", &options).unwrap();
     assert_eq!(
@@ -391,7 +394,7 @@ fn the_locked_version_is_taken_wherever_it_lies() {
         .join(INSTALLED)
         .join("registry.opentofu.org/acme");
     std::fs::create_dir_all(&installed).unwrap();
-    let mirror = folder.path().join("m/registry.terraform.io/acme/thing");
+    let mirror = directory.path().join("m/registry.terraform.io/acme/thing");
     std::fs::rename(&mirror, installed.join("thing")).unwrap();
     let found = find("acme/thing", "~> 1.0", &options).unwrap();
     assert_eq!(
@@ -412,7 +415,7 @@ fn the_locked_version_is_taken_wherever_it_lies() {
 
 #[test]
 fn a_plugin_that_is_not_the_locked_one_is_told() {
-    let (_folder, options) = folder(MIRROR);
+    let (_directory, options) = directory(MIRROR);
     let check = || {
         find("acme/thing", "", &options)
             .unwrap()
@@ -433,15 +436,15 @@ fn a_plugin_that_is_not_the_locked_one_is_told() {
         "{error}"
     );
     let package = find("acme/thing", "", &options).unwrap().package.unwrap();
-    let sum = crate::package::checksum(&package.folder).unwrap();
+    let sum = crate::package::checksum(&package.directory).unwrap();
     lock(&options, "1.0.0", &format!("\"h1:other=\", \"{sum}\""));
     check().unwrap();
 }
 
 #[test]
 fn a_running_plugin_wins_and_a_wrong_variable_is_named() {
-    let (_folder, mut options) =
-        folder("provider_installation { dev_overrides { thing = \"x\" } }");
+    let (_directory, mut options) =
+        directory("provider_installation { dev_overrides { thing = \"x\" } }");
     let entry = |version: u8, network: &str| {
         serde_json::json!({"registry.terraform.io/hashicorp/thing": {"Protocol": "grpc", "Pid": 1,
             "Test": true, "ProtocolVersion": version, "Addr": {"Network": network, "String": "/s"}}})

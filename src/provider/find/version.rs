@@ -117,7 +117,7 @@ enum Operator {
 
 impl Operator {
     /// Returns the sort key of this operator among the terms of one version in a lock file.
-    fn place(self) -> u8 {
+    fn rank(self) -> u8 {
         match self {
             Self::Greater => 0,
             Self::GreaterOrEqual => 1,
@@ -155,7 +155,7 @@ impl fmt::Display for Constraint {
         let mut terms: Vec<&Term> = self.0.iter().collect();
         terms.sort_by(|a, b| {
             let by_version = a.version.cmp(&b.version);
-            by_version.then_with(|| a.operator.place().cmp(&b.operator.place()))
+            by_version.then_with(|| a.operator.rank().cmp(&b.operator.rank()))
         });
         let mut texts: Vec<String> = terms.into_iter().map(Term::to_string).collect();
         texts.dedup();
@@ -174,7 +174,7 @@ impl Constraint {
         }
         let term = |term: &str| {
             let term = term.trim();
-            parse_term(term).ok_or_else(|| format!("{term:?} is no version constraint"))
+            parse_term(term).ok_or_else(|| format!("{term:?} is not a version constraint"))
         };
         text.split(',')
             .map(term)

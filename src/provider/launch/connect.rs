@@ -1,7 +1,7 @@
 //! The connection to a plugin. There is one for the life of the process: when it breaks it is not
 //! made again, since the calls that were in flight are lost.
 
-use super::handshake::Place;
+use super::handshake::Listen;
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
 use std::error::Error;
@@ -28,8 +28,13 @@ pub(crate) struct Connection {
 ///
 /// # Errors
 /// Returns the innermost cause, such as a certificate that differs from the announced one.
-pub(crate) async fn connect(place: Place, tls: Option<TlsConnector>) -> Result<Connection, String> {
-    let (stream, peer) = open(place, tls).await.map_err(|error| innermost(&error))?;
+pub(crate) async fn connect(
+    location: Listen,
+    tls: Option<TlsConnector>,
+) -> Result<Connection, String> {
+    let (stream, peer) = open(location, tls)
+        .await
+        .map_err(|error| innermost(&error))?;
     // The channel gets this one stream, so its attempts to reconnect fail.
     let mut stream = Some(TokioIo::new(stream));
     let connector = tower::service_fn(move |_| {
@@ -50,16 +55,16 @@ pub(crate) async fn connect(place: Place, tls: Option<TlsConnector>) -> Result<C
 
 /// Opens the socket. Also returns the ID of the process at its other end, if that is known.
 async fn open(
-    place: Place,
+    location: Listen,
     tls: Option<TlsConnector>,
 ) -> io::Result<(Box<dyn Stream>, Option<u32>)> {
-    let (raw, peer): (Box<dyn Stream>, _) = match place {
-        Place::Unix(path) => {
+    let (raw, peer): (Box<dyn Stream>, _) = match location {
+        Listen::Unix(path) => {
             let socket = UnixStream::connect(path).await?;
             let peer = socket.peer_cred().ok().and_then(|peer| peer.pid());
             (Box::new(socket), peer.and_then(|pid| pid.try_into().ok()))
         }
-        Place::Tcp(address) => (Box::new(TcpStream::connect(address).await?), None),
+        Listen::Tcp(address) => (Box::new(TcpStream::connect(address).await?), None),
     };
     let Some(tls) = tls else {
         return Ok((raw, peer));

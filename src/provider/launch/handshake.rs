@@ -20,14 +20,14 @@ pub enum Protocol {
 
 /// The address at which a plugin listens.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum Listen {
     /// At a unix socket.
     Unix(PathBuf),
     /// At an address and port.
     Tcp(String),
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Listen {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unix(path) => write!(f, "{}", path.display()),
@@ -42,7 +42,7 @@ pub(crate) struct Handshake {
     /// The version of the protocol.
     pub(crate) protocol: Protocol,
     /// The address at which it listens.
-    pub(crate) place: Place,
+    pub(crate) location: Listen,
     /// Its certificate, in DER; `None` if it serves without TLS.
     pub(crate) certificate: Option<Vec<u8>>,
 }
@@ -55,7 +55,7 @@ pub(crate) fn parse(line: &str) -> Result<Handshake, String> {
     let fields: Vec<&str> = line.trim().split('|').collect();
     if fields.len() < 4 {
         return Err(
-            "it printed something else than its handshake; it may be no plugin, be made for \
+            "it printed something other than its handshake; it may not be a plugin, be built for \
              another kind of machine, lack libraries, or print text of its own"
                 .into(),
         );
@@ -72,10 +72,10 @@ pub(crate) fn parse(line: &str) -> Result<Handshake, String> {
             ));
         }
     };
-    let place = match (fields[2], fields[3]) {
+    let location = match (fields[2], fields[3]) {
         (_, "") => return Err("it names no address".into()),
-        ("unix", path) => Place::Unix(path.into()),
-        ("tcp", address) => Place::Tcp(address.to_owned()),
+        ("unix", path) => Listen::Unix(path.into()),
+        ("tcp", address) => Listen::Tcp(address.to_owned()),
         (other, _) => return Err(format!("it listens on {other:?}, want unix or tcp")),
     };
     match fields.get(4) {
@@ -89,13 +89,13 @@ pub(crate) fn parse(line: &str) -> Result<Handshake, String> {
     let certificate = match fields.get(5) {
         Some(text) if text.len() > SHORTEST_CERTIFICATE => {
             let der = STANDARD_NO_PAD.decode(text.trim_end_matches('='));
-            Some(der.map_err(|_| "its certificate is no base64")?)
+            Some(der.map_err(|_| "its certificate is not valid base64")?)
         }
         _ => None,
     };
     Ok(Handshake {
         protocol,
-        place,
+        location,
         certificate,
     })
 }

@@ -13,14 +13,13 @@ pub(crate) fn why(path: &Path, error: &io::Error) -> String {
     let this = platform();
     match error.raw_os_error() {
         Some(libc::ENOEXEC) => match made_for(path) {
-            Some(machine) => format!("it is made for {machine}, but this machine is {this}"),
+            Some(machine) => format!("it is built for {machine}, but this machine is {this}"),
             None => format!(
                 "it is neither a program for this machine ({this}) nor a script that begins with #!"
             ),
         },
         Some(libc::ENOENT) if path.is_file() => format!(
-            "the loader or interpreter that it names is not on this machine ({this}); it may be \
-             made for another C library"
+            "the loader or interpreter that it names is not on this machine ({this}); it may be built for another C library"
         ),
         Some(libc::EACCES) if path.is_file() => {
             "it is not executable; run \"chmod +x\" on it".to_owned()

@@ -15,10 +15,10 @@ const KEPT_LENGTH: usize = 2000;
 
 /// The last lines that a plugin wrote to its error output.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tail(Arc<Mutex<Kept>>);
+pub(crate) struct Tail(Arc<Mutex<Buffer>>);
 
 #[derive(Debug, Default)]
-struct Kept {
+struct Buffer {
     lines: VecDeque<String>,
     /// True if the lines are the start of a crash message.
     crashed: bool,
@@ -32,7 +32,7 @@ impl Tail {
         lines.join("\n")
     }
 
-    fn lock(&self) -> MutexGuard<'_, Kept> {
+    fn lock(&self) -> MutexGuard<'_, Buffer> {
         self.0
             .lock()
             .unwrap_or_else(std::sync::PoisonError::into_inner)

@@ -71,13 +71,16 @@ impl Process {
     pub(crate) async fn start(
         mut command: Command,
         plugin: &str,
-        (log, terminal): (bool, bool),
+        log: bool,
+        terminal: bool,
     ) -> io::Result<(Self, ChildStdout)> {
         command
-            .stdin(match terminal && io::stdin().is_terminal() {
-                true => Stdio::inherit(),
+            .stdin(if terminal && io::stdin().is_terminal() {
+                Stdio::inherit()
+            } else {
                 // What is piped to this program is not meant for a plugin.
-                false => Stdio::null(),
+
+                Stdio::null()
             })
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

@@ -66,9 +66,10 @@ fn make() -> Result<Identity, rcgen::Error> {
 pub(crate) fn connector(identity: &Identity, peer: Vec<u8>) -> Result<TlsConnector, String> {
     let provider = Arc::new(aws_lc_rs::default_provider());
     // Version 1.3 has no signature that a short RSA key can make.
-    let (versions, algorithms) = match has_short_rsa_key(&peer) {
-        true => (&[&TLS12][..], SHORT_RSA),
-        false => (DEFAULT_VERSIONS, provider.signature_verification_algorithms),
+    let (versions, algorithms) = if has_short_rsa_key(&peer) {
+        (&[&TLS12][..], SHORT_RSA)
+    } else {
+        (DEFAULT_VERSIONS, provider.signature_verification_algorithms)
     };
     let pinned = Pinned { peer, algorithms };
     let mut config = ClientConfig::builder_with_provider(provider)

@@ -32,11 +32,11 @@ fn a_broken_lock_file_says_where() {
         ("provider \"a/b\" {}", "a/b: the version is missing"),
         (
             "provider \"a/b\" { version = \"x\" }",
-            "a/b: \"x\" is no version",
+            "a/b: \"x\" is not a version",
         ),
         (
             "provider \"a_b\" { version = \"1\" }",
-            "\"a_b\" in the source \"a_b\" is no name",
+            "\"a_b\" in the source \"a_b\" is not a name",
         ),
         (
             "provider \"a/b\" { size = 1 }",

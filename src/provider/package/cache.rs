@@ -21,7 +21,7 @@ const COARSE_TICK: i128 = 2_000_000_000;
 /// it was computed. A cache that can't be used is ignored.
 ///
 /// # Errors
-/// As for [`checksum`].
+/// See [`checksum`].
 pub fn cached_checksum(package: &Path, cache: Option<&Path>) -> io::Result<String> {
     let Some(cache) = cache else {
         return checksum(package);

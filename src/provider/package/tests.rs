@@ -4,11 +4,15 @@ use super::*;
 
 #[test]
 fn checksums_are_those_of_other_programs() {
-    let folder = tempfile::tempdir().unwrap();
-    fs::create_dir(folder.path().join("b")).unwrap();
-    fs::write(folder.path().join("b/c"), "L\n").unwrap();
-    fs::write(folder.path().join("terraform-provider-x_v1.0.0"), "hello\n").unwrap();
-    let sum = checksum(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    fs::create_dir(directory.path().join("b")).unwrap();
+    fs::write(directory.path().join("b/c"), "L\n").unwrap();
+    fs::write(
+        directory.path().join("terraform-provider-x_v1.0.0"),
+        "hello\n",
+    )
+    .unwrap();
+    let sum = checksum(directory.path()).unwrap();
     assert_eq!(sum, "h1:q3/rpiqCRhujDWsZl37xIxX5O3Gm5XdlQUJ1B0Vz0pI=");
     let empty = tempfile::tempdir().unwrap();
     let sum = checksum(empty.path()).unwrap();

@@ -18,8 +18,8 @@ const KIND: &str = "fake_thing";
 /// The fake plugin, which plain `cargo test` builds beside the tests.
 fn fake() -> Located {
     let own = std::env::current_exe().expect("a test has a path");
-    let folder = own.parent().and_then(|deps| deps.parent());
-    let path = folder
+    let directory = own.parent().and_then(|deps| deps.parent());
+    let path = directory
         .expect("a test lies in deps")
         .join("examples/test-provider");
     assert!(
@@ -99,7 +99,7 @@ async fn config(client: &Client, entries: &[(&str, Data)]) -> Data {
 async fn plan_request(client: &Client, action: &str) -> PlanRequest {
     let config = config(client, &[("do", action.into())]).await;
     PlanRequest {
-        kind: KIND.into(),
+        type_name: KIND.into(),
         proposed: config.clone(),
         config,
         ..PlanRequest::default()
@@ -149,8 +149,8 @@ async fn bad_starts_say_why() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_the_kernel_does_not_start_is_never_run_as_a_script() {
-    let folder = tempfile::tempdir().unwrap();
-    let proof = folder.path().join("proof");
+    let directory = tempfile::tempdir().unwrap();
+    let proof = directory.path().join("proof");
     let script = format!("touch {}\n", proof.display());
     let header = b"\x7fELF\x02\x02\x01\0\0\0\0\0\0\0\0\0\0\x02\0\x16\n";
     let foreign = [header, script.as_bytes()].concat();
@@ -178,7 +178,7 @@ async fn what_the_kernel_does_not_start_is_never_run_as_a_script() {
         ("missing", b"", 0, "No such file"),
     ] {
         let mut located = fake();
-        located.path = folder.path().join(name);
+        located.path = directory.path().join(name);
         if !bytes.is_empty() {
             std::fs::write(&located.path, bytes).unwrap();
             std::fs::set_permissions(&located.path, Permissions::from_mode(mode)).unwrap();
@@ -203,7 +203,7 @@ async fn an_object_lives_and_dies_in_both_versions() {
         let any = Data::List(vec!["a".into(), 1.into(), Data::Null]);
         let config = config(&client, &[("any", any), ("secret", "token".into())]).await;
         let request = PlanRequest {
-            kind: KIND.into(),
+            type_name: KIND.into(),
             proposed: config.clone(),
             config: config.clone(),
             ..PlanRequest::default()
@@ -218,7 +218,7 @@ async fn an_object_lives_and_dies_in_both_versions() {
         );
         assert_eq!(broken, []);
         let request = ApplyRequest {
-            kind: KIND.into(),
+            type_name: KIND.into(),
             planned: planned.planned.clone(),
             config,
             private: planned.private,
@@ -233,15 +233,15 @@ async fn an_object_lives_and_dies_in_both_versions() {
         let expected = "nulls=[true, false, false] private=256 identity=3 \
                         secret=String(\"token\")";
         assert_eq!(seen, expected);
-        let settled = contract::settle(
+        let checked = contract::check_applied(
             (&schema.block, &schema.block.implied_type()),
             &planned.planned,
             &applied,
         );
-        assert_eq!((settled.errors, settled.tolerated), (vec![], vec![]));
+        assert_eq!((checked.errors, checked.tolerated), (vec![], vec![]));
         let request = ReadRequest {
-            kind: KIND.into(),
-            state: settled.state.clone(),
+            type_name: KIND.into(),
+            state: checked.state.clone(),
             private: applied.private,
             identity: applied.identity,
         };
@@ -250,8 +250,8 @@ async fn an_object_lives_and_dies_in_both_versions() {
         assert_eq!(read.state.get("seen"), Some(&Data::from("8")));
         assert_eq!(read.identity.unwrap().data.get("id"), Some(&7.into()));
         let request = ApplyRequest {
-            kind: KIND.into(),
-            prior: settled.state,
+            type_name: KIND.into(),
+            prior: checked.state,
             ..ApplyRequest::default()
         };
         let deleted = client.apply(&request).await.unwrap();
@@ -303,7 +303,7 @@ async fn identities_are_upgraded() {
     for protocol in ["5", "6"] {
         let client = start("", protocol).await;
         let mut request = ReadRequest {
-            kind: KIND.into(),
+            type_name: KIND.into(),
             state: config(&client, &[]).await,
             ..ReadRequest::default()
         };
@@ -333,7 +333,7 @@ async fn a_plugin_with_a_short_rsa_key_is_connected_to() {
 async fn reads_find_what_is_gone_and_refuse_what_must_not_be() {
     let client = start("", "6").await;
     let request = |state| ReadRequest {
-        kind: KIND.into(),
+        type_name: KIND.into(),
         state,
         ..ReadRequest::default()
     };
@@ -377,12 +377,12 @@ async fn failures_have_kinds() {
     let unknown = client.renew("test_lookup", None).await.unwrap_err();
     assert!(matches!(unknown, CallError::Unknown { .. }), "{unknown}");
     let misfit = PlanRequest {
-        kind: KIND.into(),
+        type_name: KIND.into(),
         config: Data::Map([("do".to_owned(), true.into())].into()),
         ..PlanRequest::default()
     };
     let error = client.plan(&misfit).await.unwrap_err();
-    let text = "the configuration does not fit the schema: do: found a bool, expected a string";
+    let text = "the configuration does not match the schema: do: found a bool, expected a string";
     assert_eq!(error.to_string(), text);
     client.plan(&plan_request(&client, "").await).await.unwrap();
 }
@@ -411,7 +411,7 @@ async fn chatter_and_large_answers_pass() {
     let large: Data = "z".repeat(8 << 20).into();
     let config = config(&client, &[("any", large.clone())]).await;
     let request = PlanRequest {
-        kind: KIND.into(),
+        type_name: KIND.into(),
         proposed: config.clone(),
         config,
         ..PlanRequest::default()
@@ -467,7 +467,7 @@ async fn a_stop_lets_the_call_answer() {
     let client = start("", "5").await;
     let config = config(&client, &[("do", "wait".into())]).await;
     let request = ApplyRequest {
-        kind: KIND.into(),
+        type_name: KIND.into(),
         planned: config.clone(),
         config,
         ..ApplyRequest::default()
@@ -486,7 +486,7 @@ async fn a_dropped_call_runs_to_its_end() {
     let client = start("", "5").await;
     let config = config(&client, &[("do", "wait".into())]).await;
     let request = ApplyRequest {
-        kind: KIND.into(),
+        type_name: KIND.into(),
         planned: config.clone(),
         config,
         ..ApplyRequest::default()
@@ -505,23 +505,23 @@ async fn errors_and_objects_come_together() {
     let schema = schema(&client).await;
     let config = config(&client, &[("do", "half".into())]).await;
     let request = ApplyRequest {
-        kind: KIND.into(),
+        type_name: KIND.into(),
         planned: config.clone(),
         config: config.clone(),
         ..ApplyRequest::default()
     };
     let applied = client.apply(&request).await.unwrap();
     assert_eq!(applied.diagnostics[0].summary, "Half done");
-    let settled = contract::settle(
+    let checked = contract::check_applied(
         (&schema.block, &schema.block.implied_type()),
         &config,
         &applied,
     );
     assert_eq!(
-        settled.errors[0].to_string(),
+        checked.errors[0].to_string(),
         "seen: is still unknown after the change"
     );
-    assert_eq!(settled.state.get("seen"), Some(&Data::Null));
+    assert_eq!(checked.state.get("seen"), Some(&Data::Null));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -571,7 +571,7 @@ async fn functions_take_what_they_say() {
     assert_eq!(join(all).await.unwrap(), "a-b".into());
     let unknown = vec!["a".into(), Data::Unknown];
     assert_eq!(join(unknown).await.unwrap(), Data::Unknown);
-    for (arguments, problem, place) in [
+    for (arguments, problem, location) in [
         (vec![], "join takes at least 1 arguments, not 0", None),
         (vec![Data::Null], "must not be null", Some(0)),
         (vec!["ba".into(), "d".into()], "No", Some(1)),
@@ -580,14 +580,14 @@ async fn functions_take_what_they_say() {
         let CallError::Function { text, argument } = &error else {
             panic!("{error}");
         };
-        assert!(text.contains(problem) && *argument == place, "{error:?}");
+        assert!(text.contains(problem) && *argument == location, "{error:?}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_ephemeral_resource_is_closed_with_what_it_gave_last() {
-    let folder = tempfile::tempdir().unwrap();
-    let log = folder.path().join("log");
+    let directory = tempfile::tempdir().unwrap();
+    let log = directory.path().join("log");
     let mut options = options("", "6");
     options.env.push(("TEST_LOG".into(), log.clone().into()));
     let client = Client::launch(&fake(), &options).await.unwrap();
@@ -634,8 +634,8 @@ async fn a_plugin_outlives_the_thread_that_started_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn so_many_calls_are_in_flight_and_no_more() {
-    let folder = tempfile::tempdir().unwrap();
-    let log = folder.path().join("log");
+    let directory = tempfile::tempdir().unwrap();
+    let log = directory.path().join("log");
     let mut options = options("", "6");
     options.env.push(("TEST_LOG".into(), log.clone().into()));
     let client = Client::launch(&fake(), &options).await.unwrap();

@@ -44,14 +44,14 @@ fn plugin() -> Located {
     Located::new(&source, Origin::DevOverrides, String::new(), path)
 }
 
-/// Starts a plugin whose socket lies in `folder`, has it plan, and ends it.
-async fn live(folder: &Path, log: &Path, end: End) {
+/// Starts a plugin whose socket lies in `directory`, has it plan, and ends it.
+async fn live(directory: &Path, log: &Path, end: End) {
     let rules = json!([{"call": "plan", "name": "long", "delay": 600_000}]);
     let mut env: Vec<(OsString, OsString)> = std::env::vars_os().collect();
-    env.push(("TMPDIR".into(), folder.into()));
+    env.push(("TMPDIR".into(), directory.into()));
     env.push(("TEST_LOG".into(), log.into()));
     env.push(("TEST_RULES".into(), rules.to_string().into()));
-    let options = LaunchOptions::new(folder, env);
+    let options = LaunchOptions::new(directory, env);
     let client = Client::launch(&plugin(), &options).await.unwrap();
     let offer = client.schema().await.unwrap();
     let block = &offer.schema.resources["fake_thing"].block;
@@ -59,7 +59,7 @@ async fn live(folder: &Path, log: &Path, end: End) {
         let entries = [("do".to_owned(), word.into())];
         let config = object::complete(block, Data::Map(entries.into()));
         let request = PlanRequest {
-            kind: "fake_thing".into(),
+            type_name: "fake_thing".into(),
             proposed: config.clone(),
             config,
             ..PlanRequest::default()

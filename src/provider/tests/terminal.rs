@@ -43,12 +43,12 @@ fn in_a_terminal(test: &str) -> (Child, File) {
 
 async fn start(terminal: bool) -> Result<Client, String> {
     let own = std::env::current_exe().unwrap();
-    let folder = own.parent().and_then(|deps| deps.parent()).unwrap();
+    let directory = own.parent().and_then(|deps| deps.parent()).unwrap();
     let located = Located::new(
         &Source::parse("example.com/test/fake").unwrap(),
         Origin::DevOverrides,
         String::new(),
-        folder.join("examples/test-provider"),
+        directory.join("examples/test-provider"),
     );
     let mut env: Vec<(OsString, OsString)> = std::env::vars_os().collect();
     env.push(("TEST_START".into(), "asks".into()));

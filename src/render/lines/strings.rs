@@ -1,7 +1,7 @@
 //! Renders strings that have structure: JSON as the value it encodes, and multi-line strings.
 
 use super::{hidden, whole};
-use crate::diff::{Differ, Glyph, Pair, Place, Shape};
+use crate::diff::{Differ, Glyph, Pair, Shape, Slot};
 use crate::text;
 use pravo_state::{Data, json};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
@@ -48,68 +48,68 @@ fn keys_written(content: &str) -> usize {
 }
 
 /// Renders a whole string, every line with the same glyph.
-pub(super) fn whole_string(differ: &mut Differ, glyph: Glyph, content: &str, place: Place<'_, '_>) {
-    let Place {
+pub(super) fn whole_string(differ: &mut Differ, glyph: Glyph, content: &str, slot: Slot<'_, '_>) {
+    let Slot {
         depth, head, tail, ..
-    } = place;
+    } = slot;
     if text::is_block(content) {
         differ.push(glyph, depth, format!("{head}\"\"\""));
         for line in content.split('\n') {
             differ.push(glyph, depth + 1, text::block_line(line));
         }
-        let suffix = differ.suffix(place.path);
+        let suffix = differ.suffix(slot.path);
         differ.push(glyph, depth + 1, format!("\"\"\"{tail}{suffix}"));
     } else if let Some(value) = json_value(content) {
-        in_marshal(place, |place| whole(differ, glyph, &value, place));
+        in_marshal(slot, |slot| whole(differ, glyph, &value, slot));
     } else {
-        let (quoted, suffix) = (text::quote(content), differ.suffix(place.path));
+        let (quoted, suffix) = (text::quote(content), differ.suffix(slot.path));
         differ.push(glyph, depth, format!("{head}{quoted}{tail}{suffix}"));
     }
 }
 
 /// Renders a changed string: the difference between two JSON values, between the lines of
 /// multi-line strings, or `old -> new`.
-pub(crate) fn changed_string(differ: &mut Differ, before: &str, after: &str, place: Place<'_, '_>) {
+pub(crate) fn changed_string(differ: &mut Differ, before: &str, after: &str, slot: Slot<'_, '_>) {
     if let (Some(old), Some(new)) = (json_value(before), json_value(after))
         && old != new
     {
         let (before, after) = (Some(&old), Some(&new));
-        return in_marshal(place, |place| differ.value(Pair { before, after }, place));
+        return in_marshal(slot, |slot| differ.value(Pair { before, after }, slot));
     }
     if text::is_block(before) || text::is_block(after) {
-        return changed_lines(differ, before, after, place);
+        return changed_lines(differ, before, after, slot);
     }
     if is_long(before) != is_long(after) {
-        return super::replaced(differ, &before.into(), &after.into(), place);
+        return super::replaced(differ, &before.into(), &after.into(), slot);
     }
     let (old, new) = (text::quote(before), text::quote(after));
-    let suffix = differ.suffix(place.path);
-    let line = format!("{}{old} -> {new}{}{suffix}", place.head, place.tail);
-    differ.push(Glyph::Change, place.depth, line);
+    let suffix = differ.suffix(slot.path);
+    let line = format!("{}{old} -> {new}{}{suffix}", slot.head, slot.tail);
+    differ.push(Glyph::Change, slot.depth, line);
 }
 
 /// Calls `render` with the place of the argument of `json.Marshal(…)`.
-fn in_marshal<'a>(place: Place<'_, '_>, render: impl FnOnce(Place<'_, 'a>)) {
-    render(Place {
+fn in_marshal<'a>(slot: Slot<'_, '_>, render: impl FnOnce(Slot<'_, 'a>)) {
+    render(Slot {
         shape: Shape::Free,
-        path: place.path,
-        depth: place.depth,
-        head: &format!("{}json.Marshal(", place.head),
-        tail: &format!("){}", place.tail),
+        path: slot.path,
+        depth: slot.depth,
+        head: &format!("{}json.Marshal(", slot.head),
+        tail: &format!("){}", slot.tail),
     });
 }
 
 /// Renders a line diff. Unchanged lines far from any change are counted.
-fn changed_lines(differ: &mut Differ, before: &str, after: &str, place: Place<'_, '_>) {
+fn changed_lines(differ: &mut Differ, before: &str, after: &str, slot: Slot<'_, '_>) {
     let old: Vec<&str> = before.split('\n').collect();
     let new: Vec<&str> = after.split('\n').collect();
-    let depth = place.depth + 1;
+    let depth = slot.depth + 1;
     let push = |differ: &mut Differ, glyph, lines: &[&str]| {
         for line in lines {
             differ.push(glyph, depth, text::block_line(line));
         }
     };
-    differ.push(Glyph::Change, place.depth, format!("{}\"\"\"", place.head));
+    differ.push(Glyph::Change, slot.depth, format!("{}\"\"\"", slot.head));
     let ops = capture_diff_slices(Algorithm::Myers, &old, &new);
     for (index, op) in ops.iter().enumerate() {
         let lines = &new[op.new_range()];
@@ -129,6 +129,6 @@ fn changed_lines(differ: &mut Differ, before: &str, after: &str, place: Place<'_
         differ.push(Glyph::None, depth, format!("… {}", hidden(count, "line")));
         push(differ, Glyph::None, &lines[first + count..]);
     }
-    let suffix = differ.suffix(place.path);
-    differ.push(Glyph::None, depth, format!("\"\"\"{}{suffix}", place.tail));
+    let suffix = differ.suffix(slot.path);
+    differ.push(Glyph::None, depth, format!("\"\"\"{}{suffix}", slot.tail));
 }

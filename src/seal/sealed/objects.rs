@@ -8,8 +8,8 @@ use pravo_state::policy::Role;
 use pravo_state::transaction::Signer;
 use pravo_state::{Address, Time};
 use pravo_store::{
-    Answer, Error, Folder, Lasting, Object, Objects, POLICIES, RECORDS, Seal, Version, Written,
-    address_of,
+    Answer, Directory, Durability, Error, Object, ObjectStore, POLICIES, RECORDS, Seal, Version,
+    Written, address_of,
 };
 
 impl Sealed {
@@ -35,21 +35,21 @@ impl Sealed {
     /// Refuses an opened object that is too old. It is read once more before that, since it may
     /// come from a local copy that a lagging listing confirmed.
     async fn checked(&self, key: &str, object: Option<Object>) -> Result<Option<Object>, Error> {
-        if self.admit(key, object.as_ref()).await.is_ok() {
+        if self.authorize(key, object.as_ref()).await.is_ok() {
             return Ok(object);
         }
         let stored = self.stored.objects().get(key).await?;
-        let stored = Folder::from_iter(stored.map(|object| (key.to_owned(), object)));
+        let stored = Directory::from_iter(stored.map(|object| (key.to_owned(), object)));
         let object = self.open_all(stored).await?.pop().map(|(_, object)| object);
-        self.admit(key, object.as_ref()).await.map(|()| object)
+        self.authorize(key, object.as_ref()).await.map(|()| object)
     }
 
-    async fn admit(&self, key: &str, object: Option<&Object>) -> Result<(), Error> {
+    async fn authorize(&self, key: &str, object: Option<&Object>) -> Result<(), Error> {
         let clear = object.map(|object| &object.bytes[..]);
         match clear {
             _ if !is_sealed(key) => Ok(()),
-            _ if key.starts_with(POLICIES) => self.admit_policy(key, clear),
-            Some(clear) if key.starts_with(RECORDS) => self.admit_record(key, clear).await,
+            _ if key.starts_with(POLICIES) => self.authorize_policy(key, clear),
+            Some(clear) if key.starts_with(RECORDS) => self.authorize_record(key, clear).await,
             _ => Ok(()),
         }
     }
@@ -59,7 +59,7 @@ impl Sealed {
         key: &str,
         clear: Vec<u8>,
         over: Option<&Version>,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Result<Written, Error> {
         if key.starts_with(LOG) && self.is_list_behind() {
             // The writer of a policy was killed before it listed it, or was an earlier version.
@@ -67,10 +67,10 @@ impl Sealed {
         }
         let record = key.starts_with(RECORDS).then(|| Sighting::of(&clear));
         let policy = key.starts_with(POLICIES).then(|| version_of(&clear));
-        let (bytes, place) = (self.sealed(key, clear).await?, self.stored.objects());
+        let (bytes, backend) = (self.sealed(key, clear).await?, self.stored.objects());
         let written = match over {
-            None => place.create(key, bytes, lasting).await?,
-            Some(version) => place.replace(key, bytes, version, lasting).await?,
+            None => backend.create(key, bytes, durability).await?,
+            Some(version) => backend.replace(key, bytes, version, durability).await?,
         };
         if written == Written::Refused {
             return Ok(written);
@@ -86,9 +86,9 @@ impl Sealed {
     }
 }
 
-impl Objects for Sealed {
-    fn place(&self) -> &str {
-        self.stored.place()
+impl ObjectStore for Sealed {
+    fn location(&self) -> &str {
+        self.stored.location()
     }
 
     fn prepare(&self) -> Answer<'_, ()> {
@@ -99,8 +99,13 @@ impl Objects for Sealed {
         Box::pin(async move { Ok(self.get_many(&[key.to_owned()]).await?.pop().flatten()) })
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written> {
-        Box::pin(self.write(key, bytes, None, lasting))
+    fn create<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        durability: Durability,
+    ) -> Answer<'a, Written> {
+        Box::pin(self.write(key, bytes, None, durability))
     }
 
     fn replace<'a>(
@@ -108,9 +113,9 @@ impl Objects for Sealed {
         key: &'a str,
         bytes: Vec<u8>,
         version: &'a Version,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Answer<'a, Written> {
-        Box::pin(self.write(key, bytes, Some(version), lasting))
+        Box::pin(self.write(key, bytes, Some(version), durability))
     }
 
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
@@ -146,22 +151,22 @@ impl Objects for Sealed {
     }
 
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
-        file::seal(&self.keys().roster.members, &bytes)
+        file::seal(&self.keys().keyring.members, &bytes)
     }
 
-    fn get_folder<'a>(&'a self, folder: &'a str) -> Answer<'a, Option<Folder>> {
+    fn get_directory<'a>(&'a self, directory: &'a str) -> Answer<'a, Option<Directory>> {
         Box::pin(async move {
             // The list of policies has to be read with them.
-            if folder == POLICIES {
+            if directory == POLICIES {
                 return Ok(None);
             }
-            let Some(stored) = self.stored.objects().get_folder(folder).await? else {
+            let Some(stored) = self.stored.objects().get_directory(directory).await? else {
                 return Ok(None);
             };
-            if folder == RECORDS {
+            if directory == RECORDS {
                 self.note_listing(stored.iter().map(|(key, _)| key));
             }
-            let mut all = Folder::with_capacity(stored.len());
+            let mut all = Directory::with_capacity(stored.len());
             for (key, object) in self.open_all(stored).await? {
                 let object = self.checked(&key, Some(object)).await?;
                 all.extend(object.map(|object| (key, object)));
@@ -176,7 +181,7 @@ impl Objects for Sealed {
 }
 
 impl Seal for Sealed {
-    fn stored(&self) -> &dyn Objects {
+    fn stored(&self) -> &dyn ObjectStore {
         self.stored.objects().as_ref()
     }
 

@@ -4,7 +4,7 @@ use super::Sealed;
 use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
 use futures_util::future::try_join3;
 use pravo_state::json;
-use pravo_store::{Error, Objects, POLICIES, Version, Written};
+use pravo_store::{Error, ObjectStore, POLICIES, Version, Written};
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
@@ -16,10 +16,10 @@ const ROUNDS: usize = 100;
 const NEWEST: usize = 8;
 
 impl Sealed {
-    /// Returns true if the roster says that the state has a list of its policies. An earlier
+    /// Returns true if the keyring says that the state has a list of its policies. An earlier
     /// version wrote none.
     pub fn requires_policy_list(&self) -> bool {
-        self.keys().roster.policy_list
+        self.keys().keyring.policy_list
     }
 
     /// Takes the policies as they are from now on, whatever their list says.
@@ -56,7 +56,7 @@ impl Sealed {
     }
 
     /// Checks the clear text of a policy that was read, or its absence, and remembers it.
-    pub(super) fn admit_policy(&self, key: &str, clear: Option<&[u8]>) -> Result<(), Error> {
+    pub(super) fn authorize_policy(&self, key: &str, clear: Option<&[u8]>) -> Result<(), Error> {
         if self.ignores_list.load(Ordering::Relaxed) {
             return Ok(());
         }

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 
 impl Sealed {
     /// Checks the clear text of a record that was read, and remembers it.
-    pub(super) async fn admit_record(&self, key: &str, clear: &[u8]) -> Result<(), Error> {
+    pub(super) async fn authorize_record(&self, key: &str, clear: &[u8]) -> Result<(), Error> {
         // The reader of the record reports one that can't be parsed.
         let Some(found) = Sighting::of(clear) else {
             return Ok(());

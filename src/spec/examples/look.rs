@@ -63,7 +63,13 @@ fn walk(spec: &mut Specification, root: &Path) {
     }
     let nodes = spec.nodes().iter();
     let mut left: Vec<(Address, String, Mode)> = nodes
-        .map(|n| (n.address.clone(), n.offered.kind.to_string(), n.mode))
+        .map(|n| {
+            (
+                n.address.clone(),
+                n.resource_type.type_name.to_string(),
+                n.mode,
+            )
+        })
         .collect();
     let mut done: HashSet<Address> = HashSet::new();
     while !left.is_empty() {
@@ -74,7 +80,9 @@ fn walk(spec: &mut Specification, root: &Path) {
         left = later;
         for (address, kind, mode) in now {
             let schema = &schemas[&(kind, mode)];
-            let mut data = spec.desired(&address, schema).expect("a configuration");
+            let mut data = spec
+                .evaluate_config(&address, schema)
+                .expect("a configuration");
             if let Data::Map(fields) = &mut data {
                 fields.insert("id", Data::String(format!("id of {address}")));
             }

@@ -39,8 +39,8 @@ const KINDS: [Kind; 3] = [
 /// Returns the type that a generated file defines, given its path below `cue.mod/gen`. Returns
 /// `None` for a file that defines more than one type.
 pub(crate) fn member_of(path: &str) -> Option<Member> {
-    let (folder, file) = path.rsplit_once('/')?;
-    names::source_of_import(folder)?;
+    let (directory, file) = path.rsplit_once('/')?;
+    names::source_of_import(directory)?;
     let (name, kind) = type_of(file)?;
     Some(Member {
         name: name.to_owned(),

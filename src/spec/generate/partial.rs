@@ -34,7 +34,7 @@ struct RawSchema<'a> {
 /// Like [`read_schema`], but leaves out the resources and data sources that `types` does not name.
 ///
 /// # Errors
-/// As for [`read_schema`].
+/// See [`read_schema`].
 pub fn read_schema_of(bytes: &[u8], types: &BTreeSet<String>) -> Result<StoredSchema, String> {
     let stored = serde_json::from_slice::<RawStored<'_>>(bytes).ok();
     let Some(stored) = stored.filter(|stored| stored.format == FORMAT) else {

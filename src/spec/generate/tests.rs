@@ -26,8 +26,8 @@ fn generated(name: &str) -> Vec<GeneratedFile> {
 #[test]
 fn packages_are_the_golden_ones() {
     for name in CASES {
-        let folder = crate::testing::folder().join("generate");
-        let mut golden = Archive::read(folder.join(name).with_extension("txtar"));
+        let directory = crate::testing::directory().join("generate");
+        let mut golden = Archive::read(directory.join(name).with_extension("txtar"));
         let mut files = generated(name);
         files.pop().unwrap();
         let files = files.into_iter().map(|file| {

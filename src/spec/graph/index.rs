@@ -30,7 +30,7 @@ impl Entry {
 
 /// The classification of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum PathKind {
     /// A node or a part of it: its number, and how many steps its address has.
     Node(usize, usize),
     /// A provider or a part of it.
@@ -93,7 +93,7 @@ impl<S: Step> Index<S> {
     }
 
     /// Classifies a path.
-    pub(super) fn place(&self, path: &[S]) -> Place {
+    pub(super) fn kind_of(&self, path: &[S]) -> PathKind {
         let mut at = 0;
         let mut gap = self
             .nodes
@@ -102,20 +102,20 @@ impl<S: Step> Index<S> {
             .map(|gap| (gap, 0));
         for (depth, segment) in path.iter().enumerate() {
             let Some(child) = self.children.get(&(at, segment.clone())) else {
-                return gap.map_or(Place::Plain, |(gap, length)| Place::Gap(gap, length));
+                return gap.map_or(PathKind::Plain, |(gap, length)| PathKind::Gap(gap, length));
             };
             at = *child;
             match self.nodes[at].target {
-                Some(Target::Node(node)) => return Place::Node(node, depth + 1),
-                Some(Target::Provider(provider)) => return Place::Provider(provider),
+                Some(Target::Node(node)) => return PathKind::Node(node, depth + 1),
+                Some(Target::Provider(provider)) => return PathKind::Provider(provider),
                 _ => {}
             }
             gap = self.nodes[at].gap.map(|gap| (gap, depth + 1)).or(gap);
         }
         if self.nodes.get(at).is_some_and(|entry| entry.has_members) {
-            Place::Container(at)
+            PathKind::Container(at)
         } else {
-            Place::Plain
+            PathKind::Plain
         }
     }
 

@@ -81,7 +81,8 @@ fn advice(message: &str) -> Option<String> {
         return Some("run \"pravo init\" to make it".to_owned());
     }
     if message.contains("matched no packages") {
-        let text = "the folder holds no .cue file; -C DIR names the folder of the specification";
+        let text =
+            "the directory has no .cue file; -C DIR names the directory of the specification";
         return Some(text.to_owned());
     }
     let path = MISSING.iter().find_map(|start| {

@@ -14,7 +14,7 @@ mod write;
 use super::package;
 use crate::SpecErrors;
 use crate::body::Body;
-use crate::desired::{Subject, convert};
+use crate::config::{Subject, convert};
 use crate::fill::{self, Filling, overlay};
 use crate::generate::member_of;
 use crate::specification::text_of;

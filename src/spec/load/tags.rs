@@ -64,9 +64,10 @@ fn reports(view: &mut View, path: &Path) -> Vec<Report> {
 }
 
 fn shown(field: &Taken) -> String {
-    match field.is_text {
-        true => quote_string(&field.value),
-        false => field.value.clone(),
+    if field.is_text {
+        quote_string(&field.value)
+    } else {
+        field.value.clone()
     }
 }
 

@@ -57,11 +57,11 @@ fn types_that_nothing_refers_to_are_not_read() {
 #[test]
 fn a_package_in_one_file_still_loads() {
     let root = root();
-    let folder = root
+    let directory = root
         .path()
         .join("cue.mod/gen/pravo.dev/providers/hashicorp/random");
     let mut whole = String::from("package random\nimport \"pravo.dev/pravo\"\n");
-    for entry in fs::read_dir(&folder).unwrap() {
+    for entry in fs::read_dir(&directory).unwrap() {
         let path = entry.unwrap().path();
         if path.extension().is_some_and(|e| e == "cue") {
             let text = fs::read_to_string(&path).unwrap();
@@ -70,7 +70,7 @@ fn a_package_in_one_file_still_loads() {
             fs::remove_file(path).unwrap();
         }
     }
-    fs::write(folder.join("random.cue"), whole).unwrap();
+    fs::write(directory.join("random.cue"), whole).unwrap();
     let read = read(root.path());
     assert!(read.contains(&"random.cue".to_owned()), "{read:?}");
 }

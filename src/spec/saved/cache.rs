@@ -18,16 +18,16 @@ const MOST: usize = 64;
 /// The location of the evaluation cache.
 #[derive(Clone, Debug)]
 pub struct Cache {
-    folder: PathBuf,
+    directory: PathBuf,
     stamp: String,
 }
 
 impl Cache {
     /// Creates a cache in a directory, which is created on the first save. `stamp` identifies the
     /// build, and other builds ignore its entries.
-    pub fn new(folder: impl Into<PathBuf>, stamp: impl Into<String>) -> Self {
-        let (folder, stamp) = (folder.into(), stamp.into());
-        Self { folder, stamp }
+    pub fn new(directory: impl Into<PathBuf>, stamp: impl Into<String>) -> Self {
+        let (directory, stamp) = (directory.into(), stamp.into());
+        Self { directory, stamp }
     }
 
     /// Returns the file for a root with its tags.
@@ -45,7 +45,7 @@ impl Cache {
             (&self.stamp, root, tags, variables, modules, unfinished)
         );
         let name = pravo_state::hash::sha256_hex(key.as_bytes());
-        self.folder.join(name)
+        self.directory.join(name)
     }
 
     /// Reads what is saved for a root. Returns `None` if the file is missing or damaged.
@@ -65,20 +65,20 @@ impl Cache {
         fs::DirBuilder::new()
             .recursive(true)
             .mode(0o700)
-            .create(&self.folder)?;
-        let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
+            .create(&self.directory)?;
+        let mut file = tempfile::NamedTempFile::new_in(&self.directory)?;
         file.write_all(MAGIC)?;
         file.write_all(&Sha256::digest(&payload))?;
         file.write_all(&payload)?;
         file.persist(self.file(options))?;
-        thin(&self.folder)
+        thin(&self.directory)
     }
 }
 
 /// Removes the oldest files where there are too many.
-fn thin(folder: &Path) -> io::Result<()> {
+fn thin(directory: &Path) -> io::Result<()> {
     let mut files = Vec::new();
-    for entry in fs::read_dir(folder)? {
+    for entry in fs::read_dir(directory)? {
         let entry = entry?;
         if let Ok(time) = entry.metadata().and_then(|m| m.modified()) {
             files.push((time, entry.path()));

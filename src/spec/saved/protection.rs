@@ -1,6 +1,6 @@
 //! Finds `prevent_destroy` and `destroy: false` in text that can't be evaluated.
 
-use super::Remembered;
+use super::CachedConfig;
 use crate::Specification;
 use pravo_load::{Disk, Question, decode};
 use std::path::Path;
@@ -15,7 +15,7 @@ pub struct UnreadProtection {
     pub is_broken: bool,
 }
 
-impl Remembered {
+impl CachedConfig {
     /// Returns the first protection in the text if not all nodes are known: the specification has
     /// errors, or open containers.
     pub fn unread_protection(&self) -> Option<UnreadProtection> {
@@ -29,7 +29,7 @@ impl Remembered {
         drop(Specification::load_from(&disk, &self.options));
         let place = match disk.seen() {
             Some(seen) => seen.keys().find_map(|question| match question {
-                Question::Bytes(path) => place_in(&disk, &root, path.as_ref()),
+                Question::Bytes(path) => path_in(&disk, &root, path.as_ref()),
                 _ => None,
             })?,
             None => "a file that is being edited".to_owned(),
@@ -41,10 +41,10 @@ impl Remembered {
     }
 }
 
-fn place_in(disk: &Disk, root: &Path, path: &Path) -> Option<String> {
+fn path_in(disk: &Disk, root: &Path, path: &Path) -> Option<String> {
     if path
         .ancestors()
-        .any(|folder| folder.ends_with("cue.mod/gen"))
+        .any(|directory| directory.ends_with("cue.mod/gen"))
     {
         return None;
     }

@@ -1,20 +1,20 @@
 //! Tests that a cached evaluation is used exactly while it is valid.
 
-use super::{Cache, Remembered, Subject};
+use super::{Cache, CachedConfig, Subject};
 use crate::specification::{Environment, LoadOptions};
 use std::fs;
 use std::path::Path;
 
 struct Root {
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     stamp: &'static str,
 }
 
 impl Root {
     fn new() -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let root = Self {
-            folder,
+            directory,
             stamp: "one",
         };
         root.write(
@@ -25,7 +25,7 @@ impl Root {
     }
 
     fn at(&self, name: &str) -> std::path::PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -45,17 +45,19 @@ impl Root {
         }
     }
 
-    fn load(&self, tags: &[&str]) -> Remembered {
+    fn load(&self, tags: &[&str]) -> CachedConfig {
         let cache = Cache::new(self.at("cache/evaluations"), self.stamp);
-        Remembered::load(self.options(tags), Some(cache)).unwrap()
+        CachedConfig::load(self.options(tags), Some(cache)).unwrap()
     }
 
     /// Loads a root, caches a digest and saves it. Returns the digest that was cached before.
     fn visit(&self, tags: &[&str]) -> Option<u8> {
         let mut loaded = self.load(tags);
-        let known = loaded.proof(Subject::Output("o")).map(|proof| proof[0]);
+        let known = loaded
+            .cached_digest(Subject::Output("o"))
+            .map(|digest| digest[0]);
         assert_eq!(known.is_some(), loaded.specification.is_none());
-        loaded.prove(Subject::Output("o"), [known.unwrap_or(0) + 1; 32]);
+        loaded.cache_digest(Subject::Output("o"), [known.unwrap_or(0) + 1; 32]);
         loaded.save().unwrap();
         known
     }

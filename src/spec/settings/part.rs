@@ -37,23 +37,23 @@ impl Specification {
 impl Part {
     /// Returns a disk whose files hold only this part, and the options to load them with.
     pub(crate) fn cut_out(self, options: &LoadOptions) -> Result<(Disk, LoadOptions), SpecErrors> {
-        let folders = folders(&options.root);
+        let directories = directories(&options.root);
         let mut files: Vec<File> = Vec::new();
-        for folder in &folders {
-            let found = heads(&Disk::default(), folder);
-            all_read(folder, &found)?;
+        for directory in &directories {
+            let found = heads(&Disk::default(), directory);
+            all_read(directory, &found)?;
             let found = found.into_iter();
             files.extend(
                 found
                     .filter(Head::takes_part)
-                    .map(|h| File::new(folder, &h)),
+                    .map(|h| File::new(directory, &h)),
             );
         }
         keep(&mut files, self);
         let package = package(&files, &options.root);
         let mut given: BTreeMap<PathBuf, BTreeMap<String, Vec<u8>>> = BTreeMap::new();
-        for folder in folders {
-            given.insert(folder, BTreeMap::new());
+        for directory in directories {
+            given.insert(directory, BTreeMap::new());
         }
         let mut kept = String::new();
         for file in files {
@@ -64,7 +64,7 @@ impl Part {
                     return Err(SpecErrors::with_detail("loading .:", problem));
                 }
                 kept.push_str(&text);
-                let names = given.entry(file.folder).or_default();
+                let names = given.entry(file.directory).or_default();
                 names.insert(file.name, text.into_bytes());
             }
         }
@@ -75,13 +75,13 @@ impl Part {
 }
 
 /// Fails if a file could not be read, because it may contain the part.
-fn all_read(folder: &Path, found: &[Head]) -> Result<(), SpecErrors> {
-    let names = Disk::default().files(folder).unwrap_or_default().known;
+fn all_read(directory: &Path, found: &[Head]) -> Result<(), SpecErrors> {
+    let names = Disk::default().files(directory).unwrap_or_default().known;
     let takes_part = |name: &&String| name.ends_with(".cue") && !name.starts_with(['.', '_']);
     let mut names = names.iter().filter(takes_part);
     match names.find(|name| !found.iter().any(|head| head.name == **name)) {
         Some(name) => {
-            let path = folder.join(name);
+            let path = directory.join(name);
             let problem = format!("{} cannot be read", path.display());
             Err(SpecErrors::with_detail("loading .:", problem))
         }
@@ -89,13 +89,13 @@ fn all_read(folder: &Path, found: &[Head]) -> Result<(), SpecErrors> {
     }
 }
 
-/// Returns the folders whose files may belong to the package of a root: those above it, up to the
-/// one of the module.
-fn folders(root: &Path) -> Vec<PathBuf> {
+/// Returns the directories whose files may belong to the package of a root: those above it, up to
+/// the one of the module.
+fn directories(root: &Path) -> Vec<PathBuf> {
     let above: Vec<PathBuf> = root.ancestors().map(Path::to_owned).collect();
     match above
         .iter()
-        .position(|folder| folder.join("cue.mod").is_dir())
+        .position(|directory| directory.join("cue.mod").is_dir())
     {
         Some(module) => above[..=module].to_vec(),
         None => vec![root.to_owned()],
@@ -104,7 +104,7 @@ fn folders(root: &Path) -> Vec<PathBuf> {
 
 /// A file, cut into pieces.
 struct File {
-    folder: PathBuf,
+    directory: PathBuf,
     name: String,
     package: Option<String>,
     text: String,
@@ -126,7 +126,7 @@ struct Piece {
 }
 
 impl File {
-    fn new(folder: &Path, head: &Head) -> Self {
+    fn new(directory: &Path, head: &Head) -> Self {
         let text = decode(&head.bytes).text;
         let mut starts = declarations(&text).unwrap_or_else(|| lines(&text));
         starts.push(text.len());
@@ -134,7 +134,7 @@ impl File {
             .windows(2)
             .map(|pair| Piece::new(&text, pair[0]..pair[1]));
         Self {
-            folder: folder.to_owned(),
+            directory: directory.to_owned(),
             name: head.name.clone(),
             package: head.package.clone(),
             pieces: pieces.collect(),
@@ -242,7 +242,7 @@ fn keep(files: &mut [File], part: Part) {
 /// Returns the package of the root: that of the kept files, or else the most common one.
 fn package(files: &[File], root: &Path) -> Option<String> {
     let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
-    for file in files.iter().filter(|file| file.folder == root) {
+    for file in files.iter().filter(|file| file.directory == root) {
         let weight = if file.pieces.iter().any(|p| p.kept) {
             files.len()
         } else {

@@ -5,16 +5,16 @@ mod handed_on;
 use super::check;
 use super::edges::Edges;
 use super::environment::{Answers, Environment, nameless};
-use super::undecided::Places;
-use super::{Links, Specification, doubts, former, policy, settings, transient};
-use crate::desired::{missing_fields, missing_line};
+use super::undecided::OpenContainers;
+use super::{Links, Specification, doubts, ephemeral, former, policy, settings};
+use crate::config::{missing_fields, missing_line};
 use crate::discover::{Discovery, Found, Kind, discover};
 use crate::fingerprint::Fingerprint;
 use crate::graph::{Graph, Target};
 use crate::lifecycle::{self, IMPORT};
 use crate::view::{Path, Shape, View};
 use crate::{
-    Age, Counts, Mode, NodeDecl, NodeExtras, Offered, OutputDecl, ProviderDecl, SpecErrors,
+    Age, Counts, Mode, NodeDecl, NodeExtras, OutputDecl, ProviderDecl, ResourceType, SpecErrors,
 };
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
@@ -50,13 +50,13 @@ impl Specification {
         let mut graph = graph(&found);
         let mut edges = Edges::new(&found, gaps, &mut graph, &mut view);
         edges.check(&view)?;
-        names(&mut view, &found, (&edges, evaluated.is_err()))?;
+        names(&mut view, &found, &edges, evaluated.is_err())?;
         settings::check(&mut view)?;
         evaluated?;
         let mut wrong = SpecErrors::default();
         let values = open.iter().map(|path| (&path[..], false));
-        for place in values.chain(edges.wrong.iter().map(|path| (&path[..], true))) {
-            wrong.append(check::wrong_names(&mut view, &graph, place));
+        for (path, deep) in values.chain(edges.wrong.iter().map(|path| (&path[..], true))) {
+            wrong.append(check::wrong_names(&mut view, &graph, path, deep));
         }
         wrong.into_result()?;
         edges.decided()?;
@@ -73,8 +73,8 @@ impl Specification {
             .iter()
             .map(|to| edges.sorted(to.iter().copied()))
             .collect();
-        let open = Places::new(&mut view, &mut graph, &found, &edges).containers(&open)?;
-        let transients = transient::declared(&mut view, &found, (&graph, &edges), &instances)?;
+        let open = OpenContainers::new(&mut view, &mut graph, &found, &edges).containers(&open)?;
+        let ephemerals = ephemeral::declared(&mut view, &found, &graph, &edges, &instances)?;
 
         let copies = found
             .iter()
@@ -99,7 +99,7 @@ impl Specification {
             output_paths: paths(&|kind| kind == Kind::Output),
             numbers: numbers(nodes.iter().map(|(node, _)| node)),
             nodes: nodes.into_iter().map(|(node, _)| node.into()).collect(),
-            transients,
+            ephemerals,
             environment,
             answers,
             view,
@@ -149,7 +149,7 @@ fn evaluated(
                 || environment.fill_remote(view, found, answers)?);
         if !is_filled {
             let evaluated = evaluated.and_then(|()| environment.check_remote(view, found));
-            discovery.found.sort_by_key(|f| f.kind.is_transient());
+            discovery.found.sort_by_key(|f| f.kind.is_ephemeral());
             return Ok((evaluated, discovery));
         }
     }
@@ -175,11 +175,7 @@ fn assume_new_labels(view: &mut View, discovery: &Discovery) -> bool {
 
 /// Checks for misleading names: in nodes that refer to themselves, and in all nodes if the
 /// evaluation failed.
-fn names(
-    view: &mut View,
-    found: &[Found],
-    (edges, failed): (&Edges, bool),
-) -> Result<(), SpecErrors> {
+fn names(view: &mut View, found: &[Found], edges: &Edges, failed: bool) -> Result<(), SpecErrors> {
     let nodes = found.iter().filter(|f| has_value(f.kind)).enumerate();
     let mut errors = SpecErrors::default();
     for (number, thing) in nodes {
@@ -192,7 +188,7 @@ fn names(
 
 /// Returns true if its values are known only while a command runs, so that references end there.
 pub(super) fn has_value(kind: Kind) -> bool {
-    kind.is_node() || kind.is_transient()
+    kind.is_node() || kind.is_ephemeral()
 }
 
 fn numbers<'a>(nodes: impl Iterator<Item = &'a NodeDecl>) -> FxHashMap<Address, usize> {
@@ -341,7 +337,7 @@ fn providers(view: &mut View, found: &[Found]) -> Result<Vec<ProviderDecl>, Spec
             .unwrap_or(address.as_str());
         let source = text_of(view, v, &["$source"]).ok_or_else(|| {
             SpecErrors::at(
-                format!("{address}.$source: want a text"),
+                format!("{address}.$source: want a string"),
                 thing.position.as_ref(),
             )
         })?;
@@ -380,7 +376,11 @@ fn nodes(
     for thing in found.iter().filter(|f| f.kind.is_node()) {
         match node(view, thing, graph, providers) {
             Ok((mut node, copy)) => {
-                node.offered = Arc::clone(types.entry(node.offered).or_insert_with_key(Arc::clone));
+                node.resource_type = Arc::clone(
+                    types
+                        .entry(node.resource_type)
+                        .or_insert_with_key(Arc::clone),
+                );
                 if copy && let Err(error) = check::handed_over(view, graph, thing) {
                     errors.append(error);
                 }
@@ -404,11 +404,11 @@ fn node(
     let address = &thing.address;
     let v = vertex(view, thing)?;
     let fail = |what: String| SpecErrors::at(what, thing.position.as_ref());
-    let (offered, copy) = built(view, thing, graph, providers)?;
+    let (resource_type, copy) = built(view, thing, graph, providers)?;
     let refresh = match text_of(view, v, &["$lifecycle", "refresh"]) {
         Some(text) => Some(Age::parse(&text).ok_or_else(|| {
             fail(format!(
-                "{address}.$lifecycle.refresh: {text:?} is no refresh age"
+                "{address}.$lifecycle.refresh: {text:?} is not a refresh age"
             ))
         })?),
         None => None,
@@ -424,7 +424,7 @@ fn node(
     let node = NodeDecl {
         address: address.clone(),
         mode,
-        offered: Arc::new(offered),
+        resource_type: Arc::new(resource_type),
         imports,
         position: thing.position.clone(),
         extras: NodeExtras {
@@ -443,12 +443,12 @@ pub(super) fn built(
     thing: &Found,
     graph: &Graph<Label>,
     providers: &[ProviderDecl],
-) -> Result<(Offered, bool), SpecErrors> {
+) -> Result<(ResourceType, bool), SpecErrors> {
     let address = &thing.address;
     let v = vertex(view, thing)?;
     let fail = |what: String| SpecErrors::at(what, thing.position.as_ref());
     let text = |view: &mut View, name: &str| {
-        text_of(view, v, &[name]).ok_or_else(|| fail(format!("{address}.{name}: want a text")))
+        text_of(view, v, &[name]).ok_or_else(|| fail(format!("{address}.{name}: want a string")))
     };
     let kind = text(view, "$type")?;
     let source = text(view, "$source")?;
@@ -471,12 +471,12 @@ pub(super) fn built(
             )));
         }
     };
-    let offered = Offered {
-        kind: kind.into(),
+    let resource_type = ResourceType {
+        type_name: kind.into(),
         source: source.into(),
         provider_key,
     };
-    Ok((offered, copy))
+    Ok((resource_type, copy))
 }
 
 fn without_provider(address: &Address, source: &str) -> String {

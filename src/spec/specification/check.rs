@@ -43,11 +43,12 @@ pub(super) fn depends_on(
 
 /// Describes what a value refers to if that is not a node.
 fn named(view: &mut View, path: &[Label]) -> Option<String> {
-    let (target, _) = view.own_places(path).into_iter().next()?;
+    let (target, _) = view.own_positions(path).into_iter().next()?;
     let name = view.text(&target);
-    Some(match view.exists(&target) {
-        true => format!("{name}, which is neither and holds none"),
-        false => format!("{name}, which is not there"),
+    Some(if view.exists(&target) {
+        format!("{name}, which is neither and holds none")
+    } else {
+        format!("{name}, which is not there")
     })
 }
 
@@ -56,7 +57,8 @@ fn named(view: &mut View, path: &[Label]) -> Option<String> {
 pub(super) fn wrong_names(
     view: &mut View,
     graph: &Graph<Label>,
-    (path, deep): (&[Label], bool),
+    path: &[Label],
+    deep: bool,
 ) -> SpecErrors {
     let mut errors = SpecErrors::default();
     let Some(v) = view.vertex(path) else {
@@ -65,7 +67,7 @@ pub(super) fn wrong_names(
     let mut stack = vec![(path.to_vec(), v)];
     while let Some((path, v)) = stack.pop() {
         if view.shape(v) == Shape::Open {
-            for (target, pos) in view.own_places(&path) {
+            for (target, pos) in view.own_positions(&path) {
                 let Some(node) = graph.node_of(&target, view).filter(|n| *n < graph.nodes()) else {
                     continue;
                 };
@@ -110,7 +112,7 @@ pub(super) fn own_names(view: &mut View, thing: &Found) -> SpecErrors {
     while let Some((path, v)) = stack.pop() {
         let is_empty = matches!(view.shape(v), Shape::Open | Shape::Error(_));
         if path.len() > thing.path.len() && is_empty {
-            let mut itself = view.own_places(&path).into_iter();
+            let mut itself = view.own_positions(&path).into_iter();
             if let Some((_, pos)) = itself.find(|(target, _)| target.starts_with(&path)) {
                 let (name, place) = (view.text(&path), view.place(pos));
                 let last = path.last().map(|label| view.label(*label));

@@ -100,11 +100,12 @@ impl Edges {
                 }
             }
         }
-        edges.remember_gaps(graph, view);
+        edges.record_gaps(graph, view);
         edges
     }
 
-    /// Adds the edges of the next node or transient. The first `recorded` numbers are of nodes.
+    /// Adds the edges of the next node or ephemeral value. The first `recorded` numbers are of
+    /// nodes.
     fn add_node(
         &mut self,
         thing: &Found,
@@ -140,7 +141,7 @@ impl Edges {
         view: &mut View,
     ) -> (Vec<Hit<Label>>, BTreeMap<usize, Pos>) {
         let (mut hits, positions) = graph.lead(references, view);
-        self.look_at(thing, &hits, (&*graph, &*view));
+        self.look_at(thing, &hits, &*graph, &*view);
         let seen = self.seen_reads(thing, &hits, graph, view);
         if seen.is_empty() {
             return (hits, positions);
@@ -172,7 +173,7 @@ impl Edges {
     }
 
     /// Notes what the gaps wait for: what a later discovery finds there depends on that.
-    fn remember_gaps(&self, graph: &Graph<Label>, view: &mut View) {
+    fn record_gaps(&self, graph: &Graph<Label>, view: &mut View) {
         for waiting in &self.gaps {
             let reads = waiting.nodes.iter().map(|node| graph.node(*node).to_vec());
             view.seen_reads.add_gap(&waiting.gap.path, reads);
@@ -195,12 +196,7 @@ impl Edges {
     }
 
     /// Notes a declaration that refers to an attribute which no node has.
-    fn look_at(
-        &mut self,
-        thing: &Found,
-        hits: &[Hit<Label>],
-        (graph, view): (&Graph<Label>, &View),
-    ) {
+    fn look_at(&mut self, thing: &Found, hits: &[Hit<Label>], graph: &Graph<Label>, view: &View) {
         let nodes = hits.iter().filter(|hit| hit.node < graph.nodes());
         let mut lacking = nodes.map(|hit| view.lacking(graph.node(hit.node), &hit.rest));
         if lacking.any(|label| label.is_some()) {
@@ -238,8 +234,7 @@ impl Edges {
                         path => reasons.view.text(path),
                     };
                     let error = format!(
-                        "{name}: which attributes it has is known only after an apply; write their \
-                         names down"
+                        "{name}: which attributes it has is known only after an apply; write their names as literals"
                     );
                     let error = SpecErrors::at(error, gap.position.as_ref());
                     self.errors.append(error);

@@ -87,7 +87,7 @@ impl Environment {
             .all(|(name, digest)| self.digest(name) == *digest)
             && remote
                 .iter()
-                .all(|(place, digest)| self.remote_digest(place).as_ref() == Some(digest))
+                .all(|(location, digest)| self.remote_digest(location).as_ref() == Some(digest))
     }
 
     /// Returns the digest of a variable's current value.
@@ -103,7 +103,8 @@ impl Environment {
     pub(super) fn read(
         &self,
         name: &str,
-        (address, position): (&Address, Option<&Position>),
+        address: &Address,
+        position: Option<&Position>,
     ) -> Result<Option<String>, SpecErrors> {
         match self.variable(name) {
             Ok(value) => Ok(Some(value)),
@@ -133,8 +134,8 @@ impl Environment {
             let Some(name) = text(view, "name").filter(|_| !view.is_answered(&thing.path)) else {
                 continue;
             };
-            let who = (&thing.address, thing.position.as_ref());
-            let value = match self.read(&name, who) {
+            let (address, position) = (&thing.address, thing.position.as_ref());
+            let value = match self.read(&name, address, position) {
                 Ok(value) => value.or_else(|| text(view, "default")),
                 Err(error) => {
                     errors.append(error);
@@ -143,7 +144,12 @@ impl Environment {
             };
             answers.variables.insert(name.clone(), self.digest(&name));
             let Some(value) = value else {
-                errors.append(unset(&name, who, "; set it, or write default: \"…\""));
+                errors.append(unset(
+                    &name,
+                    address,
+                    position,
+                    "; set it, or write default: \"…\"",
+                ));
                 continue;
             };
             let value = ("value".to_owned(), Filling::String(value));
@@ -157,7 +163,8 @@ impl Environment {
 /// Builds the error for a variable that is not set.
 pub(super) fn unset(
     name: &str,
-    (address, position): (&Address, Option<&Position>),
+    address: &Address,
+    position: Option<&Position>,
     advice: &str,
 ) -> SpecErrors {
     SpecErrors::outside(
@@ -174,7 +181,7 @@ pub(super) fn nameless(view: &mut View, found: &[Found]) -> Result<(), SpecError
         let v = view.vertex(&thing.path);
         if v.and_then(|v| text_of(view, v, &["name"])).is_none() {
             let what = format!(
-                "{}.name: want a text that is known before anything is planned",
+                "{}.name: want a string that is known before anything is planned",
                 thing.address
             );
             errors.append(SpecErrors::at(what, thing.position.as_ref()));

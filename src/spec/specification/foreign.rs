@@ -12,7 +12,7 @@ impl Specification {
             let path = warning.attribute.as_deref().unwrap_or_default();
             warning.summary = format!("{address}.{path}: {}", warning.summary);
             let path = AttributePath::parse(path).unwrap_or_default();
-            if let Some(place) = self.place_of(address, &path) {
+            if let Some(place) = self.position_of(address, &path) {
                 warning.detail = format!("    {place}");
             }
         }

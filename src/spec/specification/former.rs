@@ -109,7 +109,7 @@ fn named_at(view: &mut View, path: &[Label]) -> Result<Vec<Address>, SpecErrors>
     let read = |item| {
         let address = match view.shape(item) {
             Shape::String(text) => Address::parse(&text),
-            _ => Err("want the former address as a text that is known before a plan".to_owned()),
+            _ => Err("want the former address as a string that is known before a plan".to_owned()),
         };
         address.map_err(|problem| {
             let text = format!("{}.$from: {problem}", view.text(path));

@@ -171,7 +171,7 @@ fn in_block(view: &mut View, block: &Block, path: &[Label], v: VId, out: &mut Ve
         let element = |view: &mut View, path: &[_], v: VId, out: &mut Vec<Path>| {
             in_block(view, &nested.block, path, v, out);
         };
-        in_elements(view, &nested.name, (path, v), &element, out);
+        in_elements(view, &nested.name, path, v, &element, out);
     }
 }
 
@@ -196,7 +196,7 @@ fn in_attributes(
             let element = |view: &mut View, path: &[_], v: VId, out: &mut Vec<Path>| {
                 in_attributes(view, inner, path, v, out);
             };
-            in_elements(view, &attribute.name, (path, v), &element, out);
+            in_elements(view, &attribute.name, path, v, &element, out);
         }
     }
 }
@@ -208,7 +208,8 @@ type Element<'a> = dyn Fn(&mut View, &[Label], VId, &mut Vec<Path>) + 'a;
 fn in_elements(
     view: &mut View,
     name: &str,
-    (path, v): (&[Label], VId),
+    path: &[Label],
+    v: VId,
     element: &Element<'_>,
     out: &mut Vec<Path>,
 ) {

@@ -1,15 +1,15 @@
 //! Extracts the rules of a specification, each as self-contained CUE.
 
 mod check;
+mod evaluate;
 mod file;
-mod judge;
 mod schema;
 mod scopes;
 mod unused;
 
 pub use check::mistakes as rule_mistakes;
+pub use evaluate::{RuleResult, check_rule};
 pub use file::load_rules;
-pub use judge::{Judgement, judge};
 
 use super::build::{has_value, text_of, vertex};
 use crate::SpecErrors;
@@ -71,7 +71,7 @@ pub(super) fn declared(
             mistakes.append(wrong(&mistake));
         }
         mistakes.into_result()?;
-        judge::check(&source).map_err(|problem| wrong(&problem))?;
+        evaluate::check(&source).map_err(|problem| wrong(&problem))?;
         let description = text_of(view, v, &["description"]).unwrap_or_default();
         rules.insert(
             thing.address.clone(),

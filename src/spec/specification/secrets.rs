@@ -8,7 +8,7 @@ pub use inputs::{Marked, Marks, SensitiveInputs};
 use super::{Specification, secret};
 use crate::graph::{Hit, References};
 use crate::view::Path;
-use crate::{SpecErrors, Transient};
+use crate::{Ephemeral, SpecErrors};
 use pravo_cue::eval::label::{Label, LabelKind};
 use pravo_state::{Address, AttributePath, PathStep};
 use std::collections::HashSet;
@@ -223,7 +223,7 @@ impl Specification {
         hits
     }
 
-    /// Returns what the fields of a node or transient are made from. The configuration of the
+    /// Returns what the fields of a node or ephemeral value are made from. The configuration of the
     /// provider that it is built from does not count, unless a field reads it.
     fn inputs_of(&mut self, number: usize) -> Vec<Hit<Label>> {
         let top = self.links[number].path.clone();
@@ -244,9 +244,9 @@ impl Specification {
     }
 
     pub(super) fn is_call(&self, number: usize) -> bool {
-        let transient = number.checked_sub(self.nodes.len());
-        let transient = transient.and_then(|place| self.transients.get(place));
-        transient.is_some_and(|transient| matches!(transient.what, Transient::Call(_)))
+        let ephemeral = number.checked_sub(self.nodes.len());
+        let ephemeral = ephemeral.and_then(|place| self.ephemerals.get(place));
+        ephemeral.is_some_and(|ephemeral| matches!(ephemeral.what, Ephemeral::Call(_)))
     }
 
     /// Returns the part of a configuration that a read comes from. In `$state` the elements of a
@@ -313,8 +313,8 @@ impl Specification {
     /// sensitive.
     pub(super) fn is_secret(&self, hit: &Hit<Label>) -> bool {
         if let Some(place) = hit.node.checked_sub(self.nodes.len()) {
-            return match self.transients[place].what {
-                Transient::Ephemeral(_) => {
+            return match self.ephemerals[place].what {
+                Ephemeral::Ephemeral(_) => {
                     self.is_flagged(&self.links[hit.node].path, self.view.attribute_of(hit))
                 }
                 _ => self.is_hidden(hit),

@@ -4,7 +4,7 @@ pub(super) mod state;
 
 use super::build::missing;
 use crate::body::Open;
-use crate::desired::{missing_fields, missing_line};
+use crate::config::{missing_fields, missing_line};
 use crate::graph::{Graph, References};
 use crate::reason::{Reasons, depends};
 use crate::view::{Shape, View};

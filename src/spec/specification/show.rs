@@ -44,7 +44,7 @@ impl Specification {
     /// Like [`Self::show`], but also masks the marked parts of nodes and what is made from them.
     ///
     /// # Errors
-    /// As for [`Self::show`].
+    /// See [`Self::show`].
     pub fn show_marked(
         &mut self,
         expressions: &[String],

@@ -11,7 +11,7 @@ mod whole;
 use crate::generate::generate;
 use crate::testing;
 use crate::{
-    Environment, Given, LoadOptions, Mode, Showing, SpecErrors, Specification, Transient,
+    Environment, Ephemeral, Given, LoadOptions, Mode, Showing, SpecErrors, Specification,
     function_schema,
 };
 use pravo_archive::Archive;
@@ -22,7 +22,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-/// A folder that is removed when the test ends.
+/// A directory that is removed when the test ends.
 struct Root(PathBuf);
 
 impl Drop for Root {
@@ -46,8 +46,8 @@ fn write(root: &Path, path: &str, bytes: &[u8]) {
 }
 
 fn unpack(name: &str, files: &[(String, String)]) -> Root {
-    let folder = format!("pravo-spec-{}-{name}", std::process::id());
-    let root = Root(std::env::temp_dir().join(folder));
+    let directory = format!("pravo-spec-{}-{name}", std::process::id());
+    let root = Root(std::env::temp_dir().join(directory));
     let _ = fs::remove_dir_all(&root.0);
     let module = "module: \"pravo.local/estate\"\nlanguage: version: \"v0.17.0\"\n";
     write(&root.0, "cue.mod/module.cue", module.as_bytes());
@@ -64,28 +64,30 @@ fn unpack(name: &str, files: &[(String, String)]) -> Root {
 
 fn schema_of(spec: &Specification, address: &Address) -> Schema {
     let Some(node) = spec.node(address) else {
-        let mut transients = spec.transients().iter();
-        return match transients.find(|t| t.address == *address).map(|t| &t.what) {
-            Some(Transient::Ephemeral(of)) => schemas()[&*of.source].ephemerals[&*of.kind].clone(),
-            Some(Transient::Call(of)) => {
-                function_schema(&schemas()[&*of.source].functions[&*of.kind])
+        let mut ephemerals = spec.ephemerals().iter();
+        return match ephemerals.find(|t| t.address == *address).map(|t| &t.what) {
+            Some(Ephemeral::Ephemeral(of)) => {
+                schemas()[&*of.source].ephemerals[&*of.type_name].clone()
+            }
+            Some(Ephemeral::Call(of)) => {
+                function_schema(&schemas()[&*of.source].functions[&*of.type_name])
             }
             _ => Schema::default(),
         };
     };
-    let provider = &schemas()[node.offered.source.as_str()];
+    let provider = &schemas()[node.resource_type.source.as_str()];
     let types = match node.mode {
         Mode::Managed => &provider.resources,
         Mode::Data => &provider.data_sources,
     };
-    types[node.offered.kind.as_str()].clone()
+    types[node.resource_type.type_name.as_str()].clone()
 }
 
-fn show_transients(spec: &Specification) -> String {
+fn show_ephemerals(spec: &Specification) -> String {
     let mut text = String::new();
-    for transient in spec.transients() {
-        let reads = names(&transient.dependencies);
-        text += &format!("transient {} <- {reads}\n", transient.address);
+    for ephemeral in spec.ephemerals() {
+        let reads = names(&ephemeral.dependencies);
+        text += &format!("transient {} <- {reads}\n", ephemeral.address);
     }
     let needs = spec.needs().nodes.iter();
     for (node, needs) in spec
@@ -96,7 +98,7 @@ fn show_transients(spec: &Specification) -> String {
     {
         let needs = needs
             .iter()
-            .map(|place| spec.transients()[*place].address.clone());
+            .map(|place| spec.ephemerals()[*place].address.clone());
         let needs: Vec<Address> = needs.collect();
         text += &format!("{} needs {}\n", node.address, names(&needs));
     }
@@ -130,12 +132,12 @@ fn show(spec: &Specification) -> String {
             "{} {} {} by {} {refresh} <- {}\n",
             node.mode.as_str(),
             node.address,
-            node.offered.kind,
-            node.offered.provider_key,
+            node.resource_type.type_name,
+            node.resource_type.provider_key,
             dependencies.join(" ")
         );
     }
-    text += &show_transients(spec);
+    text += &show_ephemerals(spec);
     for open in spec.open_containers() {
         let path = open.path.as_ref().map_or("the package", Address::as_str);
         let waits = names(&open.waits_for);
@@ -194,7 +196,7 @@ fn run(spec: &mut Specification, line: &str) -> String {
         "desired" => {
             let address = Address::parse(name).unwrap();
             let schema = schema_of(spec, &address);
-            shown(spec.desired(&address, &schema))
+            shown(spec.evaluate_config(&address, &schema))
         }
         "fill" => {
             let address = Address::parse(name).unwrap();
@@ -225,7 +227,7 @@ fn run(spec: &mut Specification, line: &str) -> String {
         }
         "place" => {
             let path = AttributePath::parse(argument).unwrap();
-            let place = spec.place_of(&Address::parse(name).unwrap(), &path);
+            let place = spec.position_of(&Address::parse(name).unwrap(), &path);
             format!("{}\n", place.unwrap())
         }
         "output" => shown(spec.output(name).map(|output| output.value)),
@@ -252,13 +254,17 @@ fn run(spec: &mut Specification, line: &str) -> String {
 
 /// The data for a node in one step: either unknown, or a number that identifies the step.
 fn step_data(known: bool, step: usize) -> Data {
-    let value = |text: String| match known {
-        true => serde_json::Value::String(text),
-        false => "<unknown>".into(),
+    let value = |text: String| {
+        if known {
+            serde_json::Value::String(text)
+        } else {
+            "<unknown>".into()
+        }
     };
-    let number = match known {
-        true => serde_json::Value::from(step),
-        false => "<unknown>".into(),
+    let number = if known {
+        serde_json::Value::from(step)
+    } else {
+        "<unknown>".into()
     };
     testing::data(&serde_json::json!({"id": value(format!("i{step}")), "result": number}))
 }
@@ -292,7 +298,10 @@ fn wants(spec: &mut Specification) -> Vec<String> {
     let addresses: Vec<Address> = spec.nodes().iter().map(|n| n.address.clone()).collect();
     let want = |address: &Address| {
         let schema = schema_of(spec, address);
-        format!("{address}: {}", shown(spec.desired(address, &schema)))
+        format!(
+            "{address}: {}",
+            shown(spec.evaluate_config(address, &schema))
+        )
     };
     addresses.iter().map(want).collect()
 }
@@ -423,7 +432,11 @@ fn a_query_shows_what_is_sensitive_only_where_it_was_asked_for() {
 }
 
 /// A specification with the records there are.
-fn settle(spec: Specification, records: &str, all: bool) -> Result<Specification, SpecErrors> {
+fn resolve_containers(
+    spec: Specification,
+    records: &str,
+    all: bool,
+) -> Result<Specification, SpecErrors> {
     let records: serde_json::Value = serde_json::from_str(records).unwrap();
     let schemas: HashMap<Address, Schema> = spec
         .nodes()
@@ -435,9 +448,10 @@ fn settle(spec: Specification, records: &str, all: bool) -> Result<Specification
         let schema = schemas.get(address).cloned().unwrap_or_default();
         Some((schema, testing::data(data)))
     };
-    match all {
-        true => spec.fill_all(&mut recorded),
-        false => spec.settle(&mut recorded),
+    if all {
+        spec.fill_all(&mut recorded)
+    } else {
+        spec.resolve_containers(&mut recorded)
     }
 }
 
@@ -449,7 +463,7 @@ fn what_is_undecided_is_never_taken_for_absent() {
 }
 
 fn check(name: &str) {
-    let mut archive = Archive::read(testing::folder().join(name));
+    let mut archive = Archive::read(testing::directory().join(name));
     let head = archive.sections[0].1.clone();
     let mut files = vec![("head.cue".to_owned(), head)];
     let mut wrong = Vec::new();
@@ -515,7 +529,7 @@ fn answers(mut spec: Specification, commands: &str) -> String {
     for line in commands.lines() {
         let records = |word: &'static str| line.strip_prefix(word).map(|records| (records, word));
         if let Some((records, word)) = records("settle ").or(records("records ")) {
-            spec = match settle(spec, records, word == "records ") {
+            spec = match resolve_containers(spec, records, word == "records ") {
                 Ok(spec) => spec,
                 Err(errors) => return format!("{text}{errors}\n"),
             };
@@ -528,9 +542,9 @@ fn answers(mut spec: Specification, commands: &str) -> String {
 
 #[test]
 fn roots_give_what_their_archives_say() {
-    let folder = testing::folder().join("roots");
+    let directory = testing::directory().join("roots");
     let mut failed = Vec::new();
-    let mut names: Vec<String> = fs::read_dir(&folder)
+    let mut names: Vec<String> = fs::read_dir(&directory)
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();

@@ -26,10 +26,10 @@ const FROM: &str = "$from";
 const DEPENDS_ON: &str = "$depends_on";
 
 /// Collects the open containers of a specification.
-pub(super) struct Places<'a> {
+pub(super) struct OpenContainers<'a> {
     reasons: Reasons<'a>,
     edges: &'a Edges,
-    /// The nodes and transients, by number.
+    /// The nodes and ephemeral values, by number.
     things: Vec<&'a Found>,
     containers: Containers,
 }
@@ -50,7 +50,7 @@ enum Wait {
     Forever(Obstacle),
 }
 
-impl<'a> Places<'a> {
+impl<'a> OpenContainers<'a> {
     pub(super) fn new(
         view: &'a mut View,
         graph: &'a mut Graph<Label>,
@@ -144,18 +144,18 @@ impl<'a> Places<'a> {
             _ => return forever(format!("{name} is not concrete"), false, true),
         };
         let mut things = nodes.iter().map(|number| self.things[*number]);
-        let Some(transient) = things.find(|thing| thing.kind.is_transient()) else {
+        let Some(ephemeral) = things.find(|thing| thing.kind.is_ephemeral()) else {
             return Wait::Nodes(nodes);
         };
         // Data that is computed from a secret or a function is normal, unless something types it.
         let is_typed = |v| !view.ev.patterns(view.ev.deref(v)).is_empty();
         let why = format!(
             "{name} depends on {}, {}, whose value is known only while a plan runs",
-            transient.address,
-            transient.kind.words()
+            ephemeral.address,
+            ephemeral.kind.words()
         );
         let is_notable =
-            transient.kind != Kind::UnreadOutputs && view.vertex(path).is_some_and(is_typed);
+            ephemeral.kind != Kind::UnreadOutputs && view.vertex(path).is_some_and(is_typed);
         forever(why, false, is_notable)
     }
 

@@ -4,7 +4,7 @@ mod answer;
 
 use super::{Specification, secret};
 use crate::body::{Body, Open};
-use crate::desired::{Subject, convert};
+use crate::config::{Subject, convert};
 use crate::extract::{Extract, Met};
 use crate::fill::Filling;
 use crate::lifecycle::{self, IMPORT};
@@ -31,13 +31,17 @@ impl Specification {
     /// that read unknown values are unknown.
     ///
     /// # Errors
-    /// Fails if a value does not fit the schema, is missing or is not concrete.
-    pub fn desired(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
+    /// Fails if a value does not match the schema, is missing or is not concrete.
+    pub fn evaluate_config(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+    ) -> Result<Data, SpecErrors> {
         let number = self.number(address)?;
         self.learn(number, schema);
         if let Some(node) = self.nodes.get(number) {
-            let node = (&self.links[number].path[..], &**node);
-            lifecycle::check(&mut self.view, node, &schema.block)?;
+            let path = &self.links[number].path;
+            lifecycle::check(&mut self.view, path, node, &schema.block)?;
         }
         let body = match self.bodies.remove(&number) {
             Some(body) if self.has_current_bodies => body,
@@ -59,17 +63,17 @@ impl Specification {
         data
     }
 
-    /// Keeps what [`Self::desired`] works out from now on, for a second pass over the nodes. The
-    /// first value that is filled ends that.
+    /// Keeps what [`Self::evaluate_config`] works out from now on, for a second pass over the
+    /// nodes. The first value that is filled ends that.
     pub fn expect_second_pass(&mut self) {
         self.bodies.clear();
         self.has_current_bodies = true;
     }
 
-    /// Returns the configuration of a provider instance, like [`Self::desired`] for a node.
+    /// Returns the configuration of a provider instance, like [`Self::evaluate_config`] for a node.
     ///
     /// # Errors
-    /// As for [`Self::desired`].
+    /// See [`Self::evaluate_config`].
     pub fn provider_config(&mut self, key: &str, schema: &Schema) -> Result<Data, SpecErrors> {
         let number = self.providers.iter().position(|p| p.key == key);
         let number =
@@ -229,13 +233,13 @@ impl Specification {
         }
     }
 
-    /// Returns the number of a node or transient.
+    /// Returns the number of a node or ephemeral value.
     pub(super) fn number(&self, address: &Address) -> Result<usize, SpecErrors> {
-        let transient = || {
-            let place = self.transients.iter().position(|t| t.address == *address)?;
+        let ephemeral = || {
+            let place = self.ephemerals.iter().position(|t| t.address == *address)?;
             Some(self.nodes.len() + place)
         };
-        let number = self.numbers.get(address).copied().or_else(transient);
+        let number = self.numbers.get(address).copied().or_else(ephemeral);
         number.ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))
     }
 
@@ -328,7 +332,7 @@ impl Specification {
         })
     }
 
-    /// Sets the schema of a node, which says what is sensitive. [`Self::desired`] and
+    /// Sets the schema of a node, which says what is sensitive. [`Self::evaluate_config`] and
     /// [`Self::fill`] do that too.
     pub fn know(&mut self, address: &Address, schema: &Schema) {
         if let Some(number) = self.numbers.get(address) {
@@ -350,8 +354,8 @@ impl Specification {
         let node = &self.nodes[number];
         (
             node.mode,
-            node.offered.source.clone(),
-            node.offered.kind.clone(),
+            node.resource_type.source.clone(),
+            node.resource_type.type_name.clone(),
         )
     }
 

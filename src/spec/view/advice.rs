@@ -70,16 +70,16 @@ fn explain(view: &mut View, path: &[Label], report: &mut Report) {
     } else if message.starts_with("invalid interpolation: cannot use {") {
         if let Some((node, place)) = node_in(view, path) {
             let (name, read) = (view.text(&node), read(view, &node));
-            *message = format!("the whole of {name} is no text; write {read}");
+            *message = format!("the whole of {name} is not a string; write {read}");
             report.primary = place;
             report.more.clear();
         }
     } else if let Some((one, other)) = mismatch(message) {
-        if let Some((told, place)) = whole_node(view, path, (&one, &other)) {
+        if let Some((told, place)) = whole_node(view, path, &one, &other) {
             *message = told;
             report.primary = place;
             report.more.clear();
-        } else if let Some(advice) = list_or_struct(path, view, (&one, &other)) {
+        } else if let Some(advice) = list_or_struct(path, view, &one, &other) {
             *message = advice;
         }
     }
@@ -148,9 +148,10 @@ fn path(view: &View, texts: &[String]) -> Option<Path> {
             }
             // A field that is not allowed does not always exist as a vertex.
             None if path.len() + 1 == texts.len() => {
-                let name = match text.starts_with('"') {
-                    true => unquote_string(text).ok()?,
-                    false => text.clone(),
+                let name = if text.starts_with('"') {
+                    unquote_string(text).ok()?
+                } else {
+                    text.clone()
                 };
                 path.push(Label::string(view.ev.names.lookup(&name)?));
             }
@@ -190,7 +191,7 @@ fn instead_of_field(view: &mut View, path: &[Label]) -> Option<&'static str> {
 
 /// Returns the nearest name to one that a value selects and that is not there.
 fn instead_of_selector(view: &mut View, path: &[Label], wrong: &str) -> Option<String> {
-    let targets = view.own_places(path).into_iter();
+    let targets = view.own_positions(path).into_iter();
     let mut found = targets.filter_map(|(target, _)| {
         let wrong = *target.iter().find(|label| view.label(**label) == wrong)?;
         Some(meant(view, &target, wrong))
@@ -220,11 +221,7 @@ fn mismatch(message: &str) -> Option<(Side, Side)> {
 
 /// Returns advice, with its position, if a whole resource was given instead of one of its
 /// attributes.
-fn whole_node(
-    view: &mut View,
-    path: &[Label],
-    (one, other): (&Side, &Side),
-) -> Option<(String, Pos)> {
+fn whole_node(view: &mut View, path: &[Label], one: &Side, other: &Side) -> Option<(String, Pos)> {
     let (_, wanted) = [one, other].into_iter().find(|side| side.1 != "struct")?;
     let (node, place) = node_in(view, path)?;
     let (name, read) = (view.text(&node), read(view, &node));
@@ -234,7 +231,7 @@ fn whole_node(
 
 /// Returns a node that a value refers to as a whole, and the position of that reference.
 fn node_in(view: &mut View, path: &[Label]) -> Option<(Path, Pos)> {
-    let mut targets = view.own_places(path).into_iter();
+    let mut targets = view.own_positions(path).into_iter();
     targets.find(|(target, _)| view.vertex(target).is_some_and(|v| is_node(view, v)))
 }
 
@@ -249,7 +246,7 @@ fn read(view: &mut View, node: &[Label]) -> String {
 }
 
 /// Returns advice if a struct was written for a list of structs, or the other way round.
-fn list_or_struct(path: &[Label], view: &View, (one, other): (&Side, &Side)) -> Option<String> {
+fn list_or_struct(path: &[Label], view: &View, one: &Side, other: &Side) -> Option<String> {
     let is_type =
         |side: &Side| side.0.starts_with("[...") || side.0.contains("?:") || side.0 == "string";
     let (wanted, found) = match (is_type(one), is_type(other)) {

@@ -33,7 +33,9 @@ pub(crate) fn evaluating(ev: &Evaluator, reports: Vec<Report>, directory: &str) 
     let (text, hidden) = write_brief(&reports, &ev.sources, style, is_own);
     let mut text = pravo_state::text::verbatim(&text);
     if hidden > FEW_LINES {
-        text.push_str(&format!("{hidden} more lines of places: \"pravo cue vet\""));
+        text.push_str(&format!(
+            "{hidden} more lines of positions: \"pravo cue vet\""
+        ));
     }
     let mut errors = SpecErrors::with_detail("evaluating .:", text.trim_end_matches('\n'));
     errors.0[0].position = first_position(ev, &reports, style);
@@ -99,10 +101,7 @@ fn without_consequences(reports: Vec<Report>) -> Vec<Report> {
     let (left, consequences): (Vec<Report>, Vec<Report>) = reports
         .into_iter()
         .partition(|report| !counts(report) && !follows(report));
-    match left.is_empty() {
-        true => consequences,
-        false => left,
-    }
+    if left.is_empty() { consequences } else { left }
 }
 
 /// Leaves out the branch for null of an attribute that may be null: only what is wrong with the

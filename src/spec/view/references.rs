@@ -62,7 +62,7 @@ impl View {
     }
 
     /// Returns the references of a value itself, without those of its fields, and their positions.
-    pub(crate) fn own_places(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
+    pub(crate) fn own_positions(&mut self, path: &[Label]) -> Vec<(Path, Pos)> {
         let root = self.root();
         let found = self.ev.own_references(&self.guards, root, path);
         found.into_iter().map(|r| (r.path, r.pos)).collect()

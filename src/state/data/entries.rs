@@ -204,12 +204,11 @@ mod tests {
             model.extend(more);
             for (name, value) in steps {
                 prop_assert_eq!(entries.get(&name), model.get(&name));
-                match value == Data::from(0) {
-                    true => prop_assert_eq!(entries.remove(&name), model.remove(&name)),
-                    false => {
-                        let before = entries.insert(&name, value.clone());
-                        prop_assert_eq!(before, model.insert(name, value));
-                    }
+                if value == Data::from(0) {
+                    prop_assert_eq!(entries.remove(&name), model.remove(&name));
+                } else {
+                    let before = entries.insert(&name, value.clone());
+                    prop_assert_eq!(before, model.insert(name, value));
                 }
             }
             let expected = model.iter().map(|(name, value)| (name.as_str(), value));

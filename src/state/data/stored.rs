@@ -36,9 +36,10 @@ fn write(data: &Data) -> serde_json::Result<Value> {
             for (key, entry) in entries {
                 map.insert(key.to_owned(), write(entry)?);
             }
-            match is_marker(&map) {
-                true => Value::from_iter([("$map", map)]),
-                false => map.into(),
+            if is_marker(&map) {
+                Value::from_iter([("$map", map)])
+            } else {
+                map.into()
             }
         }
         Data::Dynamic(kind, inner) => Value::from_iter([

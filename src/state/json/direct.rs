@@ -19,7 +19,7 @@ pub(crate) fn from_text(text: &str, kind: &Type) -> Option<Data> {
 struct Of<'a>(&'a Type);
 
 fn unfit<E: Error>() -> E {
-    E::custom("does not fit its type")
+    E::custom("does not match its type")
 }
 
 impl<'de> DeserializeSeed<'de> for Of<'_> {
@@ -78,9 +78,10 @@ impl<'de> Visitor<'de> for Of<'_> {
             entries.push((name, map.next_value_seed(Of(kind.ok_or_else(unfit)?))?));
         }
         let entries = Entries::from_iter(entries);
-        match names.is_none_or(|kinds| kinds.len() == entries.len()) {
-            true => Ok(Data::Map(entries)),
-            false => Err(unfit()),
+        if names.is_none_or(|kinds| kinds.len() == entries.len()) {
+            Ok(Data::Map(entries))
+        } else {
+            Err(unfit())
         }
     }
 }

@@ -171,9 +171,12 @@ impl Writer {
         impl<T: serde::Serialize> serde::Serialize for With<'_, T> {
             fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 let Self(Writer(fields), name, given) = self;
-                serializer.collect_map(fields.iter().map(|(key, put)| match key == name {
-                    true => (key, Either::Given(*given)),
-                    false => (key, Either::Put(put)),
+                serializer.collect_map(fields.iter().map(|(key, put)| {
+                    if key == name {
+                        (key, Either::Given(*given))
+                    } else {
+                        (key, Either::Put(put))
+                    }
                 }))
             }
         }

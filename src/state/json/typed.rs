@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 /// texts.
 ///
 /// # Errors
-/// Fails if a value is unknown, does not fit its type, or is nested more than 100 levels deep.
+/// Fails if a value is unknown, does not match its type, or is nested more than 100 levels deep.
 pub fn to_json(data: &Data, kind: &Type) -> Result<Value, Error> {
     encode(data, kind, MAX_DEPTH)
 }
@@ -103,7 +103,7 @@ fn encode_entries<'a>(
 /// and bools, and treats a missing attribute as null.
 ///
 /// # Errors
-/// Fails if a value does not fit its type, or the type lacks one of its attributes.
+/// Fails if a value does not match its type, or the type lacks one of its attributes.
 pub fn from_json(value: &Value, kind: &Type) -> Result<Data, Error> {
     decode(value, kind, MAX_DEPTH + 10)
 }

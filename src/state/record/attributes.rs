@@ -34,7 +34,8 @@ impl Attributes {
     /// # Errors
     /// Fails if the text is invalid.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let raw: &RawValue = serde_json::from_str(text).map_err(|e| format!("is no JSON: {e}"))?;
+        let raw: &RawValue =
+            serde_json::from_str(text).map_err(|e| format!("is not valid JSON: {e}"))?;
         Self::check(raw.get())
     }
 

@@ -77,9 +77,9 @@ impl<'a> Entry<'a> {
             addr: record.addr.as_str(),
             name: &record.name,
             mode: record.mode,
-            origin: origins.place(&record.origin),
+            origin: origins.index(&record.origin),
             transactions: [&record.generation, &record.txn]
-                .map(|id| Some(transactions.place(id.as_ref()?))),
+                .map(|id| Some(transactions.index(id.as_ref()?))),
             times: times.map(|time| time.map(Time::unix_ms)),
             schema_version: record.schema_version,
             revision: record.revision,
@@ -141,19 +141,19 @@ impl<'a> Entry<'a> {
 /// Distinct items in the order in which they were first seen.
 struct Table<T> {
     items: Vec<T>,
-    places: HashMap<T, usize>,
+    indexes: HashMap<T, usize>,
 }
 
 impl<T: Clone + Eq + Hash> Table<T> {
     fn new() -> Self {
         Self {
             items: Vec::new(),
-            places: HashMap::new(),
+            indexes: HashMap::new(),
         }
     }
 
-    fn place(&mut self, item: &T) -> usize {
-        *self.places.entry(item.clone()).or_insert_with(|| {
+    fn index(&mut self, item: &T) -> usize {
+        *self.indexes.entry(item.clone()).or_insert_with(|| {
             self.items.push(item.clone());
             self.items.len() - 1
         })

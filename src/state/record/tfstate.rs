@@ -154,7 +154,7 @@ impl Tfstate {
             let key = key_step(&object.index_key);
             if key.is_none() && !object.index_key.is_null() {
                 return Err(format!(
-                    "gives {address} a key that is no text and no whole number"
+                    "gives {address} a key that is neither a string nor an integer"
                 ));
             }
             by_key.entry(key).or_default().push(object);
@@ -245,7 +245,7 @@ impl Resource {
         let sensitive = object.sensitive_attributes.iter().flatten();
         Ok(Record {
             origin: Arc::new(Origin {
-                kind: self.kind.as_str().into(),
+                type_name: self.kind.as_str().into(),
                 provider: source(object.provider.as_ref().unwrap_or(&self.provider)).into(),
                 ..Origin::default()
             }),
@@ -292,7 +292,7 @@ fn unreadable(error: serde_json::Error) -> String {
     let what = match error.classify() {
         Category::Eof => "is cut off",
         Category::Data => "lacks a field of a state file, or has a wrong value,",
-        Category::Syntax | Category::Io => "is no JSON",
+        Category::Syntax | Category::Io => "is not valid JSON",
     };
     format!("{what} at line {}, column {}", error.line(), error.column())
 }

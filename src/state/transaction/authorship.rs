@@ -46,8 +46,12 @@ pub struct Authorship {
     #[serde(flatten)]
     pub commit: Option<Commit>,
     /// True if it was not an apply, which means that it moved or imported an existing object.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub adopted: bool,
+    #[serde(
+        rename = "adopted",
+        default,
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub is_imported: bool,
 }
 
 impl Authorship {
@@ -59,7 +63,7 @@ impl Authorship {
             by: Some(transaction.holder.author(key_name).to_owned()),
             at: Some(transaction.started),
             commit: transaction.holder.commit.clone(),
-            adopted: transaction.kind != TransactionKind::Apply,
+            is_imported: transaction.kind != TransactionKind::Apply,
         }
     }
 
@@ -70,13 +74,13 @@ impl Authorship {
             by: None,
             at: None,
             commit: None,
-            adopted: false,
+            is_imported: false,
         }
     }
 
     /// Returns the verb for how the transaction produced the record, for messages.
     pub fn verb(&self) -> &'static str {
-        if self.adopted {
+        if self.is_imported {
             "moved or imported"
         } else {
             "created"

@@ -1,33 +1,33 @@
 //! Tests that the suite accepts good backends, and rejects one that ignores conditions.
 
 use super::*;
-use crate::{Answer, DirObjects, Lasting, MemoryObjects};
+use crate::{Answer, DirStore, Durability, MemoryStore};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-async fn suite(objects: impl Objects) -> Result<(), Failure> {
-    let objects: Arc<dyn Objects> = Arc::new(objects);
+async fn suite(objects: impl ObjectStore) -> Result<(), Failure> {
+    let objects: Arc<dyn ObjectStore> = Arc::new(objects);
     objects.prepare().await?;
     check(&objects, "check", 12, 5).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_directory_passes() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("a/state");
-    suite(DirObjects::new(&path, "state")).await.unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("a/state");
+    suite(DirStore::new(&path, "state")).await.unwrap();
     let left: Vec<_> = std::fs::read_dir(path.join("check")).unwrap().collect();
     assert!(left.is_empty(), "{left:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn memory_passes() {
-    suite(MemoryObjects::new()).await.unwrap();
-    suite(MemoryObjects::folding_case()).await.unwrap();
+    suite(MemoryStore::new()).await.unwrap();
+    suite(MemoryStore::folding_case()).await.unwrap();
 }
 
 /// A backend that ignores conditions.
 struct Careless {
-    inner: MemoryObjects,
+    inner: MemoryStore,
     ignores: &'static str,
     ignored: AtomicUsize,
 }
@@ -41,8 +41,8 @@ impl Careless {
     }
 }
 
-impl Objects for Careless {
-    fn place(&self) -> &str {
+impl ObjectStore for Careless {
+    fn location(&self) -> &str {
         self.ignores
     }
 
@@ -54,11 +54,16 @@ impl Objects for Careless {
         self.inner.get(key)
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, lasting: Lasting) -> Answer<'a, Written> {
+    fn create<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        durability: Durability,
+    ) -> Answer<'a, Written> {
         if self.ignores == "create" {
             return Box::pin(self.force(key, bytes));
         }
-        self.inner.create(key, bytes, lasting)
+        self.inner.create(key, bytes, durability)
     }
 
     fn replace<'a>(
@@ -66,12 +71,12 @@ impl Objects for Careless {
         key: &'a str,
         bytes: Vec<u8>,
         version: &'a Version,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Answer<'a, Written> {
         if self.ignores == "replace" {
             return Box::pin(self.force(key, bytes));
         }
-        self.inner.replace(key, bytes, version, lasting)
+        self.inner.replace(key, bytes, version, durability)
     }
 
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
@@ -95,12 +100,12 @@ impl Objects for Careless {
 #[tokio::test]
 async fn a_place_that_ignores_a_condition_fails_and_the_condition_is_named() {
     for (ignores, named) in [
-        ("create", "an object is made only where there is none"),
+        ("create", "creating an existing object fails"),
         ("replace", "an absent object can't be replaced"),
         ("delete", "an absent object can't be deleted"),
     ] {
         let careless = Careless {
-            inner: MemoryObjects::new(),
+            inner: MemoryStore::new(),
             ignores,
             ignored: AtomicUsize::new(0),
         };

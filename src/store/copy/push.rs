@@ -3,7 +3,8 @@
 use super::{Contents, Copied, LOG, Overwrite, contents, copy_head, mirror};
 use crate::state::{POLICIES, address_of, policy_key, record_key};
 use crate::{
-    Error, Finding, Kept, Locker, OUTPUTS, Problem, RECORDS, Records, Refusal, State, Written,
+    Error, Finding, LockError, Locker, OUTPUTS, Problem, RECORDS, Records, State, Versioned,
+    Written,
 };
 use pravo_state::diagnostic::few;
 use pravo_state::policy::{Policies, Policy};
@@ -21,8 +22,8 @@ const MAX_NAMED: usize = 10;
 #[derive(Default)]
 struct Push<'a> {
     /// The records of the copy, each with the record that it replaces.
-    written: Vec<(Record, Option<&'a Kept<Record>>)>,
-    removed: Vec<Kept<Record>>,
+    written: Vec<(Record, Option<&'a Versioned<Record>>)>,
+    removed: Vec<Versioned<Record>>,
     /// The records that both sides lack and the log still has, each with its last revision.
     lost: Vec<(Address, u64)>,
     /// The policies, each with the version that it follows.
@@ -89,10 +90,10 @@ impl Side {
         })
     }
 
-    fn faulty_in(&self, folder: &str) -> impl Iterator<Item = (Address, u64)> {
+    fn faulty_in(&self, directory: &str) -> impl Iterator<Item = (Address, u64)> {
         let faulty = self.faulty.iter();
         faulty
-            .filter(move |(key, _)| key.starts_with(folder))
+            .filter(move |(key, _)| key.starts_with(directory))
             .filter_map(|(key, revision)| Some((address_of(key)?, *revision)))
     }
 }
@@ -104,7 +105,7 @@ impl Locker {
     /// # Errors
     /// Unless forced, fails if the state is newer than the source, is damaged or is in use. A lock
     /// on a node that has to be written is never overridden.
-    pub async fn push(&self, source: &State, overwrite: Overwrite) -> Result<Copied, Refusal> {
+    pub async fn push(&self, source: &State, overwrite: Overwrite) -> Result<Copied, LockError> {
         let (state, from) = (self.state(), Side::read(source).await?);
         let to = match overwrite {
             Overwrite::Force => Side::salvage(state).await?,
@@ -139,13 +140,9 @@ impl Locker {
 
     /// Writes the policies, and logs them and the records that stay lost.
     async fn push_policies_and_losses(&self, push: &Push<'_>) -> Result<(), Error> {
-        let (id, holder) = (TransactionId::make(self.outside.as_ref()), self.holder());
-        let mut edit = Transaction::new(
-            id,
-            TransactionKind::Edit,
-            holder.clone(),
-            self.outside.now(),
-        );
+        let (id, holder) = (TransactionId::make(self.clock.as_ref()), self.holder());
+        let mut edit =
+            Transaction::new(id, TransactionKind::Edit, holder.clone(), self.clock.now());
         for (policy, before) in &push.policies {
             let (addr, text) = (policy.addr.clone(), json::pretty(policy));
             overwrite_object(self.state(), &policy_key(&addr), text).await?;
@@ -160,7 +157,7 @@ impl Locker {
         if edit.changes.is_empty() {
             return Ok(());
         }
-        edit.finish(Status::Applied, "", self.outside.now());
+        edit.finish(Status::Applied, "", self.clock.now());
         self.state().log(&edit).await
     }
 
@@ -186,7 +183,7 @@ impl Locker {
                 rule: String::new(),
                 digest: String::new(),
                 txn: TransactionId::unknown(),
-                updated_at: self.outside.now(),
+                updated_at: self.clock.now(),
                 removed: true,
             });
             policy.removed |= new.is_none();
@@ -196,8 +193,8 @@ impl Locker {
         differing
     }
 
-    async fn refuse_push(&self, source: &State, from: &Side, to: &Side) -> Result<(), Refusal> {
-        let (state, place) = (self.state(), source.place());
+    async fn refuse_push(&self, source: &State, from: &Side, to: &Side) -> Result<(), LockError> {
+        let (state, backend) = (self.state(), source.location());
         let unfit = |problem: String| {
             let problem = format!("{problem}; -force overwrites it");
             Err(state.unfit(problem).into())
@@ -205,7 +202,7 @@ impl Locker {
         // A plan on an empty backend creates only the metadata, so nothing could be lost.
         let is_used = to.outputs.is_some() || !to.records.is_empty() || !to.policies.is_empty();
         if is_used && source.lineage() != state.lineage() {
-            return unfit(format!("has another lineage than {place}"));
+            return unfit(format!("has another lineage than {backend}"));
         }
         for (kind, ahead) in [
             ("records", records_ahead(from, to)),
@@ -214,7 +211,7 @@ impl Locker {
             if !ahead.is_empty() {
                 let names = few(ahead, MAX_NAMED);
                 return unfit(format!(
-                    "has {kind} that {place} lacks or has in an older form: {names}"
+                    "has {kind} that {backend} lacks or has in an older form: {names}"
                 ));
             }
         }
@@ -247,7 +244,7 @@ async fn overwrite_object(state: &State, key: &str, text: String) -> Result<(), 
 fn differing_records<'a>(from: &'a Side, to: &'a Side) -> Push<'a> {
     let mut push = Push::default();
     for (addr, new) in &from.records {
-        let kept: Option<&Kept<Record>> = to.records.get(addr).map(AsRef::as_ref);
+        let kept: Option<&Versioned<Record>> = to.records.get(addr).map(AsRef::as_ref);
         let known = to.faulty.get(&record_key(addr));
         if known.is_some() || kept.is_none_or(|kept| !is_same(kept, new)) {
             let mut new = new.value.clone();
@@ -297,10 +294,10 @@ fn policies_ahead<'a>(from: &Side, to: &'a Side) -> Vec<&'a Address> {
 
 /// Returns the reason why a state must be assumed to be newer than a copy of it, if there is one.
 async fn why_newer(state: &State, copy: &State) -> Result<Option<String>, Error> {
-    let (log, place) = (state.salvage_log().await?, copy.place());
+    let (log, backend) = (state.salvage_log().await?, copy.location());
     if log.whole.is_empty() || !log.damaged.is_empty() {
         return Ok(Some(format!(
-            "has no whole log that shows whether it is newer than {place}"
+            "has no complete log that shows whether it is newer than {backend}"
         )));
     }
     let copied = copy.salvage_log().await?.whole;
@@ -310,7 +307,12 @@ async fn why_newer(state: &State, copy: &State) -> Result<Option<String>, Error>
         in_copy.is_none_or(|old| old.status == Status::Running && txn != old)
     });
     let newer = newer.find(|txn| may_remove(txn));
-    Ok(newer.map(|txn| format!("is newer than {place}, which lacks transaction {}", txn.id)))
+    Ok(newer.map(|txn| {
+        format!(
+            "is newer than {backend}, which lacks transaction {}",
+            txn.id
+        )
+    }))
 }
 
 /// Returns true if a run may have removed a record or changed the outputs.

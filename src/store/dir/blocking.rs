@@ -1,9 +1,9 @@
 //! The blocking file operations of the directory backend.
 
 use super::swap::{self, Swap, is_leftover};
-use super::sync::{self, Folders};
+use super::sync::{self, Directories};
 use super::{IndexOptions, git, index, lock, owner};
-use crate::{Error, Lasting, META, Object, Version, Written};
+use crate::{Durability, Error, META, Object, Version, Written};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use pravo_state::Name;
@@ -45,8 +45,8 @@ pub(super) struct Root {
     /// Files left by crashed writers that were seen before the directory was prepared for writing.
     leftovers: Mutex<Vec<PathBuf>>,
     /// True once it has been logged that the file system can't sync directories.
-    folders_unsynced: AtomicBool,
-    folders: Folders,
+    directories_unsynced: AtomicBool,
+    directories: Directories,
     pub(super) index: Option<IndexOptions>,
     #[cfg(test)]
     pub(super) probe: Option<Probe>,
@@ -59,8 +59,8 @@ impl Root {
             shown,
             prepared: AtomicBool::new(false),
             leftovers: Mutex::default(),
-            folders_unsynced: AtomicBool::new(false),
-            folders: Folders::default(),
+            directories_unsynced: AtomicBool::new(false),
+            directories: Directories::default(),
             index: None,
             #[cfg(test)]
             probe: None,
@@ -100,14 +100,14 @@ impl Root {
         builder.recursive(true).mode(0o700);
         builder.create(&self.path).map_err(failed)?;
         for made in missing.into_iter().rev() {
-            owner::keep_folder(made).map_err(failed)?;
+            owner::keep_directory(made).map_err(failed)?;
         }
         git::ignore_if_new(&self.path).map_err(failed)?;
         self.prepared.store(true, Ordering::Relaxed);
         let left = std::mem::take(&mut *lock(&self.leftovers));
         left.iter().for_each(|path| self.clean(path));
-        for folder in ["", "locks/", "txn/"] {
-            self.names(folder)?;
+        for directory in ["", "locks/", "txn/"] {
+            self.names(directory)?;
         }
         index::make_secret(self);
         Ok(())
@@ -125,7 +125,7 @@ impl Root {
             }
             Err(error) if error.kind() == ErrorKind::IsADirectory => Err(Error::Broken {
                 file: self.shown_of(key),
-                problem: "is a folder; want a file".to_owned(),
+                problem: "is a directory; want a file".to_owned(),
             }),
             Err(error) => Err(self.failed("read", key, error)),
         }
@@ -136,16 +136,16 @@ impl Root {
     pub(super) fn get_many(&self, keys: &[String]) -> Result<Vec<Option<Object>>, Error> {
         let mut checked = None;
         let get = |key| {
-            let (folder, _) = str::rsplit_once(key, '/').unwrap_or_default();
+            let (directory, _) = str::rsplit_once(key, '/').unwrap_or_default();
             let is_absent = || {
                 let found = fs::symlink_metadata(self.path_of(key));
                 found.is_err_and(|error| error.kind() == ErrorKind::NotFound)
             };
-            if checked == Some(folder) && is_absent() {
+            if checked == Some(directory) && is_absent() {
                 return Ok(None);
             }
             let object = self.get(key)?;
-            checked = object.is_none().then_some(folder);
+            checked = object.is_none().then_some(directory);
             Ok(object)
         };
         keys.iter().map(String::as_str).map(get).collect()
@@ -169,10 +169,10 @@ impl Root {
     }
 
     /// Writes an object if the condition of the write holds.
-    pub(super) fn put(&self, put: &Put, lasting: Lasting) -> Result<Written, Error> {
+    pub(super) fn put(&self, put: &Put, durability: Durability) -> Result<Written, Error> {
         let write = |swap: &mut Swap<'_>| {
             swap.fill(&put.bytes)?;
-            if lasting == Lasting::Always {
+            if durability == Durability::Synced {
                 swap.sync()?;
             }
             swap.name(put.over.is_some())
@@ -187,8 +187,8 @@ impl Root {
         if !done {
             return Ok(Written::Refused);
         }
-        if lasting == Lasting::Always {
-            self.sync_folder(&self.path_of(&put.key))
+        if durability == Durability::Synced {
+            self.sync_directory(&self.path_of(&put.key))
                 .map_err(|source| self.failed("write", &put.key, source))?;
         }
         Ok(Written::Done(version_of(&put.bytes)))
@@ -204,7 +204,7 @@ impl Root {
         if target.symlink_metadata().is_ok() {
             return Ok(false);
         }
-        let done = self.make_folder(&target);
+        let done = self.make_directory(&target);
         let done = done.and_then(|()| swap::under(self, target, work));
         done.map_err(|error| self.unwritten(key, error))
     }
@@ -215,7 +215,7 @@ impl Root {
         let done = self.if_match(key, version, |swap| swap.unlink().map(|()| true))?;
         // A lock that comes back after a power cut is stale: its process is gone.
         if done && !key.starts_with("locks/") {
-            self.sync_folder(&target)
+            self.sync_directory(&target)
                 .map_err(|source| self.failed("delete", key, source))?;
         }
         Ok(done)
@@ -240,11 +240,11 @@ impl Root {
 
     /// Returns the keys with a prefix, sorted.
     pub(super) fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
-        let folder = prefix.rfind('/').map_or("", |at| &prefix[..=at]);
+        let directory = prefix.rfind('/').map_or("", |at| &prefix[..=at]);
         let keys = self
-            .names(folder)?
+            .names(directory)?
             .into_iter()
-            .map(|name| [folder, &name].concat());
+            .map(|name| [directory, &name].concat());
         let mut keys: Vec<String> = keys.filter(|key| key.starts_with(prefix)).collect();
         keys.sort_unstable();
         Ok(keys)
@@ -252,13 +252,13 @@ impl Root {
 
     /// Returns the names of the objects in a directory. If the root is writable, leftover files are
     /// removed too.
-    pub(super) fn names(&self, folder: &str) -> Result<Vec<Name>, Error> {
-        let failed = |source| self.failed("list", folder, source);
-        let path = self.path.join(folder);
+    pub(super) fn names(&self, directory: &str) -> Result<Vec<Name>, Error> {
+        let failed = |source| self.failed("list", directory, source);
+        let path = self.path.join(directory);
         let entries = match fs::read_dir(&path) {
             Ok(entries) => entries,
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                self.refuse_dangling(folder.trim_end_matches('/'))?;
+                self.refuse_dangling(directory.trim_end_matches('/'))?;
                 return Ok(Vec::new());
             }
             Err(error) => return Err(failed(error)),
@@ -267,14 +267,14 @@ impl Root {
         for entry in entries {
             let entry = entry.map_err(failed)?;
             let name = entry.file_name().into_string().map_err(|name| {
-                let file = self.shown_of(&format!("{folder}{}", name.display()));
+                let file = self.shown_of(&format!("{directory}{}", name.display()));
                 let problem = "has a name that pravo never gives; move it away".to_owned();
                 Error::Broken { file, problem }
             })?;
             let left = name.starts_with(TEMPORARY) || name.ends_with(swap::ENDING);
             if left {
                 self.clean(&entry.path());
-            } else if folder.is_empty() && entry.file_type().map_err(failed)?.is_dir() {
+            } else if directory.is_empty() && entry.file_type().map_err(failed)?.is_dir() {
                 // Only the root has subdirectories. Elsewhere a directory is in the way of an
                 // object, and reading it reports that.
                 continue;
@@ -295,32 +295,32 @@ impl Root {
         }
     }
 
-    fn make_folder(&self, target: &Path) -> io::Result<()> {
-        let folder = target.parent().unwrap_or(&self.path);
-        if folder.is_dir() {
+    fn make_directory(&self, target: &Path) -> io::Result<()> {
+        let directory = target.parent().unwrap_or(&self.path);
+        if directory.is_dir() {
             return Ok(());
         }
         self.step("folder")?;
-        match DirBuilder::new().mode(0o700).create(folder) {
-            Ok(()) => owner::keep_folder(folder)?,
+        match DirBuilder::new().mode(0o700).create(directory) {
+            Ok(()) => owner::keep_directory(directory)?,
             Err(error) if error.kind() != ErrorKind::AlreadyExists => return Err(error),
             Err(_) => {}
         }
-        self.sync_folder(folder)
+        self.sync_directory(directory)
     }
 
     /// Syncs a directory so that a file's name survives a power cut. If the file system can't sync
     /// directories, that is logged once.
-    fn sync_folder(&self, target: &Path) -> io::Result<()> {
-        let folder = target.parent().unwrap_or(&self.path);
-        let synced = self.folders.sync(folder, || {
+    fn sync_directory(&self, target: &Path) -> io::Result<()> {
+        let directory = target.parent().unwrap_or(&self.path);
+        let synced = self.directories.sync(directory, || {
             self.step("sync folder")?;
-            sync::sync_file(&File::open(folder)?)
+            sync::sync_file(&File::open(directory)?)
         });
         match synced {
             Err(error) if sync::is_refused(&error) => {
-                if !self.folders_unsynced.swap(true, Ordering::Relaxed) {
-                    tracing::warn!(place = self.shown, %error, "the file system does not sync folders");
+                if !self.directories_unsynced.swap(true, Ordering::Relaxed) {
+                    tracing::warn!(backend = self.shown, %error, "the file system does not sync directories");
                 }
                 Ok(())
             }
@@ -345,7 +345,7 @@ impl Root {
 
     fn is_file(&self) -> Error {
         Error::IsFile {
-            place: self.shown.clone(),
+            backend: self.shown.clone(),
         }
     }
 

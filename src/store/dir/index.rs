@@ -13,7 +13,7 @@ use super::local::is_local;
 use super::lock;
 use crate::cache::{Key, write_file};
 use crate::state::{is_own, record_key};
-use crate::{Error, Indexed, Kept, META, RECORDS, Version};
+use crate::{Error, Indexed, META, RECORDS, Version, Versioned};
 use chacha20poly1305::aead::Generate;
 use pravo_state::record::Packed;
 use pravo_state::{Address, Name, Record, Time, hash};
@@ -44,8 +44,8 @@ const THREADS: usize = 8;
 /// The settings of an index.
 #[derive(Clone, Debug)]
 pub struct IndexOptions {
-    /// The folder of the indexes, which is made when one is written.
-    pub folder: PathBuf,
+    /// The directory of the indexes, which is made when one is written.
+    pub directory: PathBuf,
     /// The name of this build. Another build does not read its indexes.
     pub build: String,
     /// A recent time on this machine's own clock. Files that changed later are not indexed.
@@ -60,15 +60,15 @@ struct Entry {
     file: Name,
     stamp: Stamp,
     address: Address,
-    kept: Arc<Kept<Record>>,
+    kept: Arc<Versioned<Record>>,
 }
 
 struct Index<'a> {
     options: &'a IndexOptions,
     path: PathBuf,
     key: Key,
-    /// The folder of the records.
-    folder: PathBuf,
+    /// The directory of the records.
+    directory: PathBuf,
 }
 
 /// Adds the secret to the state's metadata file, unless it has one.
@@ -79,7 +79,7 @@ pub(super) fn make_secret(root: &Root) {
     }
     if let Err(error) = system::setxattr(&head, SECRET, &<[u8; 32]>::generate(), XattrFlags::CREATE)
     {
-        tracing::debug!(%error, "the state took no secret for its index");
+        tracing::debug!(%error, "could not write the secret for the state's index");
     }
 }
 
@@ -132,19 +132,19 @@ pub(super) fn records(root: &Root) -> Result<Option<Indexed>, Error> {
 impl<'a> Index<'a> {
     fn of(root: &'a Root) -> Option<Self> {
         let options = root.index.as_ref()?;
-        let folder = root
+        let directory = root
             .path_of(RECORDS)
             .canonicalize()
             .ok()
-            .filter(|folder| is_local(folder))?;
+            .filter(|directory| is_local(directory))?;
         let secret = secret(&root.path_of(META))?;
         Some(Self {
             options,
             path: options
-                .folder
-                .join(hash::sha256_hex(folder.as_os_str().as_encoded_bytes())),
+                .directory
+                .join(hash::sha256_hex(directory.as_os_str().as_encoded_bytes())),
             key: Key::new([&secret, options.build.as_bytes()].concat()),
-            folder,
+            directory,
         })
     }
 
@@ -165,9 +165,9 @@ impl<'a> Index<'a> {
     /// Unpacks a block. Returns the number of its entries, and those whose files have not changed.
     fn confirm(&self, mut bytes: Vec<u8>) -> Option<(usize, Vec<Entry>)> {
         let (files, packed): Block<'_> = self.key.decrypt(&mut bytes)?;
-        let folder = File::open(&self.folder).ok()?;
+        let directory = File::open(&self.directory).ok()?;
         let is_same = |&(file, stamp, _): &(&str, Stamp, &str)| {
-            let now = system::statat(&folder, file, AtFlags::SYMLINK_NOFOLLOW);
+            let now = system::statat(&directory, file, AtFlags::SYMLINK_NOFOLLOW);
             now.is_ok_and(|now| Stamp::of(&now) == stamp)
         };
         let same: Vec<bool> = files.iter().map(is_same).collect();
@@ -202,13 +202,13 @@ impl<'a> Index<'a> {
     /// Reads records from their files. A link, or a file with any problem, gives `None`; the state
     /// then reads it again and reports the problem.
     fn read_files(&self, keys: &[String]) -> Vec<Option<Entry>> {
-        let folder = File::open(&self.folder).ok();
+        let directory = File::open(&self.directory).ok();
         let read_one = |key: &String| {
             let (name, flags) = (
                 &key[RECORDS.len()..],
                 OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC,
             );
-            let file = system::openat(folder.as_ref()?, name, flags, Mode::empty()).ok()?;
+            let file = system::openat(directory.as_ref()?, name, flags, Mode::empty()).ok()?;
             // The stamp comes first, so that a write during the read outdates the entry.
             let stamp = Stamp::of(&system::fstat(&file).ok()?);
             let bytes = read(&file.into()).ok()?;
@@ -221,7 +221,7 @@ impl<'a> Index<'a> {
     }
 
     fn takes(&self, entry: &Entry) -> bool {
-        entry.stamp.is_settled(self.options.now)
+        entry.stamp.is_reliable(self.options.now)
     }
 
     fn save<'e>(&self, entries: impl Iterator<Item = &'e Entry>) -> io::Result<()> {
@@ -252,7 +252,7 @@ impl<'a> Index<'a> {
     }
 
     fn remove_oldest(&self) -> io::Result<()> {
-        let mut files: Vec<_> = fs::read_dir(&self.options.folder)?.flatten().collect();
+        let mut files: Vec<_> = fs::read_dir(&self.options.directory)?.flatten().collect();
         files.sort_by_cached_key(|file| file.metadata().and_then(|about| about.modified()).ok());
         files
             .iter()
@@ -268,7 +268,7 @@ impl Entry {
             file: file.into(),
             stamp,
             address: value.addr.clone(),
-            kept: Arc::new(Kept { value, version }),
+            kept: Arc::new(Versioned { value, version }),
         }
     }
 }

@@ -9,15 +9,15 @@ use std::path::Path;
 
 /// Gives a newly created file to the owner of a directory. This is only needed, and only possible,
 /// for root. If it is refused, as in a container, the file stays root's.
-pub(super) fn keep(made: &File, folder: &Path) -> io::Result<()> {
+pub(super) fn keep(made: &File, directory: &Path) -> io::Result<()> {
     if !rustix::process::geteuid().is_root() || !can_use_files_of_others() {
         return Ok(());
     }
-    let folder = fs::metadata(folder)?;
-    if made.metadata()?.uid() == folder.uid() {
+    let directory = fs::metadata(directory)?;
+    if made.metadata()?.uid() == directory.uid() {
         return Ok(());
     }
-    match fchown(made, Some(folder.uid()), Some(folder.gid())) {
+    match fchown(made, Some(directory.uid()), Some(directory.gid())) {
         Err(error) if super::sync::is_refused(&error) => Ok(()),
         changed => changed,
     }
@@ -37,7 +37,7 @@ fn can_use_files_of_others() -> bool {
 }
 
 /// Like [`keep`], for a new directory and its parent. It does not follow links.
-pub(super) fn keep_folder(made: &Path) -> io::Result<()> {
+pub(super) fn keep_directory(made: &Path) -> io::Result<()> {
     let above = match made.parent() {
         Some(above) if above != Path::new("") => above,
         _ => Path::new("."),

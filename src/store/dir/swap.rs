@@ -91,9 +91,10 @@ impl Swap<'_> {
 
     /// Renames the file to its target. Returns false if `replaces` is false and the target exists.
     pub(super) fn name(&mut self, replaces: bool) -> io::Result<bool> {
-        match replaces {
-            true => self.replace().map(|()| true),
-            false => self.make(),
+        if replaces {
+            self.replace().map(|()| true)
+        } else {
+            self.make()
         }
     }
 
@@ -178,8 +179,8 @@ pub(super) fn make(path: &Path) -> io::Result<File> {
         .create_new(true)
         .mode(0o600)
         .open(path)?;
-    if let Some(folder) = path.parent() {
-        owner::keep(&file, folder)?;
+    if let Some(directory) = path.parent() {
+        owner::keep(&file, directory)?;
     }
     Ok(file)
 }

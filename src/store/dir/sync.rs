@@ -40,15 +40,15 @@ pub(super) fn or_plain(full: io::Result<()>, file: &File) -> io::Result<()> {
 
 /// The directories of a state that have to be synced.
 #[derive(Default)]
-pub(super) struct Folders(Mutex<HashMap<PathBuf, Arc<Folder>>>);
+pub(super) struct Directories(Mutex<HashMap<PathBuf, Arc<Directory>>>);
 
 #[derive(Default)]
-struct Folder {
+struct Directory {
     names: Mutex<Names>,
     synced: Condvar,
 }
 
-/// Counts the changes of a folder.
+/// Counts the changes of a directory.
 #[derive(Default)]
 struct Names {
     changed: u64,
@@ -58,17 +58,17 @@ struct Names {
     is_syncing: bool,
 }
 
-impl Folders {
+impl Directories {
     /// Waits until a change to the directory is on disk. One sync covers all changes made before it
     /// began. Later callers share the next one.
     pub(super) fn sync(&self, path: &Path, sync: impl Fn() -> io::Result<()>) -> io::Result<()> {
-        let folder = Arc::clone(lock(&self.0).entry(path.to_owned()).or_default());
-        let mut names = lock(&folder.names);
+        let directory = Arc::clone(lock(&self.0).entry(path.to_owned()).or_default());
+        let mut names = lock(&directory.names);
         names.changed += 1;
         let own = names.changed;
         while names.synced < own {
             if names.is_syncing {
-                let woken = folder.synced.wait(names);
+                let woken = directory.synced.wait(names);
                 names = woken.unwrap_or_else(PoisonError::into_inner);
                 continue;
             }
@@ -76,12 +76,12 @@ impl Folders {
             let all = names.changed;
             drop(names);
             let done = sync();
-            names = lock(&folder.names);
+            names = lock(&directory.names);
             names.is_syncing = false;
             if done.is_ok() {
                 names.synced = all;
             }
-            folder.synced.notify_all();
+            directory.synced.notify_all();
             done?;
         }
         Ok(())
@@ -105,13 +105,13 @@ mod tests {
     }
 
     #[test]
-    fn one_sync_serves_all_who_changed_the_folder_before_it() {
-        let (folders, path) = (Folders::default(), Path::new("resources"));
+    fn one_sync_serves_all_who_changed_the_directory_before_it() {
+        let (directories, path) = (Directories::default(), Path::new("resources"));
         let syncs = AtomicUsize::new(0);
         let sync = || {
             if syncs.fetch_add(1, Ordering::SeqCst) == 0 {
                 // The others come while the first one waits for the disk.
-                let changed = || lock(&lock(&folders.0)[path].names).changed;
+                let changed = || lock(&lock(&directories.0)[path].names).changed;
                 while changed() < 9 {
                     std::thread::yield_now();
                 }
@@ -120,7 +120,7 @@ mod tests {
         };
         std::thread::scope(|scope| {
             for _ in 0..9 {
-                scope.spawn(|| folders.sync(path, sync).unwrap());
+                scope.spawn(|| directories.sync(path, sync).unwrap());
             }
         });
         assert_eq!(syncs.load(Ordering::SeqCst), 2);
@@ -128,10 +128,10 @@ mod tests {
 
     #[test]
     fn a_sync_that_failed_serves_nobody() {
-        let (folders, path) = (Folders::default(), Path::new("resources"));
+        let (directories, path) = (Directories::default(), Path::new("resources"));
         let full = || Err(ErrorKind::StorageFull.into());
-        assert!(folders.sync(path, full).is_err());
-        assert!(folders.sync(path, full).is_err());
-        folders.sync(path, || Ok(())).unwrap();
+        assert!(directories.sync(path, full).is_err());
+        assert!(directories.sync(path, full).is_err());
+        directories.sync(path, || Ok(())).unwrap();
     }
 }

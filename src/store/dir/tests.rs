@@ -19,9 +19,9 @@ impl Root {
         &self,
         key: &str,
         bytes: &[u8],
-        lasting: Lasting,
+        durability: Durability,
     ) -> Result<Written, Error> {
-        self.put(&Put::new(key, bytes.to_vec(), None), lasting)
+        self.put(&Put::new(key, bytes.to_vec(), None), durability)
     }
 
     pub(super) fn replace(
@@ -29,9 +29,9 @@ impl Root {
         key: &str,
         bytes: &[u8],
         over: &Version,
-        lasting: Lasting,
+        durability: Durability,
     ) -> Result<Written, Error> {
-        self.put(&Put::new(key, bytes.to_vec(), Some(over)), lasting)
+        self.put(&Put::new(key, bytes.to_vec(), Some(over)), durability)
     }
 }
 
@@ -51,12 +51,12 @@ fn names(path: &Path) -> BTreeSet<String> {
 
 #[test]
 fn everything_is_private_to_its_user() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("state");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("state");
     let root = root(&path);
     root.prepare().unwrap();
-    let version = done(root.create("resources/web.json", b"one", Lasting::Always));
-    done(root.replace("resources/web.json", b"two", &version, Lasting::Always));
+    let version = done(root.create("resources/web.json", b"one", Durability::Synced));
+    done(root.replace("resources/web.json", b"two", &version, Durability::Synced));
     let mode = |name: &str| fs::metadata(path.join(name)).unwrap().permissions().mode() & 0o777;
     assert_eq!([mode(""), mode("resources")], [0o700, 0o700]);
     assert_eq!(mode("resources/web.json"), 0o600);
@@ -69,25 +69,26 @@ fn everything_is_private_to_its_user() {
 
 #[test]
 fn reading_makes_nothing() {
-    let folder = tempfile::tempdir().unwrap();
-    let root = root(&folder.path().join("state"));
+    let directory = tempfile::tempdir().unwrap();
+    let root = root(&directory.path().join("state"));
     assert_eq!(root.get("meta.json").unwrap(), None);
     assert!(root.list("resources/").unwrap().is_empty());
     assert!(!root.delete("locks/a.lock", &Version::new("x")).unwrap());
-    assert!(names(folder.path()).is_empty());
+    assert!(names(directory.path()).is_empty());
 }
 
 #[test]
 fn a_file_in_place_of_the_directory_is_left_alone() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("state");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("state");
     fs::write(&path, "mine").unwrap();
     let root = root(&path);
     let errors = [
         root.get("meta.json").unwrap_err(),
         root.list("resources/").unwrap_err(),
         root.prepare().unwrap_err(),
-        root.create("meta.json", b"x", Lasting::Always).unwrap_err(),
+        root.create("meta.json", b"x", Durability::Synced)
+            .unwrap_err(),
     ];
     for error in errors {
         assert_eq!(
@@ -100,21 +101,21 @@ fn a_file_in_place_of_the_directory_is_left_alone() {
 
 #[test]
 fn what_the_system_refuses_is_named() {
-    let folder = tempfile::tempdir().unwrap();
-    fs::create_dir_all(folder.path().join("state/meta.json")).unwrap();
-    let error = root(&folder.path().join("state"))
+    let directory = tempfile::tempdir().unwrap();
+    fs::create_dir_all(directory.path().join("state/meta.json")).unwrap();
+    let error = root(&directory.path().join("state"))
         .get("meta.json")
         .unwrap_err();
     assert_eq!(
         error.to_string(),
-        "./state/meta.json is a folder; want a file"
+        "./state/meta.json is a directory; want a file"
     );
 }
 
 #[test]
 fn leftovers_are_not_listed_and_the_next_writer_removes_them() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path();
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
     fs::create_dir(path.join("locks")).unwrap();
     let left = [".tmp-1-1", "outputs.json.swap", "locks/a.lock.swap"];
     for name in left {
@@ -130,7 +131,7 @@ fn leftovers_are_not_listed_and_the_next_writer_removes_them() {
     assert_eq!(
         names(path),
         want.into(),
-        "what a process holds is no leftover"
+        "what a process holds is not a leftover"
     );
     drop(held);
     root(path).prepare().unwrap();
@@ -143,8 +144,8 @@ fn leftovers_are_not_listed_and_the_next_writer_removes_them() {
 
 #[test]
 fn leftovers_that_were_seen_while_reading_are_removed_by_the_writer() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path();
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
     fs::create_dir_all(path.join("resources")).unwrap();
     fs::create_dir_all(path.join("txn")).unwrap();
     for name in ["resources/a.json.swap", "txn/T1.json.swap"] {
@@ -168,32 +169,35 @@ fn a_file_system_that_refuses_to_sync_is_lived_with_and_a_disk_that_fails_is_not
         ("sync folder", io::ErrorKind::StorageFull, false),
         ("sync", io::ErrorKind::StorageFull, false),
     ] {
-        let folder = tempfile::tempdir().unwrap();
-        let mut root = root(folder.path());
+        let directory = tempfile::tempdir().unwrap();
+        let mut root = root(directory.path());
         root.prepare().unwrap();
-        root.probe = Some(Arc::new(move |name| match name == step {
-            true => Err(kind.into()),
-            false => Ok(()),
+        root.probe = Some(Arc::new(move |name| {
+            if name == step {
+                Err(kind.into())
+            } else {
+                Ok(())
+            }
         }));
-        let written = root.create("resources/a.json", b"one", Lasting::Always);
+        let written = root.create("resources/a.json", b"one", Durability::Synced);
         assert_eq!(written.is_ok(), fits, "{step} {kind}");
     }
 }
 
 /// Only root can run this test.
 #[test]
-fn what_the_administrator_writes_belongs_to_the_owner_of_the_folder() {
+fn what_the_administrator_writes_belongs_to_the_owner_of_the_directory() {
     use std::os::unix::fs::{MetadataExt as _, chown};
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("home");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("home");
     fs::create_dir(&path).unwrap();
     let own = fs::metadata(&path).unwrap().uid();
     let owner = if own == 0 { 1234 } else { own };
     chown(&path, Some(owner), None).unwrap();
     let root = root(&path.join("a/state"));
     root.prepare().unwrap();
-    let version = done(root.create("resources/a.json", b"one", Lasting::Always));
-    done(root.replace("resources/a.json", b"two", &version, Lasting::Always));
+    let version = done(root.create("resources/a.json", b"one", Durability::Synced));
+    done(root.replace("resources/a.json", b"two", &version, Durability::Synced));
     for name in [
         "a",
         "a/state",
@@ -210,15 +214,15 @@ fn what_the_administrator_writes_belongs_to_the_owner_of_the_folder() {
 
 #[test]
 fn a_swap_that_somebody_holds_is_waited_for() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().to_owned();
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().to_owned();
     let root = root(&path);
     root.prepare().unwrap();
-    let version = done(root.create("a", b"one", Lasting::Always));
+    let version = done(root.create("a", b"one", Durability::Synced));
     let held = fs::File::create(path.join("a.swap")).unwrap();
     held.lock().unwrap();
     let waited = std::thread::scope(|scope| {
-        let swap = scope.spawn(|| root.replace("a", b"two", &version, Lasting::Always));
+        let swap = scope.spawn(|| root.replace("a", b"two", &version, Durability::Synced));
         std::thread::sleep(std::time::Duration::from_millis(50));
         assert_eq!(fs::read(path.join("a")).unwrap(), b"one");
         drop(held);
@@ -232,21 +236,21 @@ fn a_swap_that_somebody_holds_is_waited_for() {
 /// A writer that is killed between linking the target and removing the swap file leaves both names.
 #[test]
 fn a_swap_file_that_is_another_name_of_the_object_is_not_written_into() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path();
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
     let root = root(path);
     root.prepare().unwrap();
-    let version = done(root.create("a", b"one", Lasting::Always));
+    let version = done(root.create("a", b"one", Durability::Synced));
     fs::hard_link(path.join("a"), path.join("a.swap")).unwrap();
     let mut dying = self::root(path);
     dying.probe = Some(Arc::new(|name| match name {
         "half" => Err(io::Error::other("died")),
         _ => Ok(()),
     }));
-    let swap = dying.replace("a", b"two", &version, Lasting::Always);
+    let swap = dying.replace("a", b"two", &version, Durability::Synced);
     assert!(swap.is_err());
     assert_eq!(fs::read(path.join("a")).unwrap(), b"one");
-    done(root.replace("a", b"two", &version, Lasting::Always));
+    done(root.replace("a", b"two", &version, Durability::Synced));
     assert_eq!(names(path), ["a".to_owned()].into());
 }
 
@@ -267,10 +271,10 @@ fn act(root: &Root, choice: u8) -> Result<(), Error> {
     let key = ["resources/a.json", "locks/a.lock", "outputs.json"][usize::from(choice % 3)];
     let bytes = vec![b'a' + choice % 20; 1 + usize::from(choice) * 40];
     match (root.get(key)?, choice % 4) {
-        (None, _) => root.create(key, &bytes, Lasting::Always).map(drop),
+        (None, _) => root.create(key, &bytes, Durability::Synced).map(drop),
         (Some(object), 0) => root.delete(key, &object.version).map(drop),
         (Some(object), _) => root
-            .replace(key, &bytes, &object.version, Lasting::Always)
+            .replace(key, &bytes, &object.version, Durability::Synced)
             .map(drop),
     }
 }
@@ -287,11 +291,11 @@ proptest! {
     /// next writer is not blocked, and cleans up.
     #[test]
     fn any_step_may_be_the_last(choices in prop::collection::vec(any::<u8>(), 1..8), step in 0_usize..60) {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let seen = Arc::new(Mutex::new(Vec::new()));
-        let mut dying = root(folder.path());
+        let mut dying = root(directory.path());
         dying.probe = Some(dies_at(step, &seen));
-        let observer = root(folder.path());
+        let observer = root(directory.path());
         let keys = ["resources/a.json", "locks/a.lock", "outputs.json"];
         let state = |root: &Root| keys.map(|key| root.get(key).unwrap().map(|o| o.bytes));
         let mut before = state(&observer);
@@ -307,7 +311,7 @@ proptest! {
         prop_assert!(after.iter().flatten().all(|bytes| is_whole(bytes)));
         let changed = before.iter().zip(&after).filter(|(b, a)| b != a).count();
         prop_assert!(changed <= 1, "{:?}", seen.lock().unwrap());
-        let next = root(folder.path());
+        let next = root(directory.path());
         next.prepare().unwrap();
         next.list("resources/").unwrap();
         for choice in choices {
@@ -316,7 +320,7 @@ proptest! {
         let kept = state(&next).iter().flatten().count();
         let mut files = 0;
         for entry in ["", "resources", "locks"] {
-            let path = folder.path().join(entry);
+            let path = directory.path().join(entry);
             let entries = fs::read_dir(path).into_iter().flatten();
             files += entries.filter(|e| e.as_ref().unwrap().path().is_file()).count();
         }
@@ -326,33 +330,36 @@ proptest! {
 
 #[test]
 fn a_full_disk_leaves_nothing_and_says_so() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut full = root(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut full = root(directory.path());
     full.prepare().unwrap();
-    let version = done(full.create("a", b"one", Lasting::Always));
+    let version = done(full.create("a", b"one", Durability::Synced));
     full.probe = Some(Arc::new(|name| match name {
         "half" => Err(io::ErrorKind::StorageFull.into()),
         _ => Ok(()),
     }));
     let error = full
-        .replace("a", b"two", &version, Lasting::Always)
+        .replace("a", b"two", &version, Durability::Synced)
         .unwrap_err()
         .to_string();
     assert!(error.starts_with("cannot write ./state/a: "), "{error}");
-    assert!(full.create("b", b"two", Lasting::Always).is_err());
-    assert_eq!(names(folder.path()), ["a".to_owned()].into());
-    assert_eq!(fs::read(folder.path().join("a")).unwrap(), b"one");
+    assert!(full.create("b", b"two", Durability::Synced).is_err());
+    assert_eq!(names(directory.path()), ["a".to_owned()].into());
+    assert_eq!(fs::read(directory.path().join("a")).unwrap(), b"one");
 }
 
 #[test]
 fn a_link_to_nothing_is_found_among_absent_objects() {
     for link in ["locks", "locks/a", "locks/c"] {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join(link);
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join(link);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::os::unix::fs::symlink("nowhere", path).unwrap();
         let keys = ["other/a", "locks/a", "locks/b", "locks/c"].map(str::to_owned);
-        let error = root(folder.path()).get_many(&keys).unwrap_err().to_string();
+        let error = root(directory.path())
+            .get_many(&keys)
+            .unwrap_err()
+            .to_string();
         assert!(error.contains(&format!("{link} ")), "{error}");
     }
 }

@@ -1,7 +1,7 @@
 //! Gives records another provider source, for a provider that has a new name.
 
 use super::Edit;
-use crate::{Error, Kept, Locker, Refusal};
+use crate::{Error, LockError, Locker, Versioned};
 use pravo_state::{Action, Record, TransactionKind};
 
 impl Locker {
@@ -12,9 +12,9 @@ impl Locker {
     /// written.
     pub async fn replace_provider(
         &self,
-        records: &[Kept<Record>],
+        records: &[Versioned<Record>],
         source: &str,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LockError> {
         let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let done = edit.replace_provider(records, source).await;
@@ -25,7 +25,7 @@ impl Locker {
 impl Edit {
     async fn replace_provider(
         &mut self,
-        records: &[Kept<Record>],
+        records: &[Versioned<Record>],
         source: &str,
     ) -> Result<usize, Error> {
         for kept in records {

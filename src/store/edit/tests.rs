@@ -2,21 +2,21 @@
 
 use super::*;
 use crate::recovery::Refused;
-use crate::testing::{Machine, World, address, record};
-use crate::{Fault, MemoryObjects, Objects, State};
-use pravo_state::{Holder, Host, Outside, Revision};
+use crate::testing::{Machine, TestClock, address, record};
+use crate::{Fault, MemoryStore, ObjectStore, State};
+use pravo_state::{ClockAndRng, Holder, Host, Revision};
 use std::sync::Arc;
 
 /// A state in memory and a command on it.
-struct Desk {
-    memory: Arc<MemoryObjects>,
+struct Fixture {
+    memory: Arc<MemoryStore>,
     machine: Arc<Machine>,
     locker: Locker,
 }
 
-impl Desk {
+impl Fixture {
     async fn new(records: &[Record]) -> Self {
-        let memory = Arc::new(MemoryObjects::new());
+        let memory = Arc::new(MemoryStore::new());
         let machine = Arc::new(Machine::default());
         let locker = open(&memory, &machine).await;
         for record in records {
@@ -33,14 +33,14 @@ impl Desk {
         self.locker.state()
     }
 
-    async fn kept(&self, addr: &str) -> Kept<Record> {
+    async fn kept(&self, addr: &str) -> Versioned<Record> {
         self.state().record(&address(addr)).await.unwrap().unwrap()
     }
 
     /// Each record, as `ADDR rREVISION [DEPENDENCIES]`.
     async fn records(&self) -> Vec<String> {
         let records = self.state().records().await.unwrap();
-        let line = |r: &Kept<Record>| {
+        let line = |r: &Versioned<Record>| {
             let names: Vec<&str> = r.dependencies.iter().map(Address::as_str).collect();
             format!("{} r{} [{}]", r.addr, r.revision, names.join(" "))
         };
@@ -67,10 +67,10 @@ impl Desk {
     }
 }
 
-async fn open(memory: &Arc<MemoryObjects>, machine: &Arc<Machine>) -> Locker {
-    let world = Arc::new(World::new());
-    let objects = Arc::clone(memory) as Arc<dyn Objects>;
-    let state = State::open_write(objects, world.as_ref()).await.unwrap();
+async fn open(memory: &Arc<MemoryStore>, machine: &Arc<Machine>) -> Locker {
+    let clock = Arc::new(TestClock::new());
+    let objects = Arc::clone(memory) as Arc<dyn ObjectStore>;
+    let state = State::open_write(objects, clock.as_ref()).await.unwrap();
     let holder = Holder {
         user: "u".into(),
         host: Host::default(),
@@ -85,7 +85,7 @@ async fn open(memory: &Arc<MemoryObjects>, machine: &Arc<Machine>) -> Locker {
     Locker::new(
         state,
         Arc::clone(machine) as Arc<_>,
-        world as Arc<dyn Outside>,
+        clock as Arc<dyn ClockAndRng>,
         holder,
     )
 }
@@ -98,48 +98,48 @@ fn reads(addr: &str, of: &[&str]) -> Record {
 
 #[tokio::test]
 async fn removed_records_are_gone_and_logged() {
-    let desk = Desk::new(&[record("a"), reads("b", &["a"]), record("c")]).await;
-    let wanted = [desk.kept("a").await, desk.kept("c").await];
-    desk.locker.remove_records(&wanted).await.unwrap();
-    assert_eq!(desk.records().await, ["b r1 [a]"]);
+    let fixture = Fixture::new(&[record("a"), reads("b", &["a"]), record("c")]).await;
+    let wanted = [fixture.kept("a").await, fixture.kept("c").await];
+    fixture.locker.remove_records(&wanted).await.unwrap();
+    assert_eq!(fixture.records().await, ["b r1 [a]"]);
     let want = [
         "applied: 2 records removed",
         "rm a r1 -> r0",
         "rm c r1 -> r0",
     ];
-    assert_eq!(desk.edit().await, want);
-    assert!(desk.locks().is_empty());
+    assert_eq!(fixture.edit().await, want);
+    assert!(fixture.locks().is_empty());
 }
 
 #[tokio::test]
 async fn a_record_that_moved_since_it_was_shown_is_not_removed() {
-    let desk = Desk::new(&[record("a"), record("b")]).await;
-    let shown = [desk.kept("a").await, desk.kept("b").await];
+    let fixture = Fixture::new(&[record("a"), record("b")]).await;
+    let shown = [fixture.kept("a").await, fixture.kept("b").await];
     let mut next = shown[1].value.clone();
     next.revision = 2;
     let version = Some(&shown[1].version);
-    desk.state().put_record(&next, version).await.unwrap();
-    let error = desk.locker.remove_records(&shown).await.unwrap_err();
+    fixture.state().put_record(&next, version).await.unwrap();
+    let error = fixture.locker.remove_records(&shown).await.unwrap_err();
     let want = "memory/resources/b.json was written by another command in the meantime";
     assert_eq!(error.to_string(), want);
-    assert_eq!(desk.records().await, ["b r2 []"]);
+    assert_eq!(fixture.records().await, ["b r2 []"]);
     assert_eq!(
-        desk.edit().await,
+        fixture.edit().await,
         ["failed: 1 record removed", "rm a r1 -> r0"]
     );
-    assert!(desk.locks().is_empty());
+    assert!(fixture.locks().is_empty());
 }
 
 #[tokio::test]
 async fn edges_follow_a_record_that_moves() {
     let reader = reads("app", &["db", "net"]);
-    let desk = Desk::new(&[record("net"), reader, record("db")]).await;
-    let net = desk.kept("net").await;
+    let fixture = Fixture::new(&[record("net"), reader, record("db")]).await;
+    let net = fixture.kept("net").await;
     let to = address("x.net");
-    desk.locker.move_records(&[(net, to)]).await.unwrap();
+    fixture.locker.move_records(&[(net, to)]).await.unwrap();
     let want = ["app r2 [db x.net]", "db r1 []", "x.net r2 []"];
-    assert_eq!(desk.records().await, want);
-    let moved = desk.kept("x.net").await.value;
+    assert_eq!(fixture.records().await, want);
+    let moved = fixture.kept("x.net").await.value;
     assert_eq!((moved.name.as_str(), moved.forget), ("net", false));
     let want = [
         "applied: 1 record moved",
@@ -147,8 +147,8 @@ async fn edges_follow_a_record_that_moves() {
         "move-from net r1 -> r0",
         "move-to x.net r0 -> r2",
     ];
-    assert_eq!(desk.edit().await, want);
-    assert!(desk.locks().is_empty());
+    assert_eq!(fixture.edit().await, want);
+    assert!(fixture.locks().is_empty());
 }
 
 #[tokio::test]
@@ -158,14 +158,14 @@ async fn records_that_move_together_keep_their_edges() {
         reads("a.app", &["a.net"]),
         reads("z", &["a.app", "a.net"]),
     ];
-    let desk = Desk::new(&records).await;
+    let fixture = Fixture::new(&records).await;
     let moves = [
-        (desk.kept("a.app").await, address("b.app")),
-        (desk.kept("a.net").await, address("b.net")),
+        (fixture.kept("a.app").await, address("b.app")),
+        (fixture.kept("a.net").await, address("b.net")),
     ];
-    desk.locker.move_records(&moves).await.unwrap();
+    fixture.locker.move_records(&moves).await.unwrap();
     let want = ["b.app r2 [b.net]", "b.net r2 []", "z r2 [b.app b.net]"];
-    assert_eq!(desk.records().await, want);
+    assert_eq!(fixture.records().await, want);
     let want = [
         "applied: 2 records moved",
         "move-from a.app r1 -> r0",
@@ -174,22 +174,25 @@ async fn records_that_move_together_keep_their_edges() {
         "move-to b.net r0 -> r2",
         "edges z r1 -> r2",
     ];
-    assert_eq!(desk.edit().await, want);
-    assert!(desk.locks().is_empty());
+    assert_eq!(fixture.edit().await, want);
+    assert!(fixture.locks().is_empty());
 }
 
 #[tokio::test]
 async fn an_address_with_a_record_takes_no_other() {
-    let desk = Desk::new(&[record("a"), record("b")]).await;
-    let before = desk.kept("a").await;
-    let error = desk
+    let fixture = Fixture::new(&[record("a"), record("b")]).await;
+    let before = fixture.kept("a").await;
+    let error = fixture
         .locker
         .move_records(&[(before.clone(), address("b"))])
         .await;
-    assert!(matches!(error, Err(Refusal::State(Error::Conflict { .. }))));
-    assert_eq!(desk.kept("a").await.value, before.value);
-    assert_eq!(desk.records().await, ["a r1 []", "b r1 []"]);
-    assert!(desk.locks().is_empty());
+    assert!(matches!(
+        error,
+        Err(LockError::State(Error::Conflict { .. }))
+    ));
+    assert_eq!(fixture.kept("a").await.value, before.value);
+    assert_eq!(fixture.records().await, ["a r1 []", "b r1 []"]);
+    assert!(fixture.locks().is_empty());
 }
 
 /// A plan deletes what a record names and the specification does not. So of two records of one
@@ -197,14 +200,15 @@ async fn an_address_with_a_record_takes_no_other() {
 #[tokio::test]
 async fn a_move_that_dies_anywhere_never_has_its_object_destroyed() {
     for step in 0.. {
-        let desk = Desk::new(&[record("a"), reads("r", &["a"])]).await;
-        let from = desk.kept("a").await;
-        desk.memory
-            .inject(desk.memory.operations() + step, Fault::Dead);
-        let moved = desk.locker.move_records(&[(from, address("b"))]).await;
-        desk.memory.revive();
-        desk.machine.kill(std::process::id());
-        let records = desk.state().records().await.unwrap();
+        let fixture = Fixture::new(&[record("a"), reads("r", &["a"])]).await;
+        let from = fixture.kept("a").await;
+        fixture
+            .memory
+            .inject(fixture.memory.operations() + step, Fault::Dead);
+        let moved = fixture.locker.move_records(&[(from, address("b"))]).await;
+        fixture.memory.revive();
+        fixture.machine.kill(std::process::id());
+        let records = fixture.state().records().await.unwrap();
         let old = records.get(&address("a"));
         let new = records.get(&address("b"));
         assert!(old.is_some() || new.is_some(), "step {step}");
@@ -222,27 +226,32 @@ async fn a_move_that_dies_anywhere_never_has_its_object_destroyed() {
 #[tokio::test]
 async fn a_node_that_a_stopped_apply_left_is_read_again_where_it_went() {
     let mut a = record("a");
-    a.refreshed_at = Some(World::new().now());
-    let desk = Desk::new(&[a]).await;
+    a.refreshed_at = Some(TestClock::new().now());
+    let fixture = Fixture::new(&[a]).await;
     let purpose = Purpose {
         txn: Some(TransactionId::parse("T1").unwrap()),
         ..Purpose::default()
     };
-    desk.locker.acquire(&address("a"), &purpose).await.unwrap();
-    desk.machine.kill(std::process::id());
-    let a = desk.kept("a").await;
-    desk.locker
+    fixture
+        .locker
+        .acquire(&address("a"), &purpose)
+        .await
+        .unwrap();
+    fixture.machine.kill(std::process::id());
+    let a = fixture.kept("a").await;
+    fixture
+        .locker
         .move_records(&[(a, address("b"))])
         .await
         .unwrap();
-    assert_eq!(desk.kept("b").await.refreshed_at, None);
+    assert_eq!(fixture.kept("b").await.refreshed_at, None);
 }
 
 #[tokio::test]
 async fn what_a_failing_state_did_not_take_is_put_back_where_it_fits() {
     let mut moved = record("b");
     moved.revision = 5;
-    let desk = Desk::new(&[record("a"), moved]).await;
+    let fixture = Fixture::new(&[record("a"), moved]).await;
     let write = |addr: &str, revision| Refused {
         addr: address(addr),
         expects: Revision {
@@ -256,18 +265,18 @@ async fn what_a_failing_state_did_not_take_is_put_back_where_it_fits() {
     };
     let recovery = Recovery {
         txn: TransactionId::parse("T1").unwrap(),
-        lineage: desk.state().lineage().unwrap().to_owned(),
-        created: World::new().now(),
+        lineage: fixture.state().lineage().unwrap().to_owned(),
+        created: TestClock::new().now(),
         writes: vec![write("a", 2), write("b", 2), write("c", 1)],
     };
-    let results = desk.locker.recover(&recovery).await.unwrap();
+    let results = fixture.locker.recover(&recovery).await.unwrap();
     let fits: Vec<bool> = results.iter().map(|(_, r)| *r == PutBack::Done).collect();
     assert_eq!(fits, [true, false, true]);
-    assert_eq!(desk.records().await, ["a r2 []", "b r5 []", "c r1 []"]);
+    assert_eq!(fixture.records().await, ["a r2 []", "b r5 []", "c r1 []"]);
     let want = [
         "applied: 2 records put back",
         "recover a r1 -> r2",
         "recover c r0 -> r1",
     ];
-    assert_eq!(desk.edit().await, want);
+    assert_eq!(fixture.edit().await, want);
 }

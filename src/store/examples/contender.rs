@@ -4,10 +4,8 @@
 //! `contender STATE SIDE ROUNDS` appends a byte to `SIDE/counted` for each write. It creates
 //! `SIDE/violated` if another live process holds the same locks.
 
-use pravo_state::{Address, Holder, Host, Outside, Time};
-use pravo_store::{
-    DirObjects, Ending, HeldLock, Locker, Processes, Purpose, State, SystemProcesses,
-};
+use pravo_state::{Address, ClockAndRng, Holder, Host, Time};
+use pravo_store::{DirStore, Ending, HeldLock, Locker, Processes, Purpose, State, SystemProcesses};
 use std::error::Error;
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -18,7 +16,7 @@ use std::time::Duration;
 /// The clock and randomness of the system.
 struct Real;
 
-impl Outside for Real {
+impl ClockAndRng for Real {
     #[expect(
         clippy::disallowed_methods,
         reason = "a program of its own reads its clock"
@@ -42,7 +40,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 }
 
 async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn Error>> {
-    let objects = Arc::new(DirObjects::new(path, "state"));
+    let objects = Arc::new(DirStore::new(path, "state"));
     let state = State::open_write(objects, &Real).await?;
     let processes = Arc::new(SystemProcesses::new());
     let holder = Holder {
@@ -58,7 +56,7 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
     };
     let locker = Locker::new(state, processes, Arc::new(Real), holder);
     let purpose = Purpose {
-        patience: Duration::from_secs(60),
+        timeout: Duration::from_secs(60),
         ..Purpose::default()
     };
     let addrs = ["a", "b"].iter().map(|addr| Address::parse(addr));

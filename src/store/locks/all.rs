@@ -1,7 +1,7 @@
 //! Takes all locks of a run or none, and makes the reservations of a plan.
 
-use super::{Ending, HeldLock, Locker, Purpose, Refusal, lock_key};
-use crate::{Error, Lasting, Written};
+use super::{Ending, HeldLock, LockError, Locker, Purpose, lock_key};
+use crate::{Durability, Error, Written};
 use pravo_state::{Address, Lock, LockKind, Standing, Status, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -22,7 +22,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(400);
 const LOCKS_AT_ONCE: usize = 32;
 
 /// The locks that were taken, and the error that stopped the attempt.
-type Attempt = (Vec<HeldLock>, Option<Refusal>);
+type Attempt = (Vec<HeldLock>, Option<LockError>);
 
 impl Locker {
     /// Takes the locks of all nodes that a run writes, in address order. If one is held, it
@@ -35,7 +35,7 @@ impl Locker {
         &self,
         addrs: &BTreeSet<Address>,
         purpose: &Purpose,
-    ) -> Result<Vec<HeldLock>, Refusal> {
+    ) -> Result<Vec<HeldLock>, LockError> {
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
         loop {
@@ -46,11 +46,11 @@ impl Locker {
             self.release_all(held, Ending::Nothing).await?;
             let waited = started.elapsed();
             let limit = match &refusal {
-                _ if purpose.is_stopped() => return Err(Refusal::State(Error::Stopped)),
-                Refusal::Held { lock, .. } if !self.has_begun(lock).await => {
-                    purpose.patience.max(LOOK)
+                _ if purpose.is_stopped() => return Err(LockError::State(Error::Stopped)),
+                LockError::Held { lock, .. } if !self.has_begun(lock).await => {
+                    purpose.timeout.max(LOOK)
                 }
-                Refusal::Held { .. } => purpose.patience,
+                LockError::Held { .. } => purpose.timeout,
                 _ => return Err(refusal),
             };
             if waited >= limit {
@@ -89,7 +89,7 @@ impl Locker {
                 return (held, Some(refusal));
             }
             if purpose.is_stopped() {
-                return (held, Some(Refusal::State(Error::Stopped)));
+                return (held, Some(LockError::State(Error::Stopped)));
             }
         }
         held.sort_by(|a, b| a.lock.addr.cmp(&b.lock.addr));
@@ -111,7 +111,7 @@ impl Locker {
 
     /// Completes an error with the smallest locked address and the number of others. If the state
     /// does not respond, the error is unchanged.
-    async fn count_others(&self, addrs: &BTreeSet<Address>, refusal: Refusal) -> Refusal {
+    async fn count_others(&self, addrs: &BTreeSet<Address>, refusal: LockError) -> LockError {
         let Ok(locks) = self.state.locks().await else {
             return refusal;
         };
@@ -120,7 +120,7 @@ impl Locker {
             addrs.contains(&lock.addr) && !own && self.standing(lock) != Standing::Stale
         });
         match held.next() {
-            Some(first) => Refusal::Held {
+            Some(first) => LockError::Held {
                 lock: Box::new(first.value),
                 others: held.count(),
             },
@@ -129,7 +129,7 @@ impl Locker {
     }
 
     pub(crate) fn jittered(&self, pause: Duration) -> Duration {
-        let [byte, ..] = self.outside.random();
+        let [byte, ..] = self.clock.random();
         pause.mul_f64(0.5 + f64::from(byte) / 255.0)
     }
 
@@ -162,14 +162,14 @@ impl Locker {
         &self,
         addrs: &BTreeSet<Address>,
         span: Duration,
-        patience: Duration,
-    ) -> Result<Time, Refusal> {
+        timeout: Duration,
+    ) -> Result<Time, LockError> {
         let purpose = Purpose {
-            patience,
+            timeout,
             ..Purpose::default()
         };
         let held = self.acquire_all(addrs, &purpose).await?;
-        let since = self.outside.now();
+        let since = self.clock.now();
         let expires = since + span;
         let mut reserved: Vec<HeldLock> = Vec::with_capacity(held.len());
         let mut held: VecDeque<HeldLock> = held.into();
@@ -193,21 +193,21 @@ impl Locker {
         held: &mut HeldLock,
         since: Time,
         expires: Time,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), LockError> {
         let mut lock = held.lock.clone();
         lock.kind = LockKind::Reservation;
         lock.since = since;
         lock.renewed_at = Some(since);
         lock.expires = Some(expires);
         let key = lock_key(&lock.addr);
-        let (text, lasting) = (lock.to_text(), Lasting::Always);
-        let written = self.state.replace(&key, text, &held.version, lasting);
+        let (text, durability) = (lock.to_text(), Durability::Synced);
+        let written = self.state.replace(&key, text, &held.version, durability);
         match written.await? {
             Written::Done(version) => {
                 held.version = version;
                 Ok(())
             }
-            Written::Refused => Err(Refusal::State(self.state.conflict(&key))),
+            Written::Refused => Err(LockError::State(self.state.conflict(&key))),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Releases locks for `state unlock`.
 
 use super::{Locker, lock_key, locked_by};
-use crate::{Error, Kept};
+use crate::{Error, Versioned};
 use pravo_state::{Address, Lock, LockKind, Record, Standing};
 
 /// A node whose lock was released.
@@ -80,7 +80,7 @@ impl Locker {
 
     /// Deletes a lock, or returns `None` if it changed since it was read. The record of an apply
     /// that stopped is first marked to be read again.
-    async fn drop_lock(&self, found: &Kept<Lock>) -> Result<Option<Released>, Error> {
+    async fn drop_lock(&self, found: &Versioned<Lock>) -> Result<Option<Released>, Error> {
         let mut is_create_in_doubt = false;
         if found.txn.is_some() {
             let record = self.readable_record(&found.addr).await?;
@@ -99,20 +99,20 @@ impl Locker {
     }
 
     /// Returns `None` also for a damaged record, whose lock would otherwise prevent its repair.
-    async fn readable_record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
+    async fn readable_record(&self, addr: &Address) -> Result<Option<Versioned<Record>>, Error> {
         match self.state.record(addr).await {
             Err(error) if error.is_damage() => Ok(None),
             found => found,
         }
     }
 
-    async fn forget_refresh(&self, record: Option<Kept<Record>>) -> Result<(), Error> {
+    async fn forget_refresh(&self, record: Option<Versioned<Record>>) -> Result<(), Error> {
         let Some(kept) = record.filter(|kept| kept.refreshed_at.is_some()) else {
             return Ok(());
         };
         let mut record = kept.value;
         record.refreshed_at = None;
-        record.updated_at = Some(self.outside.now());
+        record.updated_at = Some(self.clock.now());
         self.state.put_record(&record, Some(&kept.version)).await?;
         Ok(())
     }

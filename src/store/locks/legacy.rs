@@ -31,7 +31,9 @@ pub(super) struct Journals {
 /// Gives a lock that was read the address of its key, if it shares its file with others.
 pub(super) fn addressed(mut lock: Lock, addr: Option<&Address>) -> Result<Lock, String> {
     if Arc::make_mut(&mut lock.rest).shift_remove(SHARED).is_some() {
-        lock.addr = addr.ok_or("is shared, and its name is no address")?.clone();
+        lock.addr = addr
+            .ok_or("is shared, and its name is not an address")?
+            .clone();
     }
     Ok(lock)
 }

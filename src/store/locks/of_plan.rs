@@ -1,7 +1,7 @@
 //! Reservations that belong to a stored plan.
 
 use super::{Locker, lock_key};
-use crate::{Error, Lasting};
+use crate::{Durability, Error};
 use pravo_state::{Holder, LockKind};
 use std::sync::Arc;
 
@@ -35,10 +35,10 @@ impl Locker {
             }
             // It also holds the trace of a stopped apply, which the next plan has to find.
             kept.value.expires = Some(kept.since);
-            let (text, lasting) = (kept.to_text(), Lasting::Always);
+            let (text, durability) = (kept.to_text(), Durability::Synced);
             let _ = self
                 .state
-                .replace(&key, text, &kept.version, lasting)
+                .replace(&key, text, &kept.version, durability)
                 .await?;
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Takes, renews and releases a single lock.
 
-use super::{Ending, HeldLock, Inherit, LockLost, Locker, Purpose, Refusal, lock_key};
-use crate::{Error, Kept, Lasting, Version, Written, mutex};
+use super::{Ending, HeldLock, Inherit, LockError, LockLost, Locker, Purpose, lock_key};
+use crate::{Durability, Error, Version, Versioned, Written, mutex};
 use pravo_state::{Address, Lock, LockKind, Standing};
 
 /// The number of retries when a lock changes between a read and a write.
@@ -12,10 +12,10 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if the node is locked, or the state can't be written.
-    pub async fn acquire(&self, addr: &Address, purpose: &Purpose) -> Result<HeldLock, Refusal> {
+    pub async fn acquire(&self, addr: &Address, purpose: &Purpose) -> Result<HeldLock, LockError> {
         let nonce = self.nonce();
         let taken = self.take(addr, &nonce, purpose).await;
-        if let Err(Refusal::State(_)) = taken {
+        if let Err(LockError::State(_)) = taken {
             mutex::lock(&self.given_up).insert(nonce);
         }
         taken
@@ -26,12 +26,14 @@ impl Locker {
         addr: &Address,
         nonce: &str,
         purpose: &Purpose,
-    ) -> Result<HeldLock, Refusal> {
+    ) -> Result<HeldLock, LockError> {
         let mut seen = None;
         for _ in 0..ROUNDS {
             let lock = self.draft(addr, nonce, purpose);
             let key = lock_key(addr);
-            let free = self.state.create(&key, lock.to_text(), Lasting::ForNow);
+            let free = self
+                .state
+                .create(&key, lock.to_text(), Durability::Unsynced);
             if let Written::Done(version) = free.await? {
                 let previous = None;
                 return Ok(HeldLock {
@@ -64,7 +66,7 @@ impl Locker {
         }
         match seen {
             Some(lock) => Err(held(lock)),
-            None => Err(Refusal::State(Error::Busy {
+            None => Err(LockError::State(Error::Busy {
                 file: self.state.shown(&lock_key(addr)),
             })),
         }
@@ -72,13 +74,13 @@ impl Locker {
 
     /// Returns true if an existing lock may be replaced, because it is stale or is this actor's
     /// reservation.
-    fn may_take(&self, found: &Lock, purpose: &Purpose) -> Result<bool, Refusal> {
+    fn may_take(&self, found: &Lock, purpose: &Purpose) -> Result<bool, LockError> {
         let own = found.is_reserved_for(&self.holder);
         if !own && self.standing(found) != Standing::Stale {
             return Ok(false);
         }
         match (&found.txn, &purpose.inherit) {
-            (Some(txn), Inherit::Only(known)) if !known.contains(txn) => Err(Refusal::Left {
+            (Some(txn), Inherit::Only(known)) if !known.contains(txn) => Err(LockError::Left {
                 lock: Box::new(found.clone()),
             }),
             _ => Ok(true),
@@ -89,10 +91,10 @@ impl Locker {
     /// it, the new lock keeps that transaction until the node is finished.
     async fn take_over(
         &self,
-        found: &Kept<Lock>,
+        found: &Versioned<Lock>,
         nonce: &str,
         purpose: &Purpose,
-    ) -> Result<Option<HeldLock>, Refusal> {
+    ) -> Result<Option<HeldLock>, LockError> {
         let mut lock = self.draft(&found.addr, nonce, purpose);
         if purpose.txn.is_none() {
             lock.txn = found.txn.clone();
@@ -105,8 +107,8 @@ impl Locker {
         }
         self.inherit_journal(found);
         let key = lock_key(&found.addr);
-        let (text, lasting) = (lock.to_text(), Lasting::Always);
-        let written = self.state.replace(&key, text, &found.version, lasting);
+        let (text, durability) = (lock.to_text(), Durability::Synced);
+        let written = self.state.replace(&key, text, &found.version, durability);
         Ok(match written.await? {
             Written::Done(version) => Some(HeldLock {
                 lock,
@@ -118,7 +120,7 @@ impl Locker {
     }
 
     fn draft(&self, addr: &Address, nonce: &str, purpose: &Purpose) -> Lock {
-        let now = self.outside.now();
+        let now = self.clock.now();
         let mut lock = Lock {
             addr: addr.clone(),
             holder: self.holder.clone(),
@@ -138,11 +140,12 @@ impl Locker {
     /// other is stale after a power cut anyway.
     async fn rewrite(&self, lock: &Lock, version: &Version) -> Result<Written, Error> {
         let (key, text) = (lock_key(&lock.addr), lock.to_text());
-        let lasting = match lock.rest.keys().all(|name| super::Intent::is_field(name)) {
-            true => Lasting::ForNow,
-            false => Lasting::Always,
+        let durability = if lock.rest.keys().all(|name| super::Intent::is_field(name)) {
+            Durability::Unsynced
+        } else {
+            Durability::Synced
         };
-        self.state.replace(&key, text, version, lasting).await
+        self.state.replace(&key, text, version, durability).await
     }
 
     /// Renews a lock. If the response is lost, it reads the lock back and compares the nonce.
@@ -152,7 +155,7 @@ impl Locker {
     pub async fn renew(&self, held: &mut HeldLock) -> Result<(), LockLost> {
         let addr = held.lock.addr.clone();
         let mut lock = held.lock.clone();
-        lock.renewed_at = Some(self.outside.now());
+        lock.renewed_at = Some(self.clock.now());
         for _ in 0..2 {
             let written = self.rewrite(&lock, &held.version);
             match written.await.map_err(LockLost::Unconfirmed)? {
@@ -202,8 +205,8 @@ impl Locker {
         for _ in 0..2 {
             let done = match &restored {
                 Some(lock) => {
-                    let (text, lasting) = (lock.to_text(), Lasting::Always);
-                    let written = self.state.replace(&key, text, &version, lasting);
+                    let (text, durability) = (lock.to_text(), Durability::Synced);
+                    let written = self.state.replace(&key, text, &version, durability);
                     matches!(written.await?, Written::Done(_))
                 }
                 None => self.state.delete(&key, &version).await?,
@@ -233,8 +236,8 @@ impl Locker {
     }
 }
 
-fn held(lock: Lock) -> Refusal {
-    Refusal::Held {
+fn held(lock: Lock) -> LockError {
+    LockError::Held {
         lock: Box::new(lock),
         others: 0,
     }

@@ -5,28 +5,28 @@ mod races;
 mod reserving;
 
 use super::*;
-use crate::testing::{Machine, World, address};
-use crate::{MemoryObjects, Objects};
+use crate::testing::{Machine, TestClock, address};
+use crate::{MemoryStore, ObjectStore};
 use pravo_state::transaction::{Transaction, TransactionKind};
 use pravo_state::{Host, Time};
 
 /// A state, a clock and a machine, on which commands come and go.
 struct Scene {
-    memory: Arc<MemoryObjects>,
-    world: Arc<World>,
+    memory: Arc<MemoryStore>,
+    clock: Arc<TestClock>,
     machine: Arc<Machine>,
     state: State,
 }
 
 impl Scene {
     async fn new() -> Self {
-        let memory = Arc::new(MemoryObjects::new());
-        let world = Arc::new(World::new());
-        let objects = Arc::clone(&memory) as Arc<dyn Objects>;
-        let state = State::open_write(objects, world.as_ref()).await.unwrap();
+        let memory = Arc::new(MemoryStore::new());
+        let clock = Arc::new(TestClock::new());
+        let objects = Arc::clone(&memory) as Arc<dyn ObjectStore>;
+        let state = State::open_write(objects, clock.as_ref()).await.unwrap();
         Self {
             memory,
-            world,
+            clock,
             machine: Arc::new(Machine::default()),
             state,
         }
@@ -50,8 +50,8 @@ impl Scene {
             plan: None,
         };
         let processes = Arc::clone(&self.machine) as Arc<dyn Processes>;
-        let outside = Arc::clone(&self.world) as Arc<dyn Outside>;
-        let locker = Locker::new(self.state.clone(), processes, outside, holder.clone());
+        let clock = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
+        let locker = Locker::new(self.state.clone(), processes, clock, holder.clone());
         Locker {
             holder: Arc::new(holder),
             ..locker
@@ -62,7 +62,7 @@ impl Scene {
     async fn begin(&self, locker: &Locker, txn: &str) -> crate::OpenTransaction {
         let holder = locker.holder().clone();
         let kind = TransactionKind::Apply;
-        let transaction = Transaction::new(id(txn), kind, holder, self.world.now());
+        let transaction = Transaction::new(id(txn), kind, holder, self.clock.now());
         self.state.begin(transaction).await.unwrap()
     }
 
@@ -77,7 +77,7 @@ impl Scene {
     }
 
     fn now(&self) -> Time {
-        self.world.now()
+        self.clock.now()
     }
 }
 

@@ -1,20 +1,20 @@
 //! Tests for fault injection.
 
 use super::*;
-use crate::Lasting::Always;
+use crate::Durability::Synced;
 
 #[tokio::test]
 async fn faults_come_before_or_after_the_work() {
-    let memory = MemoryObjects::new();
+    let memory = MemoryStore::new();
     memory.inject(0, Fault::NotDone);
     memory.inject(1, Fault::AnswerLost);
     memory.inject(3, Fault::Dead);
-    assert!(memory.create("a", b"1".to_vec(), Always).await.is_err());
+    assert!(memory.create("a", b"1".to_vec(), Synced).await.is_err());
     assert!(memory.contents().is_empty());
-    assert!(memory.create("a", b"1".to_vec(), Always).await.is_err());
+    assert!(memory.create("a", b"1".to_vec(), Synced).await.is_err());
     assert_eq!(memory.contents()["a"], b"1");
     assert_eq!(
-        memory.create("a", b"2".to_vec(), Always).await.unwrap(),
+        memory.create("a", b"2".to_vec(), Synced).await.unwrap(),
         Written::Refused
     );
     assert!(memory.get("a").await.is_err());
@@ -26,13 +26,13 @@ async fn faults_come_before_or_after_the_work() {
 
 #[tokio::test]
 async fn cases_fold_where_asked_for() {
-    let memory = MemoryObjects::folding_case();
+    let memory = MemoryStore::folding_case();
     memory
-        .create("resources/Web", b"1".to_vec(), Always)
+        .create("resources/Web", b"1".to_vec(), Synced)
         .await
         .unwrap();
     let again = memory
-        .create("resources/web", b"2".to_vec(), Always)
+        .create("resources/web", b"2".to_vec(), Synced)
         .await
         .unwrap();
     assert_eq!(again, Written::Refused);

@@ -46,7 +46,7 @@ impl Locker {
         summary: &Summary,
         addrs: Vec<Address>,
     ) -> Result<(Claim, Progress), Unclaimed> {
-        let txn = Some(TransactionId::make(self.outside.as_ref()));
+        let txn = Some(TransactionId::make(self.clock.as_ref()));
         let claim = Claim {
             addrs,
             txn,
@@ -73,7 +73,7 @@ impl Locker {
         self.change_progress(id, |progress| {
             progress.claims.retain(|other| other.nonce != claim.nonce);
             progress.claims.push(Claim {
-                renewed_at: self.outside.now(),
+                renewed_at: self.clock.now(),
                 ..claim.clone()
             });
         })
@@ -92,7 +92,7 @@ impl Locker {
         is_finished: bool,
     ) -> Result<Progress, Error> {
         let (at, txn) = (
-            self.outside.now(),
+            self.clock.now(),
             claim.txn.clone().unwrap_or_else(TransactionId::unknown),
         );
         self.change_progress(id, |progress| {
@@ -121,7 +121,7 @@ impl Locker {
         summary: &Summary,
         approval: &Approval,
     ) -> Result<Stored, Unclaimed> {
-        self.change_judged(
+        self.update_by_status(
             summary,
             |Stored {
                  status, progress, ..
@@ -156,12 +156,12 @@ impl Locker {
             approvals.retain(|approval| approval.key != key);
             Ok(())
         };
-        self.change_judged(summary, withdraw).await?;
+        self.update_by_status(summary, withdraw).await?;
         Ok(was_there.get())
     }
 
     pub(super) fn draft_claim(&self, kind: ClaimKind) -> Claim {
-        let (holder, now) = (self.holder().clone(), self.outside.now());
+        let (holder, now) = (self.holder().clone(), self.clock.now());
         Claim {
             nonce: self.nonce(),
             kind,
@@ -180,13 +180,13 @@ impl Locker {
 
     /// Updates the progress depending on the plan's status, which is computed again for each
     /// attempt.
-    pub(super) async fn change_judged(
+    pub(super) async fn update_by_status(
         &self,
         summary: &Summary,
         change: impl Fn(&mut Stored) -> Result<(), Unclaimed>,
     ) -> Result<Stored, Unclaimed> {
         let read = async || {
-            let mut stored = self.judge_plan(summary).await?;
+            let mut stored = self.plan_status(summary).await?;
             change(&mut stored).map(|()| stored)
         };
         self.swap_progress(&summary.id, read).await
@@ -223,7 +223,7 @@ impl Locker {
                 return Ok(stored);
             }
             let window = (started.elapsed() * SPREAD * round).clamp(MIN_PAUSE, MAX_PAUSE);
-            let [byte, ..] = self.outside.random();
+            let [byte, ..] = self.clock.random();
             tokio::time::sleep(window.mul_f64(f64::from(byte) / 255.0)).await;
         }
         Err(state.conflict(&key).into())

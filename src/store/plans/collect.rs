@@ -14,7 +14,7 @@ const GRACE: Duration = Duration::from_secs(3600);
 
 /// One run of the garbage collection.
 #[derive(Debug, Default)]
-pub struct Collection<'a> {
+pub struct PlanGc<'a> {
     /// If true, finds the plans to remove but changes nothing.
     pub dry_run: bool,
     /// The maximum number of plans to remove.
@@ -23,7 +23,7 @@ pub struct Collection<'a> {
     pub spare: Option<&'a str>,
 }
 
-impl Collection<'_> {
+impl PlanGc<'_> {
     /// Returns the ids of the removed plans, and the errors for those that had to be skipped.
     ///
     /// # Errors
@@ -35,13 +35,13 @@ impl Collection<'_> {
             if self.spare == Some(&id) || self.limit == Some(removed.len()) {
                 continue;
             }
-            let outcome = match whole.contains(&id) {
-                true => self.collect(locker, &id).await,
-                false => self
-                    .clear_rest(locker, &id)
+            let outcome = if whole.contains(&id) {
+                self.collect(locker, &id).await
+            } else {
+                self.clear_rest(locker, &id)
                     .await
                     .map(|()| false)
-                    .map_err(Into::into),
+                    .map_err(Into::into)
             };
             match outcome {
                 Ok(true) => removed.push(id),
@@ -53,7 +53,7 @@ impl Collection<'_> {
     }
 
     async fn collect(&self, locker: &Locker, id: &str) -> Result<bool, Unclaimed> {
-        let (summary, now) = (locker.state().plan_summary(id).await?, locker.outside.now());
+        let (summary, now) = (locker.state().plan_summary(id).await?, locker.clock.now());
         if !self.dry_run && now.since(summary.created) > GRACE {
             mend_progress(locker, id).await?;
         }
@@ -69,7 +69,7 @@ impl Collection<'_> {
             matches!(stored.status, PlanStatus::Stale(_))
                 .then(|| stored.progress.stale_since.unwrap_or(now))
         };
-        let stored = locker.judge_plan(&summary).await?;
+        let stored = locker.plan_status(&summary).await?;
         if self.dry_run || !stored.progress.claims.is_empty() {
             return Ok(is_due(&stored) && stored.progress.claims.is_empty());
         }
@@ -78,7 +78,7 @@ impl Collection<'_> {
         }
         if mark(&stored) != stored.progress.stale_since {
             locker
-                .change_judged(&summary, |stored| {
+                .update_by_status(&summary, |stored| {
                     stored.progress.stale_since = mark(stored);
                     Ok(())
                 })
@@ -95,7 +95,7 @@ impl Collection<'_> {
             .map(|object| state.parse_summary(&name, &object))
             .transpose()?;
         let is_young =
-            summary.is_some_and(|summary| locker.outside.now().since(summary.created) <= GRACE);
+            summary.is_some_and(|summary| locker.clock.now().since(summary.created) <= GRACE);
         if self.dry_run || is_young || state.objects().get(&key(id, PLAN)).await?.is_some() {
             return Ok(());
         }
@@ -120,9 +120,12 @@ impl Locker {
         );
         let plan = state.plan_part(id, PLAN).await?;
         state.check_digest(summary, &plan)?;
-        self.change_judged(summary, |stored| match condition(stored) {
-            true => stored.progress.add(&claim),
-            false => Err(Unclaimed::Closed(stored.status)),
+        self.update_by_status(summary, |stored| {
+            if condition(stored) {
+                stored.progress.add(&claim)
+            } else {
+                Err(Unclaimed::Closed(stored.status))
+            }
         })
         .await?;
         if summary.reserves {

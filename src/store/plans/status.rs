@@ -1,7 +1,7 @@
 //! Computes the status of a stored plan by comparing each change with the state.
 
 use super::{Claim, Done, Entry, Progress, Summary};
-use crate::{Error, Kept, Locker, Records, Version};
+use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_state::holder::standing;
 use pravo_state::{Address, Fit, Mode, Record, Revision, Standing, Time, TransactionId};
 use std::collections::{BTreeSet, HashMap};
@@ -63,7 +63,7 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if its progress or one of its records can't be read.
-    pub async fn judge_plan(&self, summary: &Summary) -> Result<Stored, Error> {
+    pub async fn plan_status(&self, summary: &Summary) -> Result<Stored, Error> {
         let mut plan = self.read_progress(summary).await?;
         if plan.progress.finished.is_some() {
             return Ok(plan);
@@ -101,7 +101,7 @@ impl Locker {
         let last = plan.progress.applied.values().map(|done| done.at).max();
         if let Some(at) = last.filter(|_| summary.ends_with(&plan.progress)) {
             plan.status = PlanStatus::Applied(at);
-        } else if self.outside.now() >= summary.expires {
+        } else if self.clock.now() >= summary.expires {
             plan.status = PlanStatus::Expired;
         }
         Ok(plan)
@@ -129,7 +129,7 @@ impl Locker {
         let liveness = self
             .processes
             .liveness(&claim.host, claim.pid, claim.pid_start.as_deref());
-        standing(Some(claim.renewed_at), liveness, self.outside.now()) == Standing::Stale
+        standing(Some(claim.renewed_at), liveness, self.clock.now()) == Standing::Stale
     }
 
     async fn why_all_is_stale(
@@ -160,7 +160,7 @@ impl Locker {
 }
 
 impl Stored {
-    pub(super) fn new(progress: Kept<Progress>) -> Self {
+    pub(super) fn new(progress: Versioned<Progress>) -> Self {
         Self {
             status: PlanStatus::Pending,
             progress: progress.value,

@@ -1,9 +1,9 @@
 //! Tests for recovery files.
 
 use super::*;
-use crate::testing::{World, address, record};
-use crate::{MemoryObjects, Objects};
-use pravo_state::{Attributes, Outside as _};
+use crate::testing::{TestClock, address, record};
+use crate::{MemoryStore, ObjectStore};
+use pravo_state::{Attributes, ClockAndRng as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ fn recovery() -> Recovery {
     Recovery {
         txn: TransactionId::parse("T1").unwrap(),
         lineage: "l".into(),
-        created: World::new().now(),
+        created: TestClock::new().now(),
         writes: vec![
             write("a", 1, Some(changed)),
             write("b", 1, None),
@@ -34,9 +34,9 @@ fn recovery() -> Recovery {
 
 #[test]
 fn the_file_is_private_and_reads_back() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let path = recovery()
-        .save(folder.path(), &crate::MemoryObjects::new())
+        .save(directory.path(), &crate::MemoryStore::new())
         .unwrap();
     assert_eq!(path.file_name().unwrap(), "pravo.recovery-T1.json");
     assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
@@ -45,12 +45,12 @@ fn the_file_is_private_and_reads_back() {
         recovery()
     );
     recovery()
-        .save(folder.path(), &crate::MemoryObjects::new())
+        .save(directory.path(), &crate::MemoryStore::new())
         .unwrap();
-    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
+    assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
     assert!(
         recovery()
-            .save(&folder.path().join("none"), &crate::MemoryObjects::new())
+            .save(&directory.path().join("none"), &crate::MemoryStore::new())
             .is_err()
     );
 }
@@ -66,8 +66,8 @@ fn broken_and_newer_files_are_refused() {
 
 #[tokio::test]
 async fn a_write_is_put_back_only_over_what_the_run_found() {
-    let memory: Arc<dyn Objects> = Arc::new(MemoryObjects::new());
-    let state = State::open_write(memory, &World::new()).await.unwrap();
+    let memory: Arc<dyn ObjectStore> = Arc::new(MemoryStore::new());
+    let state = State::open_write(memory, &TestClock::new()).await.unwrap();
     for addr in ["a", "b"] {
         state.put_record(&record(addr), None).await.unwrap();
     }

@@ -2,12 +2,12 @@
 
 use super::policies::{POLICIES, policy_key};
 use super::records::record_key;
-use super::{Kept, Listing, RECORDS, Records, State, keys};
-use crate::{Error, Objects, Version};
+use super::{Listing, RECORDS, Records, State, Versioned, keys};
+use crate::{Error, ObjectStore, Version};
 use pravo_state::policy::Policies;
 use pravo_state::{Address, Mode, Record, name};
 
-/// The objects of a folder that can be used, and the keys and errors of the others.
+/// The objects of a directory that can be used, and the keys and errors of the others.
 pub(crate) struct Salvaged<T> {
     pub(crate) whole: T,
     pub(crate) damaged: Vec<(String, Error)>,
@@ -53,14 +53,14 @@ impl State {
     ///
     /// # Errors
     /// Fails if the backend can't be read.
-    pub async fn damaged_record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
+    pub async fn damaged_record(&self, addr: &Address) -> Result<Option<Versioned<Record>>, Error> {
         let key = record_key(addr);
         let value = Record {
             revision: self.revision_seen(&key).max(1),
             ..Record::new(addr.clone(), Mode::Managed, "damaged record")
         };
         let version = self.stored_version(&key).await?;
-        Ok(version.map(|version| Kept { value, version }))
+        Ok(version.map(|version| Versioned { value, version }))
     }
 
     /// Returns the version of an object, even if its seal can't be opened.
@@ -74,7 +74,7 @@ impl State {
             .map_or(0, |seal| seal.revision_seen(key))
     }
 
-    fn stored(&self) -> &dyn Objects {
+    fn stored(&self) -> &dyn ObjectStore {
         let objects = self.objects.as_ref();
         objects.seal().map_or(objects, |seal| seal.stored())
     }

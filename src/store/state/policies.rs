@@ -5,7 +5,7 @@ use crate::{Error, Object, Written};
 use pravo_state::policy::{Policies, Policy, PolicyChange};
 use pravo_state::{Address, Time, TransactionId, json, name};
 
-/// The folder of the policies.
+/// The directory of the policies.
 pub const POLICIES: &str = "policies/";
 
 impl State {

@@ -1,6 +1,6 @@
 //! Records of a state, each written on its own.
 
-use super::{Kept, RECORDS, State, is_own};
+use super::{RECORDS, State, Versioned, is_own};
 use crate::{Error, Indexed, Object, Version, Written};
 use pravo_state::{Address, Record, name};
 use std::collections::BTreeMap;
@@ -8,10 +8,10 @@ use std::sync::Arc;
 use tokio::task::JoinSet;
 
 /// All records of a state, by address. A record is large, so it is shared and not moved around.
-pub type Records = BTreeMap<Address, Arc<Kept<Record>>>;
+pub type Records = BTreeMap<Address, Arc<Versioned<Record>>>;
 
 /// A batch of records that were read together.
-type Piece = Vec<(Address, Arc<Kept<Record>>)>;
+type Piece = Vec<(Address, Arc<Versioned<Record>>)>;
 
 /// The number of records in one batch.
 const PIECE: usize = 512;
@@ -25,7 +25,7 @@ impl State {
     /// # Errors
     /// Fails if the record is unreadable, damaged or has another address. It is never treated as
     /// missing.
-    pub async fn record(&self, addr: &Address) -> Result<Option<Kept<Record>>, Error> {
+    pub async fn record(&self, addr: &Address) -> Result<Option<Versioned<Record>>, Error> {
         let key = record_key(addr);
         let Some(object) = self.objects.get(&key).await? else {
             return Ok(None);
@@ -51,8 +51,8 @@ impl State {
             records.extend(self.records_of(&others).await?);
             return Ok(records);
         }
-        if let Some(folder) = self.objects.get_folder(RECORDS).await? {
-            let own = folder
+        if let Some(directory) = self.objects.get_directory(RECORDS).await? {
+            let own = directory
                 .into_iter()
                 .filter(|(key, _)| is_own(key, RECORDS, ".json"));
             return own
@@ -144,7 +144,7 @@ impl State {
         &self,
         key: &str,
         object: &Object,
-    ) -> Result<(Address, Arc<Kept<Record>>), Error> {
+    ) -> Result<(Address, Arc<Versioned<Record>>), Error> {
         let kept = self.parse_record(key, object)?;
         if record_key(&kept.addr) != key {
             let problem = format!(
@@ -156,9 +156,9 @@ impl State {
         Ok((kept.addr.clone(), Arc::new(kept)))
     }
 
-    fn parse_record(&self, key: &str, object: &Object) -> Result<Kept<Record>, Error> {
+    fn parse_record(&self, key: &str, object: &Object) -> Result<Versioned<Record>, Error> {
         let value = Record::parse(&object.bytes).map_err(|problem| self.broken(key, problem))?;
-        Ok(Kept {
+        Ok(Versioned {
             value,
             version: object.version.clone(),
         })
@@ -221,7 +221,7 @@ impl State {
 
     fn stopped(&self, stopped: &tokio::task::JoinError) -> Error {
         Error::Io {
-            what: format!("read {}", self.place()),
+            what: format!("read {}", self.location()),
             source: std::io::Error::other(stopped.to_string()),
         }
     }

@@ -1,8 +1,8 @@
 //! Tests on backends that fail, ignore case or contain damaged objects.
 
 use super::*;
-use crate::testing::{World, address, record};
-use crate::{DirObjects, Fault, MemoryObjects};
+use crate::testing::{TestClock, address, record};
+use crate::{DirStore, Fault, MemoryStore};
 use pravo_state::transaction::{Action, Status, Touched, Transaction, TransactionKind};
 use pravo_state::{Address, Holder, Host, Output, OutputChanges, Record, TransactionId};
 use proptest::prelude::*;
@@ -10,12 +10,16 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-async fn state(memory: &Arc<MemoryObjects>) -> Result<State, Error> {
-    State::open_write(Arc::clone(memory) as Arc<dyn Objects>, &World::new()).await
+async fn state(memory: &Arc<MemoryStore>) -> Result<State, Error> {
+    State::open_write(
+        Arc::clone(memory) as Arc<dyn ObjectStore>,
+        &TestClock::new(),
+    )
+    .await
 }
 
-async fn reader(memory: &Arc<MemoryObjects>) -> Result<State, Error> {
-    State::open_read(Arc::clone(memory) as Arc<dyn Objects>).await
+async fn reader(memory: &Arc<MemoryStore>) -> Result<State, Error> {
+    State::open_read(Arc::clone(memory) as Arc<dyn ObjectStore>).await
 }
 
 fn holder() -> Holder {
@@ -34,12 +38,12 @@ fn holder() -> Holder {
 
 fn run(id: &str) -> Transaction {
     let id = TransactionId::parse(id).unwrap();
-    Transaction::new(id, TransactionKind::Apply, holder(), World::new().now())
+    Transaction::new(id, TransactionKind::Apply, holder(), TestClock::new().now())
 }
 
 #[tokio::test]
 async fn a_reader_makes_nothing_and_a_writer_makes_the_head() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let empty = reader(&memory).await.unwrap();
     assert!(empty.lineage().is_none() && empty.records().await.unwrap().is_empty());
     assert!(empty.outputs().await.unwrap().is_none());
@@ -66,12 +70,15 @@ async fn a_reader_makes_nothing_and_a_writer_makes_the_head() {
 
 #[tokio::test]
 async fn writers_that_start_together_agree_on_the_lineage() {
-    let memory = Arc::new(MemoryObjects::new());
-    let world = Arc::new(World::new());
+    let memory = Arc::new(MemoryStore::new());
+    let clock = Arc::new(TestClock::new());
     let mut writers = tokio::task::JoinSet::new();
     for _ in 0..8 {
-        let (memory, world) = (Arc::clone(&memory) as Arc<dyn Objects>, Arc::clone(&world));
-        writers.spawn(async move { State::open_write(memory, world.as_ref()).await.unwrap() });
+        let (memory, clock) = (
+            Arc::clone(&memory) as Arc<dyn ObjectStore>,
+            Arc::clone(&clock),
+        );
+        writers.spawn(async move { State::open_write(memory, clock.as_ref()).await.unwrap() });
     }
     let states = writers.join_all().await;
     let lineages: Vec<_> = states.iter().map(State::lineage).collect();
@@ -84,7 +91,7 @@ async fn writers_that_start_together_agree_on_the_lineage() {
 
 #[tokio::test]
 async fn a_newer_format_is_refused_before_anything_is_written() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     memory.plant("meta.json", r#"{"format": 4, "shape": "another"}"#);
     let before = memory.contents();
     for error in [state(&memory).await.err(), reader(&memory).await.err()] {
@@ -110,7 +117,7 @@ async fn a_broken_or_lost_head_is_no_new_state() {
         ),
     ];
     for (key, text, want) in cases {
-        let memory = Arc::new(MemoryObjects::new());
+        let memory = Arc::new(MemoryStore::new());
         memory.plant(key, text);
         for error in [state(&memory).await.err(), reader(&memory).await.err()] {
             let error = error.unwrap().to_string();
@@ -122,7 +129,7 @@ async fn a_broken_or_lost_head_is_no_new_state() {
 
 #[tokio::test]
 async fn a_record_is_written_only_over_the_one_that_was_read() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
     let mut a = record("a");
     let first = state.put_record(&a, None).await.unwrap();
@@ -152,7 +159,7 @@ async fn broken_records_fail_by_the_name_of_their_file() {
         (&other, "memory/resources/a.json is"),
     ];
     for (text, want) in cases {
-        let memory = Arc::new(MemoryObjects::new());
+        let memory = Arc::new(MemoryStore::new());
         let state = state(&memory).await.unwrap();
         memory.plant("resources/a.json", text);
         let one = state.record(&address("a")).await.err();
@@ -183,8 +190,8 @@ fn damage(path: &Path, how: &str) {
 }
 
 async fn a_state_on_disk(path: &Path) -> State {
-    let objects = Arc::new(DirObjects::new(path, "./state"));
-    let state = State::open_write(objects, &World::new()).await.unwrap();
+    let objects = Arc::new(DirStore::new(path, "./state"));
+    let state = State::open_write(objects, &TestClock::new()).await.unwrap();
     state.put_record(&record("a"), None).await.unwrap();
     let outputs = OutputChanges::default();
     state.merge_outputs(&outputs).await.unwrap();
@@ -195,42 +202,42 @@ async fn a_state_on_disk(path: &Path) -> State {
 #[tokio::test]
 async fn what_is_there_and_cannot_be_read_is_never_taken_for_absent() {
     for how in DAMAGES {
-        let folder = tempfile::tempdir().unwrap();
-        let state = a_state_on_disk(folder.path()).await;
+        let directory = tempfile::tempdir().unwrap();
+        let state = a_state_on_disk(directory.path()).await;
         let named = |error: Option<Error>, file: &str| {
             let error = error.unwrap_or_else(|| panic!("{how}: {file} is taken for absent"));
             let error = error.to_string();
             assert!(error.contains(&format!("./state/{file}")), "{how}: {error}");
         };
-        damage(&folder.path().join("resources/a.json"), how);
+        damage(&directory.path().join("resources/a.json"), how);
         named(state.record(&address("a")).await.err(), "resources/a.json");
         named(state.records().await.err(), "resources/a.json");
-        damage(&folder.path().join("outputs.json"), how);
+        damage(&directory.path().join("outputs.json"), how);
         named(state.outputs().await.err(), "outputs.json");
-        damage(&folder.path().join("txn/T1.json"), how);
+        damage(&directory.path().join("txn/T1.json"), how);
         let mut log = state.transactions(9).await.unwrap();
         assert!(log.found.is_empty());
         named(log.unreadable.pop().map(|(_, error)| error), "txn/T1.json");
-        damage(&folder.path().join("meta.json"), how);
-        let again = Arc::new(DirObjects::new(folder.path(), "./state"));
+        damage(&directory.path().join("meta.json"), how);
+        let again = Arc::new(DirStore::new(directory.path(), "./state"));
         named(State::open_read(again).await.err(), "meta.json");
     }
 }
 
 #[tokio::test]
-async fn a_folder_behind_a_link_to_nothing_is_no_empty_one() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("state");
+async fn a_directory_behind_a_link_to_nothing_is_no_empty_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("state");
     let state = a_state_on_disk(&path).await;
-    std::fs::rename(path.join("resources"), folder.path().join("disk")).unwrap();
+    std::fs::rename(path.join("resources"), directory.path().join("disk")).unwrap();
     std::os::unix::fs::symlink("/nowhere/at/all", path.join("resources")).unwrap();
     let want = "./state/resources is a link to something that is not there; is its disk mounted?";
     let one = state.record(&address("a")).await.unwrap_err();
     let all = state.records().await.unwrap_err();
     assert_eq!([one.to_string(), all.to_string()], [want, want]);
-    let link = folder.path().join("link");
+    let link = directory.path().join("link");
     std::os::unix::fs::symlink("/nowhere/at/all", &link).unwrap();
-    let objects = Arc::new(DirObjects::new(link, "./link"));
+    let objects = Arc::new(DirStore::new(link, "./link"));
     let error = State::open_read(objects).await.err().unwrap().to_string();
     assert!(
         error.starts_with("./link is a link to something"),
@@ -240,7 +247,7 @@ async fn a_folder_behind_a_link_to_nothing_is_no_empty_one() {
 
 #[tokio::test]
 async fn what_other_programs_leave_beside_records_is_passed_over() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     for name in [
         "._a.json",
         ".DS_Store",
@@ -265,8 +272,8 @@ async fn what_other_programs_leave_beside_records_is_passed_over() {
 
 #[tokio::test]
 async fn names_that_differ_only_in_case_collide_where_the_place_joins_them() {
-    let apart = Arc::new(MemoryObjects::new());
-    let joined = Arc::new(MemoryObjects::folding_case());
+    let apart = Arc::new(MemoryStore::new());
+    let joined = Arc::new(MemoryStore::folding_case());
     for (memory, collide) in [(apart, false), (joined, true)] {
         let state = state(&memory).await.unwrap();
         state.put_record(&record("web"), None).await.unwrap();
@@ -294,7 +301,7 @@ async fn names_that_differ_only_in_case_collide_where_the_place_joins_them() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn all_records_are_read_whatever_their_number_and_names() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
     let long = format!("x.\"{}\"", "é/".repeat(80));
     let mut addrs: Vec<String> = (0..3000).map(|at| format!("r[{at}]")).collect();
@@ -333,7 +340,7 @@ fn key_of(addr: &str) -> String {
 
 #[tokio::test]
 async fn fields_of_a_newer_pravo_survive_a_rewrite() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
     let text = record("a")
         .to_text()
@@ -355,7 +362,7 @@ async fn fields_of_a_newer_pravo_survive_a_rewrite() {
 
 #[tokio::test]
 async fn a_write_whose_answer_is_lost_is_read_back() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
     memory.inject(memory.operations(), Fault::AnswerLost);
     let version = state.put_record(&record("a"), None).await.unwrap();
@@ -380,7 +387,7 @@ fn set(name: &str, value: serde_json::Value) -> OutputChanges {
 
 #[tokio::test]
 async fn outputs_of_runs_that_meet_are_all_there() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
     assert_eq!(state.outputs().await.unwrap(), None);
     state
@@ -405,9 +412,9 @@ async fn outputs_of_runs_that_meet_are_all_there() {
 
 #[tokio::test]
 async fn a_run_is_logged_from_its_begin_to_its_end() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
-    let now = World::new().now();
+    let now = TestClock::new().now();
     let mut open = state.begin(run("T1")).await.unwrap();
     let mut other = run("T1");
     other.holder.user = "v".into();
@@ -443,13 +450,13 @@ async fn a_run_is_logged_from_its_begin_to_its_end() {
 
 #[tokio::test]
 async fn the_log_is_newest_first_and_may_be_pruned_at_any_time() {
-    let memory = Arc::new(MemoryObjects::new());
+    let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
-    let world = World::new();
+    let clock = TestClock::new();
     for _ in 0..4 {
-        let id = TransactionId::make(&world);
+        let id = TransactionId::make(&clock);
         state.log(&run(id.as_str())).await.unwrap();
-        world.pass(std::time::Duration::from_millis(1));
+        clock.pass(std::time::Duration::from_millis(1));
     }
     let all = state.transactions(usize::MAX).await.unwrap().found;
     assert!(all.len() == 4 && all.windows(2).all(|pair| pair[0].id > pair[1].id));
@@ -457,7 +464,7 @@ async fn the_log_is_newest_first_and_may_be_pruned_at_any_time() {
     let mut open = state.begin(run("z")).await.unwrap();
     let pruned = state.objects().get("txn/z.json").await.unwrap().unwrap();
     state.delete("txn/z.json", &pruned.version).await.unwrap();
-    open.finish(Status::Applied, "", world.now()).await.unwrap();
+    open.finish(Status::Applied, "", clock.now()).await.unwrap();
     assert_eq!(
         state.transactions(1).await.unwrap().found[0].status,
         Status::Applied
@@ -493,7 +500,8 @@ async fn scripted(
         }
     }
     state.merge_outputs(&set("o", json!(steps))).await?;
-    open.finish(Status::Applied, "", World::new().now()).await
+    open.finish(Status::Applied, "", TestClock::new().now())
+        .await
 }
 
 proptest! {
@@ -507,7 +515,7 @@ proptest! {
     ) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
         runtime.block_on(async {
-            let memory = Arc::new(MemoryObjects::new());
+            let memory = Arc::new(MemoryStore::new());
             memory.inject(at, if lost { Fault::AnswerLost } else { Fault::Dead });
             memory.inject(at + 1, Fault::Dead);
             let mut kept = BTreeMap::new();

@@ -1,7 +1,7 @@
 //! The log of a state: one object for each run.
 
-use super::{Kept, Listing, State};
-use crate::{Error, Lasting, Object, Seal, Version, Written};
+use super::{Listing, State, Versioned};
+use crate::{Durability, Error, Object, Seal, Version, Written};
 use pravo_state::transaction::{Authorship, Status, Touched, Transaction};
 use pravo_state::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -77,11 +77,11 @@ impl State {
         transaction.signer = self.objects.seal().and_then(Seal::signer);
         self.refuse_if_sealed_since().await?;
         let key = transaction_key(&transaction.id);
-        let begun = self.create(&key, transaction.to_text(), Lasting::Always);
+        let begun = self.create(&key, transaction.to_text(), Durability::Synced);
         match begun.await? {
             Written::Done(version) => Ok(OpenTransaction {
                 state: self.clone(),
-                kept: Kept {
+                kept: Versioned {
                     value: transaction,
                     version,
                 },
@@ -102,7 +102,7 @@ impl State {
 /// A transaction that is recorded as running. Only its run writes it.
 pub struct OpenTransaction {
     state: State,
-    kept: Kept<Transaction>,
+    kept: Versioned<Transaction>,
 }
 
 impl OpenTransaction {
@@ -160,14 +160,20 @@ impl OpenTransaction {
         let key = transaction_key(&self.kept.id);
         let text = self.kept.to_text();
         let version: Version = self.kept.version.clone();
-        let (state, lasting) = (&self.state, Lasting::Always);
-        let mut written = state.replace(&key, text.clone(), &version, lasting).await?;
+        let (state, durability) = (&self.state, Durability::Synced);
+        let mut written = state
+            .replace(&key, text.clone(), &version, durability)
+            .await?;
         if written == Written::Refused {
             // The log was pruned, or an earlier response was lost. No other command writes this
             // object.
             written = match state.objects.get(&key).await? {
-                None => state.create(&key, text, lasting).await?,
-                Some(object) => state.replace(&key, text, &object.version, lasting).await?,
+                None => state.create(&key, text, durability).await?,
+                Some(object) => {
+                    state
+                        .replace(&key, text, &object.version, durability)
+                        .await?
+                }
             };
         }
         match written {

@@ -2,8 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-use pravo_state::{Address, Mode, Outside, Record, Time};
-use pravo_store::{DirObjects, State};
+use pravo_state::{Address, ClockAndRng, Mode, Record, Time};
+use pravo_store::{DirStore, State};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// A clock that never moves. It is only used to create the metadata.
 struct Standing(AtomicU8);
 
-impl Outside for Standing {
+impl ClockAndRng for Standing {
     fn now(&self) -> Time {
         Time::parse("2026-01-01T00:00:00Z").unwrap()
     }
@@ -41,7 +41,7 @@ fn address(text: &str) -> Address {
 }
 
 async fn open(path: &Path) -> State {
-    let objects = Arc::new(DirObjects::new(path, "state"));
+    let objects = Arc::new(DirStore::new(path, "state"));
     State::open_write(objects, &Standing(AtomicU8::new(1)))
         .await
         .unwrap()
@@ -49,8 +49,8 @@ async fn open(path: &Path) -> State {
 
 fn files(path: &Path) -> Vec<String> {
     let mut names = Vec::new();
-    for folder in ["", "resources", "locks"] {
-        for entry in fs::read_dir(path.join(folder)).into_iter().flatten() {
+    for directory in ["", "resources", "locks"] {
+        for entry in fs::read_dir(path.join(directory)).into_iter().flatten() {
             let path = entry.unwrap().path();
             if path.is_file() {
                 names.push(path.file_name().unwrap().to_string_lossy().into_owned());
@@ -62,22 +62,22 @@ fn files(path: &Path) -> Vec<String> {
 }
 
 struct Field {
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
 }
 
 impl Field {
     async fn new() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let state = open(&folder.path().join("state")).await;
+        let directory = tempfile::tempdir().unwrap();
+        let state = open(&directory.path().join("state")).await;
         let record = Record::new(address("a"), Mode::Managed, "null_resource");
         state.put_record(&record, None).await.unwrap();
-        fs::create_dir(folder.path().join("side")).unwrap();
-        fs::write(folder.path().join("side/counted"), "").unwrap();
-        Self { folder }
+        fs::create_dir(directory.path().join("side")).unwrap();
+        fs::write(directory.path().join("side/counted"), "").unwrap();
+        Self { directory }
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
     fn start(&self, rounds: usize) -> Child {

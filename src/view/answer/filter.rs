@@ -33,7 +33,7 @@ impl<'a> Scope<'a> {
         let matching = all.filter(|resource| {
             let (address, origin) = (&resource.record.addr, &resource.record.origin);
             (question.under.is_empty() || address.is_in(&question.under))
-                && has_type(&origin.kind, &question.kind)
+                && has_type(&origin.type_name, &question.kind)
                 && (question.provider.is_empty() || origin.provider == question.provider)
                 && (question.flag.is_empty() || self.flags(address).any(|it| it == question.flag))
                 && is_old(resource)

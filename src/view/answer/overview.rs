@@ -23,7 +23,7 @@ pub(super) fn answer(snapshot: &Snapshot) -> Value {
     json!({
         "version": snapshot.version,
         "title": snapshot.title,
-        "place": reader.as_ref().map(|reader| reader.place()),
+        "place": reader.as_ref().map(|reader| reader.location()),
         "sealed": reader.as_ref().is_some_and(|reader| reader.is_sealed()),
         "now": snapshot.now(),
         "counts": snapshot.read_at.map(|_| json!({

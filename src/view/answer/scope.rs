@@ -97,7 +97,7 @@ impl<'a> Scope<'a> {
     /// Returns the type of a resource, as planned or else as recorded.
     pub(super) fn kind(&self, address: &Address) -> &'a str {
         let planned = self.change(address).map(|change| &*change.type_name);
-        let recorded = || Some(&*self.record(address)?.origin.kind);
+        let recorded = || Some(&*self.record(address)?.origin.type_name);
         // An exported plan comes without the state.
         let unknown = if self.reader().is_some() {
             "not recorded"

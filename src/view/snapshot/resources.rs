@@ -1,7 +1,7 @@
 //! The records of a snapshot, with the indexes for searching them and following their edges.
 
 use pravo_engine::Error;
-use pravo_engine::state::{Kept, Reader};
+use pravo_engine::state::{Reader, Versioned};
 use pravo_state::{Address, Diagnostic, Name, Record};
 use serde_json::Value;
 use std::cmp::Ordering;
@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock};
 
 /// One record.
 pub(crate) struct Resource {
-    pub(crate) record: Arc<Kept<Record>>,
+    pub(crate) record: Arc<Versioned<Record>>,
     search_text: OnceLock<Box<str>>,
 }
 
@@ -18,7 +18,7 @@ impl Resource {
     /// Returns its address, its type and its values that are not sensitive, in lower case.
     pub(crate) fn search_text(&self, reader: &Reader) -> &str {
         self.search_text.get_or_init(|| {
-            let mut text = format!("{}\n{}", self.record.addr, self.record.origin.kind);
+            let mut text = format!("{}\n{}", self.record.addr, self.record.origin.type_name);
             for (_, value) in public_values(reader, &self.record) {
                 text.extend(["\n", &value]);
             }
@@ -78,10 +78,12 @@ impl Resources {
         for record in records.into_values() {
             let count = resources
                 .types
-                .entry(record.origin.kind.clone())
+                .entry(record.origin.type_name.clone())
                 .or_default();
             if *count == 0 && !reader.has_schema(&record) {
-                resources.unknown_types.push(record.origin.kind.clone());
+                resources
+                    .unknown_types
+                    .push(record.origin.type_name.clone());
             }
             *count += 1;
             *resources
@@ -93,7 +95,7 @@ impl Resources {
             // Once a missing schema is there, more values can be searched.
             let known = last.get(&record.addr).filter(|known| {
                 known.record.version == record.version
-                    && !last.unknown_types.contains(&record.origin.kind)
+                    && !last.unknown_types.contains(&record.origin.type_name)
             });
             resources.all.push(known.cloned().unwrap_or_else(|| {
                 let search_text = OnceLock::new();

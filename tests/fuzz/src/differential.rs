@@ -62,7 +62,7 @@ const COMMANDS: [(&str, &[&str]); 3] = [
 ];
 
 impl Pair {
-    /// Compares one program by one command, in a folder of its own.
+    /// Compares one program by one command, in a directory of its own.
     ///
     /// # Errors
     /// What the system said.

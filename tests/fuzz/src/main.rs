@@ -133,7 +133,7 @@ fn cost(arguments: &Arguments) -> Result<(), String> {
     Ok(())
 }
 
-/// Every source of the language below a folder.
+/// Every source of the language below a directory.
 fn corpus(dir: &Path, sources: &mut Vec<String>) {
     let Ok(entries) = fs::read_dir(dir) else {
         return;
@@ -148,9 +148,10 @@ fn corpus(dir: &Path, sources: &mut Vec<String>) {
                 let (name, source) = part.split_once('\n')?;
                 name.ends_with(".cue --").then_some(source)
             });
-            match path.extension().is_some_and(|e| e == "cue") {
-                true => sources.push(text),
-                false => sources.extend(parts.map(str::to_owned)),
+            if path.extension().is_some_and(|e| e == "cue") {
+                sources.push(text)
+            } else {
+                sources.extend(parts.map(str::to_owned))
             }
         }
     }

@@ -51,9 +51,10 @@ impl Target {
         };
         let (one, other) = (source(&mut dice), source(&mut dice));
         let chance = if self == Self::Parse { 97 } else { 60 };
-        match dice.percent(chance) {
-            true => mutate(&mut dice, &one, &other),
-            false => one.into_bytes(),
+        if dice.percent(chance) {
+            mutate(&mut dice, &one, &other)
+        } else {
+            one.into_bytes()
         }
     }
 

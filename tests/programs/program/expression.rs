@@ -97,12 +97,11 @@ impl Maker {
         self.uses(Feature::Disjunction);
         let below = depth.saturating_sub(1);
         let (one, other) = (self.value(kind, below), self.value(kind, below));
-        let mark = match self.dice.percent(40) {
-            true => {
-                self.uses(Feature::Default);
-                "*"
-            }
-            false => "",
+        let mark = if self.dice.percent(40) {
+            self.uses(Feature::Default);
+            "*"
+        } else {
+            ""
         };
         format!(
             "({} | {mark}{})",

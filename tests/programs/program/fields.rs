@@ -149,9 +149,10 @@ impl Maker {
                 "!" => self.uses(Feature::Required),
                 _ => {}
             }
-            let value = match self.dice.percent(90) {
-                true => self.constraint(&kind, 1),
-                false => self.value(&kind, 1),
+            let value = if self.dice.percent(90) {
+                self.constraint(&kind, 1)
+            } else {
+                self.value(&kind, 1)
             };
             lines.push(format!("{field}{mark}: {value}"));
             fields.push((field, mark, kind));

@@ -159,7 +159,7 @@ impl Project {
 struct Job {
     variables: Vec<(String, String)>,
     commands: Vec<String>,
-    /// The folder that is kept between jobs.
+    /// The directory that is kept between jobs.
     cache: String,
 }
 

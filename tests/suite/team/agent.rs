@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 #[ignore = "needs the package mcp from PyPI; run .ci/agent"]
 fn the_official_client_reads_plans_and_waits_for_an_approval() {
     let estate = seal(standing(&format!("{CAREFUL}a: T; b: T & {{note: a.id}}")));
-    let folder = |who| {
+    let directory = |who| {
         let command = estate.by(who).command(&[]);
         let mut variables = command.get_envs();
         variables
@@ -21,7 +21,7 @@ fn the_official_client_reads_plans_and_waits_for_an_approval() {
             .unwrap()
             .to_owned()
     };
-    let (approver, dans) = (folder("eve"), estate.by("dan").command(&[]));
+    let (approver, dans) = (directory("eve"), estate.by("dan").command(&[]));
     let mut python = estate.world.command("python3");
     python.envs(
         dans.get_envs()

@@ -170,7 +170,7 @@ fn wrong_settings_are_named_and_init_asks_no_server() {
         ("key: \"x\"", "has no field \"key\""),
         ("path: \"x\"", "has no field \"path\""),
         ("access_key: \"x\"", "want both"),
-        ("region: 1", "want a text"),
+        ("region: 1", "want a string"),
         ("encrypt: \"yes\"", "want true or false"),
         ("encrypt: false, kms_key_id: \"k\"", "contradicts"),
         ("assume_role: \"arn\"", "want {role_arn"),

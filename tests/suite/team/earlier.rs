@@ -17,8 +17,8 @@ struct Earlier {
 impl Earlier {
     fn unpack(name: &str) -> Self {
         let (world, server) = (World::new("earlier"), Server::start(&super::MINIO));
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/earlier");
-        for (path, text) in Archive::read(folder.join(format!("{name}.txtar"))).sections {
+        let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/earlier");
+        for (path, text) in Archive::read(directory.join(format!("{name}.txtar"))).sections {
             match path.strip_prefix("bucket/") {
                 Some(key) => drop(server.store().plant(key, text.into())),
                 None => world.write(&path, text),
@@ -127,8 +127,8 @@ fn an_earlier_sealed_state_takes_a_new_key_and_a_list_of_its_policies() {
     has(&warnings(), "protect rekey");
     earlier.ok(REKEY);
     assert_eq!(warnings(), "[]");
-    for folder in ["people/ada/seen", "pravo.state/policies"] {
-        std::fs::remove_dir_all(earlier.world.dir.join(folder)).unwrap();
+    for directory in ["people/ada/seen", "pravo.state/policies"] {
+        std::fs::remove_dir_all(earlier.world.dir.join(directory)).unwrap();
     }
     has(
         &text(&earlier.run("apply secret.plan").stderr),

@@ -31,7 +31,7 @@ fn verify(key: &Value, signature: &Value, purpose: &str, content: &[u8]) {
         .unwrap();
 }
 
-fn roster(root: &Path) -> Value {
+fn keyring(root: &Path) -> Value {
     let text = read_to_string(root.join("pravo.state/access/roster.json")).unwrap();
     let raw: BTreeMap<&str, &RawValue> = serde_json::from_str(&text).unwrap();
     let signed: Value = serde_json::from_str(&text).unwrap();
@@ -52,7 +52,11 @@ fn roster(root: &Path) -> Value {
 pub(super) fn store_keys(root: &Path, who: &str) -> Vec<u8> {
     let identity = read_to_string(root.join(format!("people/{who}/identity.txt"))).unwrap();
     let identity: age::pq::Identity = identity.lines().last().unwrap().parse().unwrap();
-    age::decrypt(&identity, roster(root)["keys"].as_str().unwrap().as_bytes()).unwrap()
+    age::decrypt(
+        &identity,
+        keyring(root)["keys"].as_str().unwrap().as_bytes(),
+    )
+    .unwrap()
 }
 
 /// HChaCha20, which makes XChaCha20 of the library's ChaCha20.
@@ -80,18 +84,18 @@ fn subkey(key: &[u8], nonce: &[u8]) -> Vec<u8> {
 
 /// Verifies every sealed object. Returns those that one of the keys decrypts.
 pub(super) fn opened(root: &Path, keys: &[u8]) -> BTreeMap<String, String> {
-    let (roster, state, mut names) = (
-        roster(root),
+    let (keyring, state, mut names) = (
+        keyring(root),
         root.join("pravo.state"),
         vec!["outputs.json".to_owned()],
     );
-    if roster["policy_list"] == true {
+    if keyring["policy_list"] == true {
         names.push("access/policies.json".to_owned());
     }
-    for folder in ["resources", "policies", "plans", "txn"] {
-        let entries = state.join(folder).read_dir().into_iter().flatten();
+    for directory in ["resources", "policies", "plans", "txn"] {
+        let entries = state.join(directory).read_dir().into_iter().flatten();
         names.extend(
-            entries.map(|entry| format!("{folder}/{}", entry.unwrap().file_name().display())),
+            entries.map(|entry| format!("{directory}/{}", entry.unwrap().file_name().display())),
         );
     }
     let open = |name: String| {
@@ -99,7 +103,7 @@ pub(super) fn opened(root: &Path, keys: &[u8]) -> BTreeMap<String, String> {
             serde_json::from_str(&read_to_string(state.join(&name)).unwrap()).unwrap();
         let seal = &object["$sealed"];
         let bound = json!([
-            roster["lineage"],
+            keyring["lineage"],
             name,
             object["addr"],
             object["revision"],
@@ -113,7 +117,7 @@ pub(super) fn opened(root: &Path, keys: &[u8]) -> BTreeMap<String, String> {
             bytes(&seal["data"]),
         );
         assert!(
-            roster["members"]
+            keyring["members"]
                 .as_array()
                 .unwrap()
                 .iter()

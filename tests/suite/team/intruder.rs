@@ -87,7 +87,7 @@ fn a_checkout_with_a_readers_file_writes_no_clear_state() {
 }
 
 #[test]
-fn another_roster_or_a_clear_state_is_refused_or_told() {
+fn another_keyring_or_a_clear_state_is_refused_or_told() {
     let estate = standing("a: T");
     shell(&estate, "cp -r pravo.state clear");
     let put = |name: &str| {
@@ -107,10 +107,13 @@ fn another_roster_or_a_clear_state_is_refused_or_told() {
     }
     readers(&estate, "ada:admin dan:writer");
     estate.ends(0, REKEY);
-    let roster = "pravo.state/access/roster.json";
+    let keyring = "pravo.state/access/roster.json";
     estate.world.write(
-        roster,
-        estate.world.read(roster).replace("\"writer\"", "\"admin\""),
+        keyring,
+        estate
+            .world
+            .read(keyring)
+            .replace("\"writer\"", "\"admin\""),
     );
     has(&estate.ends(1, "plan"), "has a wrong signature");
     // The machine of ada has seen the state, and that of dan has not.
@@ -122,7 +125,12 @@ fn another_roster_or_a_clear_state_is_refused_or_told() {
             "Warning: state at ./pravo.state is not sealed",
         ),
         ("old", "is older than", 0, "differ in eve, rae"),
-        ("forged", "which is no admin", 1, "which is no admin"),
+        (
+            "forged",
+            "which is not an admin",
+            1,
+            "which is not an admin",
+        ),
     ] {
         put(name);
         has(&estate.by("ada").ends(1, "plan"), to_ada);

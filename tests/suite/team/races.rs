@@ -2,9 +2,9 @@
 
 use super::{MINIO, Site, times};
 use crate::world::{KEYS, World};
-use pravo_state::{Address, BucketLocation, Lock, Outside, StaticKeys, Time};
+use pravo_state::{Address, BucketLocation, ClockAndRng, Lock, StaticKeys, Time};
 use pravo_store::{
-    DirObjects, Ending, Locker, Objects, Purpose, Refusal, State, SystemProcesses, block_on,
+    DirStore, Ending, LockError, Locker, ObjectStore, Purpose, State, SystemProcesses, block_on,
 };
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Stdio};
@@ -17,7 +17,7 @@ const SIZES: [usize; 20] = [
 
 struct Machine;
 
-impl Outside for Machine {
+impl ClockAndRng for Machine {
     fn now(&self) -> Time {
         std::time::SystemTime::now().into()
     }
@@ -28,9 +28,9 @@ impl Outside for Machine {
 }
 
 /// Opens `directory`, or `ENDPOINT PREFIX`.
-fn open(place: &str) -> Arc<dyn Objects> {
+fn open(place: &str) -> Arc<dyn ObjectStore> {
     let Some((endpoint, prefix)) = place.split_once(' ') else {
-        return Arc::new(DirObjects::new(place, place));
+        return Arc::new(DirStore::new(place, place));
     };
     let location = BucketLocation {
         bucket: pravo_test_bucket::BUCKET.into(),
@@ -47,7 +47,7 @@ fn open(place: &str) -> Arc<dyn Objects> {
         has_proxy: false,
         cache: Some("cache".into()),
         attempts: None,
-        outside: Arc::new(Machine),
+        clock: Arc::new(Machine),
     };
     Arc::new(pravo_bucket::Bucket::new(location, options).unwrap())
 }
@@ -79,7 +79,7 @@ fn racer() {
             let mut count = None;
             match order.unwrap().as_str() {
                 "take" => match locker.acquire(&left.addr, &Purpose::default()).await {
-                    Err(Refusal::Held { .. }) => {}
+                    Err(LockError::Held { .. }) => {}
                     taken => held.push(taken.unwrap()),
                 },
                 "release" => locker

@@ -4,14 +4,14 @@
 use super::makes;
 use pravo_plan::Change;
 use pravo_plan::decide::same::object_name;
-use pravo_plan::order::{Heir, Making, Turn, heirs};
+use pravo_plan::order::{Making, ObjectChange, Successor, successors};
 use std::collections::BTreeSet;
 
 /// Finds a successor for each object that is destroyed while another of the same name is created.
 /// `known` are the successors that have the same configuration.
-pub(super) fn find(changes: &[Change], known: &[Heir]) -> Vec<Heir> {
-    let old: BTreeSet<usize> = known.iter().map(|heir| heir.old).collect();
-    let new: BTreeSet<usize> = known.iter().map(|heir| heir.new).collect();
+pub(super) fn find(changes: &[Change], known: &[Successor]) -> Vec<Successor> {
+    let old: BTreeSet<usize> = known.iter().map(|successor| successor.old).collect();
+    let new: BTreeSet<usize> = known.iter().map(|successor| successor.new).collect();
     let names = changes.iter().enumerate().map(|(at, change)| {
         let before = change.before.as_deref();
         let before = before.filter(|_| change.destroys_object() && !old.contains(&at));
@@ -23,9 +23,9 @@ pub(super) fn find(changes: &[Change], known: &[Heir]) -> Vec<Heir> {
         )
     });
     let names: Vec<_> = names.filter(|(_, [old, new])| old != new).collect();
-    heirs(names.iter().map(|(at, [old, new])| {
+    successors(names.iter().map(|(at, [old, new])| {
         let change = &changes[*at];
-        let turn = Turn {
+        let turn = ObjectChange {
             address: &change.address,
             old: old.as_deref().map(|name| making(change, name)),
             new: new.as_deref().map(|name| making(change, name)),
@@ -37,7 +37,7 @@ pub(super) fn find(changes: &[Change], known: &[Heir]) -> Vec<Heir> {
 fn making<'a>(change: &'a Change, name: &'a str) -> Making<'a> {
     Making {
         provider: &change.provider,
-        kind: &change.type_name,
+        type_name: &change.type_name,
         config_hash: name,
     }
 }

@@ -16,7 +16,7 @@ use tonic::Code;
 use tonic::transport::Channel;
 
 /// The time that a host waits for a plugin to end.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 async fn answers(channel: Channel) -> bool {
     let request = get_provider_schema::Request {};
@@ -141,8 +141,8 @@ async fn ends_when_the_host_says_so() {
     controller.shutdown(Empty {}).await.unwrap();
     assert!(matches!(printed.message().await, Ok(None) | Err(_)));
     assert!(matches!(connections.message().await, Ok(None) | Err(_)));
-    assert_eq!(running.exit_code(PATIENCE), Some(0));
-    assert!(start.elapsed() < PATIENCE);
+    assert_eq!(running.exit_code(TIMEOUT), Some(0));
+    assert!(start.elapsed() < TIMEOUT);
     let directory = running.socket().parent().unwrap();
     assert!(!std::fs::exists(directory).unwrap());
 }
@@ -156,7 +156,7 @@ async fn signals() {
     tokio::time::sleep(Duration::from_millis(200)).await;
     assert!(answers(channel).await);
     kill_process(pid, Signal::TERM).unwrap();
-    assert_eq!(running.exit_code(PATIENCE), Some(143));
+    assert_eq!(running.exit_code(TIMEOUT), Some(143));
 }
 
 #[test]

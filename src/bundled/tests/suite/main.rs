@@ -16,16 +16,16 @@ mod wire;
 use serde_json::Value;
 use std::path::PathBuf;
 
-/// A folder of `tests/providers/`.
-fn place(folder: &str) -> PathBuf {
+/// A directory of `tests/providers/`.
+fn place(directory: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
         .join("../../tests/providers")
-        .join(folder)
+        .join(directory)
 }
 
 /// A file of `tests/providers/`, as JSON.
-fn data(folder: &str, plugin: &str) -> Value {
-    let path = place(folder).join(format!("{plugin}.json"));
+fn data(directory: &str, plugin: &str) -> Value {
+    let path = place(directory).join(format!("{plugin}.json"));
     let text = std::fs::read_to_string(&path).expect("the data is in the project");
     serde_json::from_str(&text).expect("the data is JSON")
 }

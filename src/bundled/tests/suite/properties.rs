@@ -24,7 +24,7 @@ fn stays(plugin: &Plugin, name: &str, config: &Object, other: &Object) {
         return;
     }
     let (Data::Map(plan), Data::Map(state)) = (&planned.state, &made.state) else {
-        panic!("{name} is no object");
+        panic!("{name} is not an object");
     };
     for (attribute, value) in plan {
         assert!(

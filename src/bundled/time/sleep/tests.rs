@@ -10,7 +10,7 @@ fn a_stop_ends_the_wait_with_an_error() {
     std::thread::scope(|scope| {
         let waits = scope.spawn(|| sleep.create(planned).is_err());
         while !waits.is_finished() {
-            stop.tell();
+            stop.signal();
             std::thread::yield_now();
         }
         assert!(waits.join().unwrap());

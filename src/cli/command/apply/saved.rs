@@ -44,7 +44,7 @@ pub(super) fn run(context: &Context, word: &Path, options: &ApplyOptions) -> Res
                 PlanRef::Stored(_) => quote_warnings(context, plan),
             },
             Stage::NothingLeft(name) => {
-                context.screen.say(&format!(
+                context.ui.say(&format!(
                     "Nothing is left to do: all of {name} is applied.\n"
                 ));
             }
@@ -60,16 +60,16 @@ pub(super) fn run(context: &Context, word: &Path, options: &ApplyOptions) -> Res
 }
 
 fn start(context: &Context, name: &str, saved: &Saved, part: &Part) -> Started {
-    let screen = context.screen;
-    screen.emit(events::of_plan(&part.plan));
+    let ui = context.ui;
+    ui.emit(events::of_plan(&part.plan));
     let (count, before) = (part.count(), saved.remaining());
     if part.plan.changes.len() < saved.plan.changes.len() {
-        screen.say(&format!(
+        ui.say(&format!(
             "Applying {count} of {before} remaining {} from {name}.\n",
             changes(before)
         ));
     } else if part.plan.is_empty() {
-        screen.say(&format!("No changes. {name} holds nothing to apply.\n"));
+        ui.say(&format!("No changes. {name} holds nothing to apply.\n"));
     }
     Started {
         name: name.to_owned(),
@@ -88,20 +88,19 @@ fn finish(
     command: &str,
     remaining: Option<usize>,
 ) -> Result<Code, Failure> {
-    let (screen, name, count, before) =
-        (context.screen, &started.name, started.count, started.before);
+    let (ui, name, count, before) = (context.ui, &started.name, started.count, started.before);
     let code = report(context, outcome, started.ends_destroy, &started.policies);
     match remaining {
         None | Some(0) => {}
-        Some(left) if code != Code::Done => screen.note(&format!(
+        Some(left) if code != Code::Done => ui.note(&format!(
             "Recorded {} of {count} {}; apply the rest with \"{command}\".",
             before.saturating_sub(left),
             changes(count)
         )),
-        Some(1) => screen.say(&format!(
+        Some(1) => ui.say(&format!(
             "1 change remains in {name}; apply with \"{command}\".\n"
         )),
-        Some(left) => screen.say(&format!(
+        Some(left) => ui.say(&format!(
             "{left} changes remain in {name}; apply with \"{command}\".\n"
         )),
     }

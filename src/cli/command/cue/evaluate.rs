@@ -4,12 +4,12 @@ use super::encode::{Output, encode};
 use super::flags::{Flags, Word};
 use super::place::wrap;
 use super::plan::{Item, Plan};
-use super::{Failed, World};
+use super::{CueContext, Failed};
 use pravo_load::Encoding;
 use std::mem::ManuallyDrop;
 
 /// Prints the values of all instances.
-pub(super) fn run(word: Word, flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
+pub(super) fn run(word: Word, flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {
     let default = if word == Word::Export {
         Encoding::Json
     } else {
@@ -18,48 +18,48 @@ pub(super) fn run(word: Word, flags: &Flags, world: &mut World<'_>) -> Result<()
     let output = match Output::of(flags, default) {
         Ok(output) => output,
         Err(text) => {
-            world.tell(&format!("{text}\n"));
+            context.report(&format!("{text}\n"));
             return Err(Failed);
         }
     };
     if let Some(file) = &output.file
         && !flags.force
-        && world.dir.join(file).exists()
+        && context.dir.join(file).exists()
     {
-        world.tell(&format!("error writing \"{file}\": file already exists\n"));
+        context.report(&format!("error writing \"{file}\": file already exists\n"));
         return Err(Failed);
     }
     // The process is about to exit, so freeing the memory would only take time.
-    let mut plan = ManuallyDrop::new(Plan::load(word, flags, world, Encoding::Cue)?);
+    let mut plan = ManuallyDrop::new(Plan::load(word, flags, context, Encoding::Cue)?);
     if flags.schema.is_some() || (!flags.merge && !plan.set.data.is_empty()) {
         if plan.set.data.is_empty() {
-            world.tell("-d/--schema flag requires non-CUE input files\n");
+            context.report("-d/--schema flag requires non-CUE input files\n");
             return Err(Failed);
         }
-        let items = plan.checked_documents(flags, world)?;
+        let items = plan.checked_documents(flags, context)?;
         let mut printer = Printer::new(word, flags, output, false);
         for item in items {
-            printer.item(&mut plan, &item, world)?;
+            printer.item(&mut plan, &item, context)?;
         }
-        return printer.finish(world);
+        return printer.finish(context);
     }
     if plan.set.instances.is_empty() && plan.documents().is_empty() {
         return Ok(());
     }
-    let packages = plan.build(flags, world)?;
+    let packages = plan.build(flags, context)?;
     let several = packages.len() > 1;
     let mut printer = Printer::new(word, flags, output, several);
     for built in packages {
-        let (items, done) = plan.items(&built, several && word == Word::Eval, world);
+        let (items, done) = plan.items(&built, several && word == Word::Eval, context);
         for mut item in items {
             if word == Word::Export {
-                wrap(&mut plan, &mut item, world)?;
+                wrap(&mut plan, &mut item, context)?;
             }
-            printer.item(&mut plan, &item, world)?;
+            printer.item(&mut plan, &item, context)?;
         }
         done?;
     }
-    printer.finish(world)
+    printer.finish(context)
 }
 
 struct Printer<'a> {
@@ -88,21 +88,26 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints one value, or why it cannot be printed.
-    fn item(&mut self, plan: &mut Plan, item: &Item, world: &mut World<'_>) -> Result<(), Failed> {
+    fn item(
+        &mut self,
+        plan: &mut Plan,
+        item: &Item,
+        context: &mut CueContext<'_>,
+    ) -> Result<(), Failed> {
         let is_cue = self.output.encoding == Encoding::Cue;
         let export = self.word != Word::Eval;
         if self.word == Word::Def
             && is_cue
             && let Some(e) = plan.fatal(item.value)
         {
-            plan.tell_error(world, item.value, e, false);
+            plan.report_error(context, item.value, e, false);
             return Err(Failed);
         }
         if !export
             && !self.flags.ignore
             && let Some(e) = plan.broken(item.value)
         {
-            plan.tell_error(world, item.value, e, false);
+            plan.report_error(context, item.value, e, false);
             return Err(Failed);
         }
         let concrete = self.word == Word::Export || !is_cue || self.flags.concrete == Some(true);
@@ -110,19 +115,19 @@ impl<'a> Printer<'a> {
             && !(self.flags.ignore && !export && is_cue)
             && let Some(e) = plan.not_concrete(item.value)
         {
-            self.header(item, world);
-            plan.tell_error(world, item.value, e, !export);
+            self.header(item, context);
+            plan.report_error(context, item.value, e, !export);
             return self.fail(export);
         }
         match encode(plan, self.word, self.flags, item, self.output.encoding) {
             Ok(text) => {
-                self.separate(item, world);
-                self.write(&text, world);
+                self.separate(item, context);
+                self.write(&text, context);
                 Ok(())
             }
             Err(reports) => {
-                self.header(item, world);
-                plan.tell(world, &reports, !export);
+                self.header(item, context);
+                plan.report(context, &reports, !export);
                 self.fail(export)
             }
         }
@@ -134,13 +139,13 @@ impl<'a> Printer<'a> {
         if stop { Err(Failed) } else { Ok(()) }
     }
 
-    fn header(&self, item: &Item, world: &mut World<'_>) {
+    fn header(&self, item: &Item, context: &mut CueContext<'_>) {
         if self.several && self.word == Word::Eval {
-            world.tell(&format!("// {}\n", item.import_path));
+            context.report(&format!("// {}\n", item.import_path));
         }
     }
 
-    fn separate(&mut self, item: &Item, world: &mut World<'_>) {
+    fn separate(&mut self, item: &Item, context: &mut CueContext<'_>) {
         let first = std::mem::replace(&mut self.first, false);
         let several = self.flags.expressions.len() > 1;
         let text = match (self.output.encoding, &item.expression) {
@@ -151,32 +156,32 @@ impl<'a> Printer<'a> {
             (Encoding::Yaml, _) if !first => "---\n".to_owned(),
             _ => return,
         };
-        self.write(text.as_bytes(), world);
+        self.write(text.as_bytes(), context);
     }
 
-    fn write(&mut self, text: &[u8], world: &mut World<'_>) {
+    fn write(&mut self, text: &[u8], context: &mut CueContext<'_>) {
         if self.output.file.is_some() {
             self.kept.extend_from_slice(text);
         } else {
-            world.print(text);
+            context.print(text);
         }
     }
 
-    fn finish(self, world: &mut World<'_>) -> Result<(), Failed> {
+    fn finish(self, context: &mut CueContext<'_>) -> Result<(), Failed> {
         if self.failed {
             return Err(Failed);
         }
         let Some(file) = &self.output.file else {
             return Ok(());
         };
-        match std::fs::write(world.dir.join(file), &self.kept) {
+        match std::fs::write(context.dir.join(file), &self.kept) {
             Ok(()) => Ok(()),
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => {
-                world.tell(&format!("open {file}: no such file or directory\n"));
+                context.report(&format!("open {file}: no such file or directory\n"));
                 Err(Failed)
             }
             Err(e) => {
-                world.tell(&format!("open {file}: {e}\n"));
+                context.report(&format!("open {file}: {e}\n"));
                 Err(Failed)
             }
         }

@@ -2,7 +2,7 @@
 
 use super::diff::unified;
 use super::flags::Flags;
-use super::{Failed, World};
+use super::{CueContext, Failed};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::print::{Report, ReportStyle, sort_reports, write_reports};
@@ -28,17 +28,17 @@ struct Source {
 struct Formatter<'a, 'w> {
     ev: Evaluator,
     flags: &'a Flags,
-    world: &'a mut World<'w>,
+    context: &'a mut CueContext<'w>,
     /// True if any file was not formatted.
     found: bool,
 }
 
 /// Formats the files, or lists those that would change.
-pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
+pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {
     let mut f = Formatter {
         ev: Evaluator::new(Arc::new(StandardLibrary)),
         flags,
-        world,
+        context,
         found: false,
     };
     if flags.files {
@@ -54,17 +54,17 @@ pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
 
 impl Formatter<'_, '_> {
     fn packages(&mut self) -> Result<(), Failed> {
-        let dir = self.world.dir.clone();
+        let dir = self.context.dir.clone();
         let found = match pravo_load::sources(&mut self.ev, &dir, &self.flags.args) {
             Ok(found) => found,
-            Err(reports) => return Err(self.tell(reports)),
+            Err(reports) => return Err(self.report(reports)),
         };
         for sources in found {
             let mut read = Vec::new();
             for name in &sources.files {
                 read.push(self.read(name.clone(), name, &sources.options)?);
             }
-            if sources.is_folder {
+            if sources.is_directory {
                 let ev = &self.ev;
                 let package = |s: &Source| {
                     let name = s.tree.package().map(|p| ev.names.get(p.name).to_owned());
@@ -88,7 +88,7 @@ impl Formatter<'_, '_> {
             &self.flags.args[..]
         };
         if args.iter().any(|a| a.contains("...")) {
-            self.world.tell("cannot use \"...\" in --files mode\n");
+            self.context.report("cannot use \"...\" in --files mode\n");
             return Err(Failed);
         }
         for arg in args {
@@ -97,10 +97,10 @@ impl Formatter<'_, '_> {
                 continue;
             }
             let arg = clean(arg);
-            let full = self.world.dir.join(&arg);
+            let full = self.context.dir.join(&arg);
             if std::fs::symlink_metadata(&full).is_err() {
                 let text = format!("lstat {arg}: no such file or directory\n");
-                self.world.tell(&text);
+                self.context.report(&text);
                 return Err(Failed);
             }
             self.walk(&arg, true)?;
@@ -109,9 +109,9 @@ impl Formatter<'_, '_> {
     }
 
     fn walk(&mut self, path: &str, top: bool) -> Result<(), Failed> {
-        let full = self.world.dir.join(path);
-        let folder = std::fs::symlink_metadata(&full).is_ok_and(|m| m.is_dir());
-        if !folder {
+        let full = self.context.dir.join(path);
+        let directory = std::fs::symlink_metadata(&full).is_ok_and(|m| m.is_dir());
+        if !directory {
             return if path.ends_with(".cue") {
                 self.file(path)
             } else {
@@ -128,7 +128,7 @@ impl Formatter<'_, '_> {
                 .filter_map(|e| e.file_name().into_string().ok())
                 .collect(),
             Err(e) => {
-                self.world.tell(&format!("open {path}: {e}\n"));
+                self.context.report(&format!("open {path}: {e}\n"));
                 return Err(Failed);
             }
         };
@@ -151,12 +151,12 @@ impl Formatter<'_, '_> {
 
     fn read(&mut self, name: String, path: &str, options: &Options) -> Result<Source, Failed> {
         let bytes = if path == "-" {
-            (self.world.stdin)()
+            (self.context.stdin)()
         } else {
-            match std::fs::read(self.world.dir.join(path)) {
+            match std::fs::read(self.context.dir.join(path)) {
                 Ok(bytes) => bytes,
                 Err(e) => {
-                    self.world.tell(&format!("open {path}: {e}\n"));
+                    self.context.report(&format!("open {path}: {e}\n"));
                     return Err(Failed);
                 }
             }
@@ -165,14 +165,14 @@ impl Formatter<'_, '_> {
         // Lines end in a line feed alone when they are written back.
         let text = decoded.text.replace("\r\n", "\n");
         let Ok(id) = self.ev.sources.add(name.as_str(), text) else {
-            self.world.tell(&format!("{name}: too large\n"));
+            self.context.report(&format!("{name}: too large\n"));
             return Err(Failed);
         };
         if let Some(at) = decoded.bad {
             // Written back, other characters would stand in the place of these bytes.
             let pos = Pos::new(self.ev.sources.get(id).base() + at as u32, Rel::None);
             let text = "illegal UTF-8 encoding; save the file as UTF-8".to_owned();
-            return Err(self.tell(vec![Report::of_syntax(&SyntaxError { pos, text })]));
+            return Err(self.report(vec![Report::of_syntax(&SyntaxError { pos, text })]));
         }
         let parsed = parse_file(&self.ev.sources, id, &mut self.ev.names, options);
         if parsed.errors.is_empty() {
@@ -180,18 +180,18 @@ impl Formatter<'_, '_> {
             return Ok(Source { name, bytes, tree });
         }
         let reports = parsed.errors.iter().map(Report::of_syntax).collect();
-        Err(self.tell(reports))
+        Err(self.report(reports))
     }
 
-    fn tell(&mut self, mut reports: Vec<Report>) -> Failed {
+    fn report(&mut self, mut reports: Vec<Report>) -> Failed {
         sort_reports(&mut reports, &self.ev.sources);
-        let dir = self.world.dir.to_string_lossy().into_owned();
+        let dir = self.context.dir.to_string_lossy().into_owned();
         let style = ReportStyle {
             directory: Some(&dir),
             group: None,
         };
         let text = write_reports(&reports, &self.ev.sources, style);
-        self.world.tell(&text);
+        self.context.report(&text);
         Failed
     }
 
@@ -207,7 +207,7 @@ impl Formatter<'_, '_> {
         let (diff, check) = (self.flags.diff, self.flags.check);
         let stdin = source.name == "-";
         if stdin && !diff && !check {
-            self.world.print(&text);
+            self.context.print(&text);
         }
         if text == source.bytes {
             return Ok(());
@@ -218,13 +218,13 @@ impl Formatter<'_, '_> {
             let old = format!("{shown}.orig");
             let mut lines = unified(&old, &source.bytes, &shown, &text);
             lines.push(b'\n');
-            self.world.print(&lines);
+            self.context.print(&lines);
         } else if check {
-            self.world.print(format!("{shown}\n").as_bytes());
+            self.context.print(format!("{shown}\n").as_bytes());
         } else if !stdin {
-            let path = self.world.dir.join(&source.name);
+            let path = self.context.dir.join(&source.name);
             if let Err(e) = replace(&path, &text) {
-                self.world.tell(&format!("open {}: {e}\n", source.name));
+                self.context.report(&format!("open {}: {e}\n", source.name));
                 return Err(Failed);
             }
         }
@@ -236,7 +236,7 @@ impl Formatter<'_, '_> {
         if !name.starts_with('/') {
             return name.to_owned();
         }
-        relative(&self.world.dir.to_string_lossy(), name)
+        relative(&self.context.dir.to_string_lossy(), name)
     }
 }
 

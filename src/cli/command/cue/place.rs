@@ -1,8 +1,8 @@
 //! Implements `-l`, `--list` and `--with-context`, which place the documents of data files.
 
 use super::flags::Flags;
-use super::plan::{Item, Plan, expression, told};
-use super::{Failed, World};
+use super::plan::{Item, Plan, expression, format_report};
+use super::{CueContext, Failed};
 use pravo_cue::builtin::Data as Of;
 use pravo_cue::eval::error::MsgId;
 use pravo_cue::eval::kind::Code;
@@ -25,26 +25,31 @@ pub(super) enum Label {
 }
 
 /// Puts the documents of all data files where the flags say.
-pub(super) fn place(plan: &mut Plan, flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
+pub(super) fn place(
+    plan: &mut Plan,
+    flags: &Flags,
+    context: &mut CueContext<'_>,
+) -> Result<(), Failed> {
     if flags.paths.is_empty() && !flags.list {
-        return match flags.with_context {
-            true => fail(
-                world,
+        return if flags.with_context {
+            fail(
+                context,
                 "flag \"with-context\" must be used with at least one of flag \"path\", \"list\", or \
                  \"files\"",
-            ),
-            false => Ok(()),
+            )
+        } else {
+            Ok(())
         };
     }
     if flags.schema.is_some() {
         return fail(
-            world,
+            context,
             "cannot combine --schema flag with flag \"path\", \"list\", or \"files\"",
         );
     }
     let mut labels = Vec::new();
     for text in &flags.paths {
-        labels.extend(read(plan, world, text)?);
+        labels.extend(read(plan, context, text)?);
     }
     if plan.set.data.is_empty() && !labels.is_empty() {
         plan.path = labels;
@@ -56,17 +61,17 @@ pub(super) fn place(plan: &mut Plan, flags: &Flags, world: &mut World<'_>) -> Re
         let mut placed: Vec<(Vec<String>, Arc<Tree>)> = Vec::new();
         for (index, document) in documents.iter().enumerate() {
             let scope = if flags.with_context && !labels.is_empty() {
-                let shown = shown(&name, &world.dir.to_string_lossy());
-                context(plan, world, document, &shown, index, documents.len())?
+                let shown = shown(&name, &context.dir.to_string_lossy());
+                with_context(plan, context, document, &shown, index, documents.len())?
             } else {
                 document.clone()
             };
-            if let Some(path) = resolve(plan, world, &labels, &scope, document)? {
+            if let Some(path) = resolve(plan, context, &labels, &scope, document)? {
                 placed.push((path, document.clone()));
             }
         }
         plan.set.data[i].documents = if flags.list {
-            lists(plan, world, placed)?
+            lists(plan, context, placed)?
         } else {
             let nested = placed.into_iter().map(|(path, document)| {
                 let mut tree = (*document).clone();
@@ -80,7 +85,11 @@ pub(super) fn place(plan: &mut Plan, flags: &Flags, world: &mut World<'_>) -> Re
 }
 
 /// Puts a value at the path of `-l`, if it has no data files to go to.
-pub(super) fn wrap(plan: &mut Plan, item: &mut Item, world: &mut World<'_>) -> Result<(), Failed> {
+pub(super) fn wrap(
+    plan: &mut Plan,
+    item: &mut Item,
+    context: &mut CueContext<'_>,
+) -> Result<(), Failed> {
     if plan.path.is_empty() {
         return Ok(());
     }
@@ -97,10 +106,10 @@ pub(super) fn wrap(plan: &mut Plan, item: &mut Item, world: &mut World<'_>) -> R
         let literal = found.as_ref().is_ok_and(|v| is_literal(plan, *v));
         match named(plan, found) {
             Ok(_) if !literal => {
-                return fail(world, &format!("expression is not a valid label: {text}"));
+                return fail(context, &format!("expression is not a valid label: {text}"));
             }
             Ok(name) => path.push(name),
-            Err(cause) => return fail(world, &format!("error evaluating label {text}: {cause}")),
+            Err(cause) => return fail(context, &format!("error evaluating label {text}: {cause}")),
         }
     }
     let value = Val::bare(Data::Vertex(item.value));
@@ -124,7 +133,7 @@ fn is_literal(plan: &mut Plan, v: VId) -> bool {
 
 /// Returns the string that a label expression evaluates to, or the reason why it is not one.
 fn named(plan: &mut Plan, found: Result<VId, Vec<MsgId>>) -> Result<String, String> {
-    let first = |reports: Vec<Report>| reports.first().map(told).unwrap_or_default();
+    let first = |reports: Vec<Report>| reports.first().map(format_report).unwrap_or_default();
     let v = match found {
         Ok(v) => v,
         Err(messages) => return Err(first(plan.ev.message_reports(&messages))),
@@ -140,15 +149,15 @@ fn named(plan: &mut Plan, found: Result<VId, Vec<MsgId>>) -> Result<String, Stri
     }
 }
 
-fn fail<T>(world: &mut World<'_>, text: &str) -> Result<T, Failed> {
-    world.tell(&format!("{text}\n"));
+fn fail<T>(context: &mut CueContext<'_>, text: &str) -> Result<T, Failed> {
+    context.report(&format!("{text}\n"));
     Err(Failed)
 }
 
 /// The labels of one `-l`: an expression, or labels each with a colon.
-fn read(plan: &mut Plan, world: &mut World<'_>, text: &str) -> Result<Vec<Label>, Failed> {
+fn read(plan: &mut Plan, context: &mut CueContext<'_>, text: &str) -> Result<Vec<Label>, Failed> {
     let Ok(file) = plan.ev.sources.add("--path", text) else {
-        return fail(world, "expression too large");
+        return fail(context, "expression too large");
     };
     let options = Options::default();
     let parsed = parse_expr(&plan.ev.sources, file, &mut plan.ev.names, &options);
@@ -159,20 +168,20 @@ fn read(plan: &mut Plan, world: &mut World<'_>, text: &str) -> Result<Vec<Label>
         )]);
     }
     let Ok(file) = plan.ev.sources.add("--path", format!("{text}_")) else {
-        return fail(world, "expression too large");
+        return fail(context, "expression too large");
     };
     let parsed = parse_file(&plan.ev.sources, file, &mut plan.ev.names, &options);
-    let wrong = |world: &mut World<'_>, cause: &str| {
+    let wrong = |context: &mut CueContext<'_>, cause: &str| {
         let text = format!(
             "labels must be expressions (-l foo -l 'strings.ToLower(bar)') or full paths (-l \
              '\"foo\": \"\\(strings.ToLower(bar))\":) : {cause}"
         );
-        fail(world, &text)
+        fail(context, &text)
     };
     if let Some(e) = parsed.errors.first() {
         let message = Report::of_syntax(e).message;
         let cause = format!("parser error in path {text:?}: {message}");
-        return wrong(world, &cause);
+        return wrong(context, &cause);
     }
     let tree = parsed.tree;
     let mut out = Vec::new();
@@ -180,12 +189,12 @@ fn read(plan: &mut Plan, world: &mut World<'_>, text: &str) -> Result<Vec<Label>
     loop {
         let [only] = *tree.decl_list(decls) else {
             let cause = "path flag must be a space-separated sequence of labels";
-            return wrong(world, cause);
+            return wrong(context, cause);
         };
         let Decl::Field(f) = tree.decl(only) else {
-            return wrong(world, "%q not a sequence of labels");
+            return wrong(context, "%q not a sequence of labels");
         };
-        out.push(label(plan, world, &tree, f.label)?);
+        out.push(label(plan, context, &tree, f.label)?);
         match tree.expr(f.value) {
             Expr::Struct { decls: inner, .. } => decls = inner,
             _ => return Ok(out),
@@ -193,7 +202,12 @@ fn read(plan: &mut Plan, world: &mut World<'_>, text: &str) -> Result<Vec<Label>
     }
 }
 
-fn label(plan: &mut Plan, world: &mut World<'_>, tree: &Tree, x: ExprId) -> Result<Label, Failed> {
+fn label(
+    plan: &mut Plan,
+    context: &mut CueContext<'_>,
+    tree: &Tree,
+    x: ExprId,
+) -> Result<Label, Failed> {
     let text = format(tree, &plan.ev.names, Node::Expr(x), Style::default());
     let fixed = match tree.expr(x) {
         Expr::Ident(_) => Some(text.clone()),
@@ -203,7 +217,7 @@ fn label(plan: &mut Plan, world: &mut World<'_>, tree: &Tree, x: ExprId) -> Resu
     match fixed {
         Some(name) => Ok(Label::Fixed(name)),
         None => {
-            let tree = expression(&mut plan.ev, world, "--path", &text)?;
+            let tree = expression(&mut plan.ev, context, "--path", &text)?;
             Ok(Label::Computed(text, tree))
         }
     }
@@ -212,7 +226,7 @@ fn label(plan: &mut Plan, world: &mut World<'_>, tree: &Tree, x: ExprId) -> Resu
 /// Returns the path of a document; `None` for an empty one that no label fits.
 fn resolve(
     plan: &mut Plan,
-    world: &mut World<'_>,
+    context: &mut CueContext<'_>,
     labels: &[Label],
     scope: &Arc<Tree>,
     document: &Tree,
@@ -226,12 +240,12 @@ fn resolve(
             }
             Label::Computed(text, tree) => (text, tree),
         };
-        let package = plan.built(std::slice::from_ref(scope), world, None)?;
+        let package = plan.built(std::slice::from_ref(scope), context, None)?;
         let found = plan.ev.expression_in(package, tree.clone());
         match named(plan, found) {
             Ok(name) => out.push(name),
             Err(_) if is_null(document) => return Ok(None),
-            Err(cause) => return fail(world, &format!("error evaluating label {text}: {cause}")),
+            Err(cause) => return fail(context, &format!("error evaluating label {text}: {cause}")),
         }
     }
     Ok(Some(out))
@@ -251,9 +265,9 @@ fn is_null(tree: &Tree) -> bool {
 }
 
 /// Builds the context that labels see with `--with-context`.
-fn context(
+fn with_context(
     plan: &mut Plan,
-    world: &mut World<'_>,
+    context: &mut CueContext<'_>,
     document: &Tree,
     name: &str,
     index: usize,
@@ -264,7 +278,7 @@ fn context(
         value_text(plan, document),
         quote_string(name)
     );
-    reparsed(plan, world, text)
+    reparsed(plan, context, text)
 }
 
 /// Returns the value of a document as an expression.
@@ -276,9 +290,13 @@ fn value_text(plan: &Plan, document: &Tree) -> String {
     }
 }
 
-fn reparsed(plan: &mut Plan, world: &mut World<'_>, text: String) -> Result<Arc<Tree>, Failed> {
+fn reparsed(
+    plan: &mut Plan,
+    context: &mut CueContext<'_>,
+    text: String,
+) -> Result<Arc<Tree>, Failed> {
     let Ok(file) = plan.ev.sources.add("", text) else {
-        return fail(world, "data too large");
+        return fail(context, "data too large");
     };
     let options = Options::default();
     let parsed = parse_file(&plan.ev.sources, file, &mut plan.ev.names, &options);
@@ -288,7 +306,7 @@ fn reparsed(plan: &mut Plan, world: &mut World<'_>, text: String) -> Result<Arc<
 /// The documents of one file as lists, one for each path.
 fn lists(
     plan: &mut Plan,
-    world: &mut World<'_>,
+    context: &mut CueContext<'_>,
     placed: Vec<(Vec<String>, Arc<Tree>)>,
 ) -> Result<Vec<Arc<Tree>>, Failed> {
     let mut groups: Vec<(Vec<String>, Vec<Arc<Tree>>)> = Vec::new();
@@ -309,14 +327,14 @@ fn lists(
             several => {
                 let items: Vec<String> = several.iter().map(|d| value_text(plan, d)).collect();
                 let text = format!("[\n{},\n]\n", items.join(",\n"));
-                (*reparsed(plan, world, text)?).clone()
+                (*reparsed(plan, context, text)?).clone()
             }
         };
         tree.nest(&path);
         out.push(Arc::new(tree));
     }
     if out.is_empty() {
-        out.push(reparsed(plan, world, "[]".to_owned())?);
+        out.push(reparsed(plan, context, "[]".to_owned())?);
     }
     Ok(out)
 }

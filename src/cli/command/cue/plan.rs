@@ -2,7 +2,7 @@
 
 use super::flags::{Flags, Word};
 use super::place::{Label, place};
-use super::{Failed, World};
+use super::{CueContext, Failed};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
@@ -53,32 +53,32 @@ impl Plan {
     pub(super) fn load(
         word: Word,
         flags: &Flags,
-        world: &mut World<'_>,
+        context: &mut CueContext<'_>,
         stdin: Encoding,
     ) -> Result<Plan, Failed> {
         let mut ev = Evaluator::new(Arc::new(StandardLibrary));
         ev.eager_optional = word == Word::Def || flags.shows_optional();
-        let dir = world.dir.to_string_lossy().into_owned();
+        let dir = context.dir.to_string_lossy().into_owned();
         let reads_stdin = flags.args.iter().any(|a| a == "-");
         let request = Request {
-            dir: world.dir.clone(),
+            dir: context.dir.clone(),
             args: flags.args.clone(),
             tags: flags.inject.clone(),
-            variables: flags.inject_vars.then(world.variables),
+            variables: flags.inject_vars.then(context.variables),
             stdin: if reads_stdin {
-                (world.stdin)()
+                (context.stdin)()
             } else {
                 Vec::new()
             },
             stdin_encoding: Some(stdin),
-            modules: crate::outside::platform().module_cache_dir(),
+            modules: crate::system::platform().module_cache_dir(),
             strict: false,
-            no_registry: crate::outside::has_no_registry(),
+            no_registry: crate::system::has_no_registry(),
             data_needs_schema: word == Word::Vet && flags.schema.is_none(),
         };
         let mut expressions = Vec::new();
         for text in &flags.expressions {
-            let tree = expression(&mut ev, world, "--expression", text)?;
+            let tree = expression(&mut ev, context, "--expression", text)?;
             let node = tree.root.map_or(Node::File, Node::Expr);
             let shown = format(&tree, &ev.names, node, Style::default());
             expressions.push((shown, tree));
@@ -92,12 +92,12 @@ impl Plan {
                     path: Vec::new(),
                     dir,
                 };
-                plan.check_flags(word, flags, world)?;
-                place(&mut plan, flags, world)?;
+                plan.check_flags(word, flags, context)?;
+                place(&mut plan, flags, context)?;
                 Ok(plan)
             }
             Err(reports) => {
-                tell(&ev, world, &reports, false);
+                report(&ev, context, &reports, false);
                 Err(Failed)
             }
         }
@@ -105,7 +105,12 @@ impl Plan {
 
     /// Refuses flags that do not fit what was loaded. The pattern of `-n` chooses among the data
     /// files of a folder, which are not read.
-    fn check_flags(&self, word: Word, flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
+    fn check_flags(
+        &self,
+        word: Word,
+        flags: &Flags,
+        context: &mut CueContext<'_>,
+    ) -> Result<(), Failed> {
         let instances = &self.set.instances;
         let mut text = None;
         if let Some(name) = flags.name.as_ref().filter(|n| !n.is_empty()) {
@@ -125,7 +130,7 @@ impl Plan {
             ));
         }
         let Some(text) = text else { return Ok(()) };
-        world.tell(&format!("{text}\n"));
+        context.report(&format!("{text}\n"));
         Err(Failed)
     }
 
@@ -134,19 +139,19 @@ impl Plan {
     pub(super) fn build(
         &mut self,
         flags: &Flags,
-        world: &mut World<'_>,
+        context: &mut CueContext<'_>,
     ) -> Result<Vec<Built>, Failed> {
         let mut out = Vec::new();
         let documents = self.documents();
         for i in 0..self.set.instances.len().max(1) {
             let instance = (!self.set.instances.is_empty()).then_some(i);
-            let package = self.built(&documents, world, instance)?;
+            let package = self.built(&documents, context, instance)?;
             let path = instance
                 .map_or("", |i| &self.set.instances[i].import_path)
                 .to_owned();
             let mut root = self.ev.root(package);
             if !documents.is_empty() && instance.is_some() && self.expressions.is_empty() {
-                root = self.checked(flags, world, &documents, instance)?;
+                root = self.checked(flags, context, &documents, instance)?;
             }
             out.push(Built {
                 package,
@@ -169,7 +174,7 @@ impl Plan {
                 continue;
             }
             if let Some(e) = self.fatal(built.root) {
-                self.tell_error(world, built.root, e, false);
+                self.report_error(context, built.root, e, false);
                 return Err(Failed);
             }
         }
@@ -180,20 +185,20 @@ impl Plan {
     fn checked(
         &mut self,
         flags: &Flags,
-        world: &mut World<'_>,
+        context: &mut CueContext<'_>,
         documents: &[Arc<Tree>],
         instance: Option<usize>,
     ) -> Result<VId, Failed> {
-        let data = self.built(documents, world, None)?;
+        let data = self.built(documents, context, None)?;
         let data = self.ev.root(data);
         self.ev.finalize(data);
         if !flags.ignore
             && let Some(e) = self.fatal(data)
         {
-            self.tell_error(world, data, e, false);
+            self.report_error(context, data, e, false);
             return Err(Failed);
         }
-        let package = self.built(&[], world, instance)?;
+        let package = self.built(&[], context, instance)?;
         let root = self.ev.root(package);
         Ok(self.both(data, root))
     }
@@ -214,20 +219,20 @@ impl Plan {
     pub(super) fn checked_documents(
         &mut self,
         flags: &Flags,
-        world: &mut World<'_>,
+        context: &mut CueContext<'_>,
     ) -> Result<Vec<Item>, Failed> {
         let instance = (!self.set.instances.is_empty()).then_some(0);
         let mut out = Vec::new();
         let schema = match &flags.schema {
             None => None,
             Some(text) => {
-                let tree = expression(&mut self.ev, world, "--schema", text)?;
-                let package = self.built(&[], world, instance)?;
+                let tree = expression(&mut self.ev, context, "--schema", text)?;
+                let package = self.built(&[], context, instance)?;
                 match self.ev.expression_in(package, tree) {
                     Ok(v) => Some(v),
                     Err(messages) => {
                         let reports = self.ev.message_reports(&messages);
-                        self.tell(world, &reports, false);
+                        self.report(context, &reports, false);
                         return Err(Failed);
                     }
                 }
@@ -235,13 +240,13 @@ impl Plan {
         };
         let schema = match (schema, instance) {
             (None, Some(_)) => {
-                let package = self.built(&[], world, instance)?;
+                let package = self.built(&[], context, instance)?;
                 Some(self.ev.root(package))
             }
             (schema, _) => schema,
         };
         for document in self.documents() {
-            let package = self.built(&[document], world, None)?;
+            let package = self.built(&[document], context, None)?;
             let root = self.ev.root(package);
             let value = match schema {
                 None => root,
@@ -253,7 +258,7 @@ impl Plan {
                 import_path: String::new(),
                 root: value,
             };
-            let (items, done) = self.items(&built, false, world);
+            let (items, done) = self.items(&built, false, context);
             out.extend(items);
             done?;
         }
@@ -263,13 +268,13 @@ impl Plan {
     pub(super) fn built(
         &mut self,
         documents: &[Arc<Tree>],
-        world: &mut World<'_>,
+        context: &mut CueContext<'_>,
         instance: Option<usize>,
     ) -> Result<PackageId, Failed> {
         match self.set.build_with(&mut self.ev, instance, documents) {
             Ok(package) => Ok(package),
             Err(e) => {
-                self.tell(world, &e.0, false);
+                self.report(context, &e.0, false);
                 Err(Failed)
             }
         }
@@ -290,7 +295,7 @@ impl Plan {
         &mut self,
         built: &Built,
         several: bool,
-        world: &mut World<'_>,
+        context: &mut CueContext<'_>,
     ) -> (Vec<Item>, Result<(), Failed>) {
         let package = built.package;
         let item = |value, expression| Item {
@@ -312,10 +317,10 @@ impl Plan {
                 }
                 Err(messages) => {
                     if several {
-                        world.tell(&format!("// {}\n", built.import_path));
+                        context.report(&format!("// {}\n", built.import_path));
                     }
                     let reports = self.ev.message_reports(&messages);
-                    self.tell(world, &reports, false);
+                    self.report(context, &reports, false);
                     return (out, Err(Failed));
                 }
             }
@@ -377,26 +382,26 @@ impl Plan {
 
     /// Prints an error, with the value's path if it has none. If `own` is true, numbers are
     /// formatted for the locale.
-    pub(super) fn tell_error(&self, world: &mut World<'_>, v: VId, e: ErrId, own: bool) {
+    pub(super) fn report_error(&self, context: &mut CueContext<'_>, v: VId, e: ErrId, own: bool) {
         let reports = self.ev.reports_of(v, e);
-        self.tell(world, &reports, own);
+        self.report(context, &reports, own);
     }
 
-    pub(super) fn tell(&self, world: &mut World<'_>, reports: &[Report], own: bool) {
-        debug_assert_eq!(self.dir, world.dir.to_string_lossy());
-        tell(&self.ev, world, reports, own);
+    pub(super) fn report(&self, context: &mut CueContext<'_>, reports: &[Report], own: bool) {
+        debug_assert_eq!(self.dir, context.dir.to_string_lossy());
+        report(&self.ev, context, reports, own);
     }
 }
 
 /// Parses the expression of a flag, and prints any errors.
 pub(super) fn expression(
     ev: &mut Evaluator,
-    world: &mut World<'_>,
+    context: &mut CueContext<'_>,
     name: &str,
     text: &str,
 ) -> Result<Arc<Tree>, Failed> {
     let Ok(file) = ev.sources.add(name, text) else {
-        world.tell("expression too large\n");
+        context.report("expression too large\n");
         return Err(Failed);
     };
     let parsed = parse_expr(&ev.sources, file, &mut ev.names, &Options::default());
@@ -405,22 +410,22 @@ pub(super) fn expression(
     }
     let mut reports: Vec<Report> = parsed.errors.iter().map(Report::of_syntax).collect();
     sort_reports(&mut reports, &ev.sources);
-    tell(ev, world, &reports, false);
+    report(ev, context, &reports, false);
     Err(Failed)
 }
 
 /// Formats an error on one line, with its path.
-pub(super) fn told(report: &Report) -> String {
+pub(super) fn format_report(report: &Report) -> String {
     if report.path.is_empty() {
         return report.message.clone();
     }
     format!("{}: {}", report.path.join("."), report.message)
 }
 
-fn tell(ev: &Evaluator, world: &mut World<'_>, reports: &[Report], own: bool) {
-    let dir = world.dir.to_string_lossy().into_owned();
+fn report(ev: &Evaluator, context: &mut CueContext<'_>, reports: &[Report], own: bool) {
+    let dir = context.dir.to_string_lossy().into_owned();
     let group = if own {
-        group_mark(&world.language)
+        group_mark(&context.language)
     } else {
         None
     };
@@ -429,7 +434,7 @@ fn tell(ev: &Evaluator, world: &mut World<'_>, reports: &[Report], own: bool) {
         group,
     };
     let text = write_reports(reports, &ev.sources, style);
-    world.tell(&text);
+    context.report(&text);
 }
 
 /// Returns the thousands separator of a language.

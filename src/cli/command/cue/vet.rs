@@ -2,7 +2,7 @@
 
 use super::flags::{Flags, Word};
 use super::plan::Plan;
-use super::{Failed, World};
+use super::{CueContext, Failed};
 use pravo_load::Encoding;
 use std::mem::ManuallyDrop;
 
@@ -10,13 +10,13 @@ const INCOMPLETE: &str = "some instances are incomplete; use the -c flag to show
     -c=false to allow incomplete instances\n";
 
 /// Checks all instances, and goes on after one that fails.
-pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
+pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {
     // The process is about to exit, so freeing the memory would only take time.
-    let mut plan = ManuallyDrop::new(Plan::load(Word::Vet, flags, world, Encoding::Cue)?);
+    let mut plan = ManuallyDrop::new(Plan::load(Word::Vet, flags, context, Encoding::Cue)?);
     if !plan.set.data.is_empty() {
-        return documents(&mut plan, flags, world);
+        return documents(&mut plan, flags, context);
     }
-    let packages = plan.build(flags, world)?;
+    let packages = plan.build(flags, context)?;
     let (mut failed, mut told) = (false, false);
     for built in packages {
         let root = built.root;
@@ -30,12 +30,12 @@ pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
         let Some(e) = found else { continue };
         failed = true;
         if flags.concrete.is_some() {
-            plan.tell_error(world, root, e, true);
+            plan.report_error(context, root, e, true);
         } else if let Some(e) = plan.fatal(root) {
-            plan.tell_error(world, root, e, true);
+            plan.report_error(context, root, e, true);
         } else if !told {
             told = true;
-            world.tell(INCOMPLETE);
+            context.report(INCOMPLETE);
         }
     }
     if failed { Err(Failed) } else { Ok(()) }
@@ -43,12 +43,12 @@ pub(super) fn run(flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
 
 /// Checks that each document is concrete. Every incomplete document is reported, and an invalid one
 /// ends the run.
-fn documents(plan: &mut Plan, flags: &Flags, world: &mut World<'_>) -> Result<(), Failed> {
+fn documents(plan: &mut Plan, flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {
     let mut failed = false;
-    for item in plan.checked_documents(flags, world)? {
+    for item in plan.checked_documents(flags, context)? {
         if let Some(e) = plan.not_concrete(item.value) {
             failed = true;
-            plan.tell_error(world, item.value, e, true);
+            plan.report_error(context, item.value, e, true);
             if plan.fatal(item.value).is_some() {
                 break;
             }

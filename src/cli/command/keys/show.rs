@@ -10,22 +10,23 @@ use serde_json::{Value, json};
 /// Runs the command.
 pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     let state = Reader::open(&context.project)?;
-    let place = state.place();
+    let location = state.location();
     match state.overview() {
         Some(overview) => {
-            context.report(&text(place, &overview), &document(&overview));
+            context.report(&text(location, &overview), &document(&overview));
         }
         None => context.report(
-            &format!("The state at {place} is not sealed.\n"),
+            &format!("The state at {location} is not sealed.\n"),
             &json!({"sealed": false}),
         ),
     }
     Ok(Code::Done)
 }
 
-fn text(place: &str, overview: &Overview) -> String {
+fn text(location: &str, overview: &Overview) -> String {
     let Overview { version, epoch, .. } = overview;
-    let mut text = format!("The state at {place} is sealed (roster {version}, key {epoch}) for:\n");
+    let mut text =
+        format!("The state at {location} is sealed (keyring {version}, key {epoch}) for:\n");
     for (member, role) in &overview.members {
         let remark = match role {
             None => format!("  not in {READERS_FILE}; can read until a rekey"),

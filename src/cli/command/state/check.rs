@@ -7,19 +7,18 @@ use serde_json::json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context) -> Result<Code, Failure> {
-    let (place, conditional_deletes) = check_store(&context.project)?;
-    let release = match conditional_deletes {
-        true => "It keeps conditions on deletes, so a released lock is deleted.",
-        false => {
-            "It does not keep conditions on deletes, so a released lock stays and is marked \
+    let (location, conditional_deletes) = check_store(&context.project)?;
+    let release = if conditional_deletes {
+        "It keeps conditions on deletes, so a released lock is deleted."
+    } else {
+        "It does not keep conditions on deletes, so a released lock stays and is marked \
              as free."
-        }
     };
     let text =
-        format!("{place} is safe to lock: each race of writers had one winner.\n{release}\n");
+        format!("{location} is safe to lock: each race of writers had one winner.\n{release}\n");
     context.report(
         &text,
-        &json!({"place": place.to_string(), "conditional_deletes": conditional_deletes}),
+        &json!({"place": location.to_string(), "conditional_deletes": conditional_deletes}),
     );
     Ok(Code::Done)
 }

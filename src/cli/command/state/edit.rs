@@ -3,8 +3,8 @@
 use super::address;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::outside;
-use crate::screen;
+use crate::system;
+use crate::ui;
 use pravo_engine::state::edit::{self, PutBack, Removal};
 use pravo_state::Address;
 use serde_json::json;
@@ -21,7 +21,7 @@ pub(super) fn remove(
     let wanted: Result<BTreeSet<Address>, Failure> =
         addresses.iter().map(|text| address(text)).collect();
     let wanted = wanted?;
-    if !auto_approve && (context.global.json || !outside::stdin_is_terminal()) {
+    if !auto_approve && (context.global.json || !system::stdin_is_terminal()) {
         let why = if context.global.json {
             "the answer is to be JSON"
         } else {
@@ -34,17 +34,17 @@ pub(super) fn remove(
     let records = removal.find(&wanted)?;
     let lines = records
         .iter()
-        .map(|r| format!("  {} ({})\n", r.addr, r.origin.kind));
+        .map(|r| format!("  {} ({})\n", r.addr, r.origin.type_name));
     let question = format!(
         "pravo will forget these, and leave their objects as they are:\n\n{}\nWhat the \
          specification still declares is created anew by the next apply. Type \"yes\" to go on: ",
         lines.collect::<String>()
     );
     if !auto_approve {
-        context.screen.result(&question);
+        context.ui.result(&question);
     }
-    if !auto_approve && screen::line().as_deref() != Some("yes") {
-        context.screen.result("Cancelled; nothing was changed.\n");
+    if !auto_approve && ui::line().as_deref() != Some("yes") {
+        context.ui.result("Cancelled; nothing was changed.\n");
         return Ok(Code::Error);
     }
     removal.remove(&records)?;
@@ -92,7 +92,7 @@ pub(super) fn recover(context: &Context, file: &Path) -> Result<Code, Failure> {
     }
     if left > 0 {
         let mut failure = Failure::new(format!(
-            "{left} of {} records did not fit any more; compare them with \"pravo state show\"",
+            "{left} of {} records no longer matched; compare them with \"pravo state show\"",
             results.len()
         ));
         failure.errors[0].detail = lines.lines().map(|line| format!("  {line}\n")).collect();

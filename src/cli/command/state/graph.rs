@@ -27,7 +27,7 @@ pub(super) fn graph(
         .edges
         .iter()
         .map(|&(from, to)| (label(from), label(to)));
-    context.screen.result(&match format {
+    context.ui.result(&match format {
         _ if context.global.json => {
             let edges = edges.map(|(from, to)| serde_json::json!({"from": from, "to": to}));
             json::pretty(&edges.collect::<serde_json::Value>())
@@ -56,7 +56,7 @@ pub(super) fn graph(
     });
     if format.is_some() && records.is_empty() {
         context
-            .screen
+            .ui
             .note("The graph is empty, because the state has no records.");
     }
     Ok(Code::Done)
@@ -74,7 +74,7 @@ fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, 
         label: address.to_string(),
         detail: records
             .get(*address)
-            .map_or(NOT_RECORDED, |kept| &kept.origin.kind)
+            .map_or(NOT_RECORDED, |kept| &kept.origin.type_name)
             .to_owned(),
     };
     let graph = Graph {
@@ -101,6 +101,6 @@ pub(super) fn dependents(context: &Context, text: &str) -> Result<Code, Failure>
     } else {
         found.iter().map(|address| format!("{address}\n")).collect()
     };
-    context.screen.result(&shown);
+    context.ui.result(&shown);
     Ok(Code::Done)
 }

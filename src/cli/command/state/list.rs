@@ -23,7 +23,7 @@ impl Filter {
             && self
                 .kind
                 .as_ref()
-                .is_none_or(|kind| record.origin.kind == *kind)
+                .is_none_or(|kind| record.origin.type_name == *kind)
             && self
                 .mode
                 .as_ref()
@@ -65,9 +65,9 @@ pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
             .map(|address| format!("{address}\n"))
             .collect()
     };
-    context.screen.result(&shown);
+    context.ui.result(&shown);
     if addresses.is_empty() && !records.is_empty() {
-        context.screen.note(&filter.nothing(records.len()));
+        context.ui.note(&filter.nothing(records.len()));
     }
     Ok(Code::Done)
 }

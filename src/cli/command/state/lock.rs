@@ -20,15 +20,15 @@ pub(super) fn list(context: &Context) -> Result<Code, Failure> {
             .map(|lock| serde_json::from_str(&lock.to_text()))
             .collect();
         let values = values.map_err(|error| format!("a lock: {error}"))?;
-        context.screen.result(&json::pretty(&values));
+        context.ui.result(&json::pretty(&values));
         return Ok(Code::Done);
     }
     if locks.is_empty() && is_whole {
-        context.screen.result("No locks or reservations held.\n");
+        context.ui.result("No locks or reservations held.\n");
         return Ok(Code::Done);
     }
     let lines = locks.iter().map(|lock| line(lock, state.standing(lock)));
-    context.screen.result(&lines.collect::<String>());
+    context.ui.result(&lines.collect::<String>());
     Ok(Code::Done)
 }
 

@@ -31,7 +31,7 @@ pub(super) fn run(
             .map(|t| serde_json::from_str(&t.to_text()))
             .collect();
         let values = values.map_err(|error| format!("a transaction: {error}"))?;
-        context.screen.result(&json::pretty(&values));
+        context.ui.result(&json::pretty(&values));
         return Ok(Code::Done);
     }
     let locks = state.list_locks()?.found;
@@ -40,17 +40,15 @@ pub(super) fn run(
         let interrupted = state.is_interrupted(transaction, &locks);
         push(&mut out, transaction, interrupted, &wanted);
     }
-    context.screen.result(&out);
+    context.ui.result(&out);
     if let Some(address) = address
         && shown.is_empty()
         && silent.is_empty()
     {
-        context
-            .screen
-            .note(&format!("No transaction names {address}."));
+        context.ui.note(&format!("No transaction names {address}."));
     }
     if !silent.is_empty() && limit > shown.len() {
-        context.screen.note(&match silent.len() {
+        context.ui.note(&match silent.len() {
             1 => "1 transaction that changed nothing is left out; -v shows it.".to_owned(),
             n => format!("{n} transactions that changed nothing are left out; -v shows them."),
         });

@@ -16,7 +16,7 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
     let state = Reader::open(&context.project)?;
     let record = state.record(&address)?.ok_or_else(|| no_record(&address))?;
     if context.global.json {
-        context.screen.result(&record.to_text());
+        context.ui.result(&record.to_text());
         return Ok(Code::Done);
     }
     let (attributes, hidden) = state.attributes(&record);
@@ -24,7 +24,7 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
         .map_err(|error| Failure::new(format!("the record of {address}: {error}")))?;
     let mut out = comments(&record, state.now());
     push(&mut out, &attributes, &hidden);
-    context.screen.result(&out);
+    context.ui.result(&out);
     Ok(Code::Done)
 }
 

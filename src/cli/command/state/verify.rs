@@ -19,7 +19,7 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
         warnings,
     } = state.verify()?;
     for warning in &warnings {
-        context.screen.warn(warning);
+        context.ui.warn(warning);
     }
     let mut text = String::from_iter(findings.iter().map(|found| found.message.clone() + "\n"));
     text.push_str(&format!(
@@ -49,10 +49,10 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     if findings.is_empty() {
         return Ok(Code::Done);
     }
-    context.screen.tell(&Diagnostic::error(format!(
+    context.ui.report(&Diagnostic::error(format!(
         "state at {} is not as its writers left it; put the objects back, or restore a copy with \
          \"pravo state push DIR -force\"",
-        state.place()
+        state.location()
     )));
     Ok(Code::Error)
 }

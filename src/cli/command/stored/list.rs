@@ -36,7 +36,7 @@ pub(super) fn run(context: &Context, stored: &StoredPlans, all: bool) -> Result<
     }
     for error in troubles.iter().flat_map(|error| error.diagnostics()) {
         context
-            .screen
+            .ui
             .warn(&format!("a plan is not listed: {}", error.summary));
     }
     if plans.is_empty() && troubles.is_empty() {

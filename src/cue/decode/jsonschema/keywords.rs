@@ -516,9 +516,10 @@ pub(super) fn constant(value: &Value) -> Made {
         Data::Number(text, negative, whole) => {
             let kind = if *whole { LitKind::Int } else { LitKind::Float };
             let number = Made::new(value.pos, literal(kind, text));
-            match negative {
-                true => What::Unary(Op::Subtract, Box::new(number)),
-                false => number.what,
+            if *negative {
+                What::Unary(Op::Subtract, Box::new(number))
+            } else {
+                number.what
             }
         }
         Data::List(items) => What::List(items.iter().map(constant).collect(), None),

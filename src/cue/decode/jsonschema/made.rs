@@ -380,12 +380,11 @@ impl Writer<'_> {
             }
         };
         let value = self.expr(&field.value);
-        let attrs = match field.deprecated {
-            true => {
-                let start = self.attribute("@deprecated()").0;
-                Attrs(Run { start, len: 1 })
-            }
-            false => Attrs::default(),
+        let attrs = if field.deprecated {
+            let start = self.attribute("@deprecated()").0;
+            Attrs(Run { start, len: 1 })
+        } else {
+            Attrs::default()
         };
         let alias = None;
         let extra = self.tree.push_extra(FieldExtra { alias, attrs });

@@ -168,9 +168,12 @@ impl<'a> Schema<'a> {
         if allowed == known && kinds.clone().all(|(_, made)| made.is_empty()) {
             return Vec::new();
         }
-        let each = kinds.filter_map(|(kind, made)| match made.is_empty() {
-            false => Some(Made::chain(Op::And, made.clone())),
-            true => (known & kind != 0).then(|| any_of(*kind)),
+        let each = kinds.filter_map(|(kind, made)| {
+            if made.is_empty() {
+                (known & kind != 0).then(|| any_of(*kind))
+            } else {
+                Some(Made::chain(Op::And, made.clone()))
+            }
         });
         each.collect()
     }
@@ -291,9 +294,10 @@ impl<'a> Decoder<'a> {
         if !disjuncts.is_empty() {
             conjuncts.push(Made::chain(Op::Or, disjuncts));
         }
-        let mut made = match conjuncts.is_empty() {
-            true => Made::top(),
-            false => Made::chain(Op::And, conjuncts),
+        let mut made = if conjuncts.is_empty() {
+            Made::top()
+        } else {
+            Made::chain(Op::And, conjuncts)
         };
         if let Some(at) = s.nullable {
             let null = Made::new(at, What::Literal(LitKind::Null, "null".to_owned()));

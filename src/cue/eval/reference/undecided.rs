@@ -255,9 +255,10 @@ impl Evaluator {
             Expr::Index { index, .. } => {
                 let saved = self.take_err();
                 let value = self.eval_value(index, Flags::SCALAR)?;
-                let label = match self.has_err() {
-                    true => Label::NONE,
-                    false => self.label_of(index, value),
+                let label = if self.has_err() {
+                    Label::NONE
+                } else {
+                    self.label_of(index, value)
                 };
                 self.reg.errs = saved;
                 label

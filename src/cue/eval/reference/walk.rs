@@ -306,9 +306,10 @@ impl<'a> Walk<'a> {
 
     /// The value of a field or element of a literal.
     fn part(&mut self, x: XId, scope: Scope, own: bool) {
-        match self.deep && own {
-            true => self.value(x, scope),
-            false => self.push(x, scope),
+        if self.deep && own {
+            self.value(x, scope)
+        } else {
+            self.push(x, scope)
         }
     }
 

@@ -112,10 +112,7 @@ fn order_of_files_changes_nothing() {
             .iter()
             .cloned()
             .partition(|d| d.starts_with("let ") || d.starts_with('A'));
-        let at = match lets.is_empty() {
-            true => others.len() / 2,
-            false => 0,
-        };
+        let at = if lets.is_empty() { others.len() / 2 } else { 0 };
         let (one, two) = others.split_at(at);
         let two: Vec<String> = lets.into_iter().chain(two.iter().cloned()).collect();
         let (one, two) = (file(&p, one), file(&p, &two));

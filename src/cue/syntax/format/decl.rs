@@ -279,9 +279,12 @@ impl Formatter<'_> {
         self.before(None, false);
         for (i, (id, spec)) in tree.spec_list(import.specs).enumerate() {
             // The commas between them are not printed: what they separated needs a line of its own.
-            let begins = |pos: Pos| match i > 0 && pos.rel() < Rel::Newline {
-                true => Pos::wish(Rel::Newline),
-                false => pos,
+            let begins = |pos: Pos| {
+                if i > 0 && pos.rel() < Rel::Newline {
+                    Pos::wish(Rel::Newline)
+                } else {
+                    pos
+                }
             };
             self.before(Some(NodeId::Spec(id)), false);
             match spec.name {

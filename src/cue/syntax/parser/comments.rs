@@ -229,9 +229,10 @@ impl Parser<'_> {
         let mut end = self.token.start;
         while self.tok() == Tok::Comment && self.newlines(end, self.token.start) <= apart {
             let text = self.lit_text();
-            let pos = match list.is_empty() {
-                true => self.pos().with_rel(rel),
-                false => self.pos(),
+            let pos = if list.is_empty() {
+                self.pos().with_rel(rel)
+            } else {
+                self.pos()
             };
             list.push(Comment { pos, text });
             end = self.token.end;

@@ -4,7 +4,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::schemas::Schemas;
-use pravo_spec::{NodeDecl, Offered, Remembered};
+use pravo_spec::{CachedConfig, NodeDecl, ResourceType};
 use pravo_state::record::tfstate::{self, Declared, Tfstate};
 use pravo_state::{Address, Data, Mode, Record, Schema};
 use pravo_store::Records;
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, HashMap};
 /// Finds the nodes with the values of the file and of the records, until no new node appears.
 pub(super) fn decide(
     context: &Context,
-    specification: &mut Remembered,
+    specification: &mut CachedConfig,
     file: &Tfstate,
     map: &BTreeMap<String, Address>,
     recorded: &Records,
@@ -24,8 +24,11 @@ pub(super) fn decide(
         let mut sources = resources(specification, file, map)?;
         let mut values = HashMap::new();
         for node in &nodes {
-            let Some(schema) = schemas.of(&node.offered.source, node.mode, &node.offered.kind)
-            else {
+            let Some(schema) = schemas.of(
+                &node.resource_type.source,
+                node.mode,
+                &node.resource_type.type_name,
+            ) else {
                 continue;
             };
             let record = recorded.get(&node.address).map(|kept| &kept.value);
@@ -35,9 +38,13 @@ pub(super) fn decide(
             };
             values.extend(record.map(|record| (&node.address, (node, record))));
         }
-        specification.settle(&mut |address| {
+        specification.resolve_containers(&mut |address| {
             let (node, record) = values.get(address)?;
-            let schema = schemas.of(&node.offered.source, node.mode, &node.offered.kind)?;
+            let schema = schemas.of(
+                &node.resource_type.source,
+                node.mode,
+                &node.resource_type.type_name,
+            )?;
             Some((schema.clone(), object(record, schema)?))
         })?;
         if specification.nodes().len() <= nodes.len() {
@@ -48,12 +55,16 @@ pub(super) fn decide(
 }
 
 /// Returns the declared resources with their types, by address.
-pub(super) fn declared(specification: &Remembered) -> HashMap<&Address, Declared<'_>> {
+pub(super) fn declared(specification: &CachedConfig) -> HashMap<&Address, Declared<'_>> {
     let nodes = specification.nodes().iter();
     nodes
         .filter(|node| node.mode == Mode::Managed)
         .map(|node| {
-            let Offered { kind, source, .. } = &*node.offered;
+            let ResourceType {
+                type_name: kind,
+                source,
+                ..
+            } = &*node.resource_type;
             (&node.address, Declared { kind, source })
         })
         .collect()
@@ -61,7 +72,7 @@ pub(super) fn declared(specification: &Remembered) -> HashMap<&Address, Declared
 
 /// Returns the instance of the file for each resource that is declared so far.
 fn resources<'a>(
-    specification: &Remembered,
+    specification: &CachedConfig,
     file: &'a Tfstate,
     map: &BTreeMap<String, Address>,
 ) -> Result<HashMap<Address, &'a Record>, Error> {
@@ -70,8 +81,8 @@ fn resources<'a>(
     map.retain(|_, address| declared.contains_key(address));
     let places =
         tfstate::places(file, declared, &map).map_err(|problem| format!("-map: {problem}"))?;
-    let instance = |(name, place): (&str, Result<Address, _>)| {
-        Some((place.ok()?, &file.instances[name].record))
+    let instance = |(name, location): (&str, Result<Address, _>)| {
+        Some((location.ok()?, &file.instances[name].record))
     };
     Ok(places.into_iter().filter_map(instance).collect())
 }
@@ -79,12 +90,12 @@ fn resources<'a>(
 /// Finds the instance of a data source among those of its type: by path, else by name, else by
 /// configuration, else the only one.
 fn data_source<'a>(
-    specification: &mut Remembered,
+    specification: &mut CachedConfig,
     file: &'a Tfstate,
     node: &NodeDecl,
     schema: &Schema,
 ) -> Option<&'a Record> {
-    let of_type = |record: &&Record| record.origin.kind == node.offered.kind;
+    let of_type = |record: &&Record| record.origin.type_name == node.resource_type.type_name;
     let candidates = file.data_sources.iter().filter(of_type);
     let only = |fits: &dyn Fn(&Record) -> bool| {
         let mut fitting = candidates.clone().filter(|record| fits(record));
@@ -94,7 +105,7 @@ fn data_source<'a>(
         .or_else(|| only(&|record| record.addr.name() == node.address.name()))
         .or_else(|| {
             let evaluated = specification.specification().ok()?;
-            let config = evaluated.desired(&node.address, schema).ok()?;
+            let config = evaluated.evaluate_config(&node.address, schema).ok()?;
             let mut answers = candidates.clone();
             answers.find(|record| object(record, schema).is_some_and(|o| answers_to(&o, &config)))
         })

@@ -5,9 +5,9 @@ use super::*;
 #[test]
 fn good_lines_are_read() {
     let certificate = "MIICMTCCAZKgAwIBAgI".repeat(4);
-    let unix = Place::Unix("/tmp/plugin1".into());
-    let tcp = Place::Tcp("127.0.0.1:10003".into());
-    for (line, protocol, place, has_certificate) in [
+    let unix = Listen::Unix("/tmp/plugin1".into());
+    let tcp = Listen::Tcp("127.0.0.1:10003".into());
+    for (line, protocol, location, has_certificate) in [
         (
             "1|5|unix|/tmp/plugin1|grpc".to_owned(),
             Protocol::V5,
@@ -34,7 +34,11 @@ fn good_lines_are_read() {
         ),
     ] {
         let read = parse(&line).unwrap();
-        assert_eq!((read.protocol, &read.place), (protocol, place), "{line}");
+        assert_eq!(
+            (read.protocol, &read.location),
+            (protocol, location),
+            "{line}"
+        );
         assert_eq!(read.certificate.is_some(), has_certificate, "{line}");
     }
 }

@@ -99,7 +99,7 @@ fn entries(view: &View, fields: &[VId], depth: usize) -> Body {
 
 /// Returns a value with its defaults. An incomplete value is unknown, and a type is left open.
 pub(super) fn body(view: &View, v: VId, depth: usize) -> Body {
-    let unusable = Body::Foreign("a value that no provider takes");
+    let unusable = Body::Foreign("a value that no provider accepts");
     if view.unmade(v).is_some() || undecided(view, v).next().is_some() {
         return Body::Open(Open::Node);
     }

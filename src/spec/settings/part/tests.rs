@@ -48,8 +48,8 @@ fn load(
     tags: &[&str],
     part: Part,
 ) -> (tempfile::TempDir, Result<Specification, SpecErrors>) {
-    let folder = tempfile::tempdir().unwrap();
-    let root = folder.path().canonicalize().unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path().canonicalize().unwrap();
     let module = "module: \"pravo.local/root\"\nlanguage: version: \"v0.17.0\"\n";
     for (name, text) in files.iter().chain(&[("cue.mod/module.cue", module)]) {
         let path = root.join(name);
@@ -61,7 +61,7 @@ fn load(
         tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),
         ..LoadOptions::default()
     };
-    (folder, Specification::load_part(&options, part))
+    (directory, Specification::load_part(&options, part))
 }
 
 fn place(loaded: Result<Specification, SpecErrors>) -> Result<String, String> {
@@ -89,7 +89,7 @@ fn settings_are_read_whatever_is_wrong_elsewhere() {
                 let text = format!("package root\n{import}{text}");
                 let mut files = vec![("root.cue", text.as_str()), ("x.cue", "package root\nx: 1")];
                 files.extend(others);
-                let (_folder, loaded) = load(&files, &["env=kept", "size=3"], Part::Settings);
+                let (_directory, loaded) = load(&files, &["env=kept", "size=3"], Part::Settings);
                 assert_eq!(place(loaded), Ok("kept".to_owned()), "{text}\n{others:?}");
             }
         }
@@ -112,7 +112,7 @@ fn settings_are_read_however_the_imports_of_the_rest_are_written() {
             .replace("PRAVO", "\"pravo.dev/pravo\"");
         let (form, rest) = (FORMS[2], "net: list.Sum([m.Pi]) & 1");
         let text = format!("package root\n{imports}\n{form}\n{rest}\n");
-        let (_folder, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
+        let (_directory, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
         assert_eq!(place(loaded), Ok("kept".to_owned()), "{text}");
     }
 }
@@ -127,7 +127,7 @@ fn a_fault_in_what_settings_need_is_an_error_and_never_another_place() {
         "<<<<<<< HEAD\n$settings: state: path: \"a\"\n=======\n$settings: state: path: \"b\"\n>>>>>>> x",
     ] {
         let text = format!("package root\n{text}\n");
-        let (_folder, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
+        let (_directory, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
         assert!(loaded.is_err(), "{text}: {:?}", place(loaded));
     }
 }
@@ -166,7 +166,7 @@ fn what_settings_do_not_take_is_refused_with_its_line() {
             };
             let text =
                 format!("package root\n{import}\n$settings: {definition}{{}} &\n{settings}\n");
-            let (_folder, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
+            let (_directory, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
             let error = loaded.map(|_| ()).unwrap_err().to_string();
             for part in parts.iter().chain(&["root.cue:4:"]) {
                 assert!(error.contains(part), "{text}\nwants {part}:\n{error}");
@@ -177,8 +177,8 @@ fn what_settings_do_not_take_is_refused_with_its_line() {
 
 #[test]
 fn a_file_that_is_no_text_counts_only_where_it_is_needed() {
-    let folder = tempfile::tempdir().unwrap();
-    let root = folder.path().canonicalize().unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path().canonicalize().unwrap();
     let options = LoadOptions {
         root: root.clone(),
         ..LoadOptions::default()
@@ -197,14 +197,14 @@ fn a_file_that_is_no_text_counts_only_where_it_is_needed() {
 #[test]
 fn a_root_without_settings_keeps_its_state_in_the_usual_place() {
     let text = "package root\nnet: }{";
-    let (_folder, loaded) = load(&[("root.cue", text)], &[], Part::Settings);
+    let (_directory, loaded) = load(&[("root.cue", text)], &[], Part::Settings);
     assert_eq!(loaded.unwrap().settings(), &Settings::default());
 }
 
 #[test]
-fn files_of_the_folders_above_count_as_in_a_whole_load() {
-    let folder = tempfile::tempdir().unwrap();
-    let top = folder.path().canonicalize().unwrap();
+fn files_of_the_directories_above_count_as_in_a_whole_load() {
+    let directory = tempfile::tempdir().unwrap();
+    let top = directory.path().canonicalize().unwrap();
     let module = "module: \"pravo.local/root\"\nlanguage: version: \"v0.17.0\"\n";
     for (name, text) in [
         ("cue.mod/module.cue", module),
@@ -241,7 +241,7 @@ fn providers_are_found_without_what_they_build() {
         ),
         ("root.cue", text),
     ];
-    let (_folder, loaded) = load(&files, &[], Part::Providers);
+    let (_directory, loaded) = load(&files, &[], Part::Providers);
     let loaded = loaded.unwrap_or_else(|errors| panic!("{:?}", errors.0));
     let keys: Vec<&str> = loaded.providers().iter().map(|p| p.key.as_str()).collect();
     assert_eq!((keys, loaded.nodes().len()), (vec!["east"], 0));

@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 
 impl Environment {
     /// Returns the digest of what a state publishes now.
-    pub(super) fn remote_digest(&self, place: &StateLocation) -> Option<String> {
-        let published = self.outputs(place).ok()?;
+    pub(super) fn remote_digest(&self, location: &StateLocation) -> Option<String> {
+        let published = self.outputs(location).ok()?;
         Some(hash::sha256_hex(json::pretty(&published).as_bytes()))
     }
 
@@ -32,19 +32,21 @@ impl Environment {
         {
             // One location may come from another root's output. `check_remote` reports those that
             // stay open.
-            let (false, Ok(place)) = (view.is_answered(&thing.path), place_of(view, thing)) else {
+            let (false, Ok(location)) = (view.is_answered(&thing.path), location_of(view, thing))
+            else {
                 continue;
             };
-            let values = json::from_plain(&self.published(thing, &place)?.values.into());
-            let values =
-                values.map_err(|error| refused(thing, format!("an output of {place} {error}")))?;
+            let values = json::from_plain(&self.published(thing, &location)?.values.into());
+            let values = values
+                .map_err(|error| refused(thing, format!("an output of {location} {error}")))?;
             view.answer(
                 &thing.path,
                 Filling::Struct(vec![("outputs".to_owned(), fill::known(&values))]),
             );
-            answers
-                .remote
-                .extend(self.remote_digest(&place).map(|digest| (place, digest)));
+            answers.remote.extend(
+                self.remote_digest(&location)
+                    .map(|digest| (location, digest)),
+            );
             is_new = true;
         }
         Ok(is_new)
@@ -58,8 +60,8 @@ impl Environment {
             .iter()
             .filter(|thing| thing.kind == Kind::RemoteOutputs)
         {
-            let place = place_of(view, thing)?;
-            let Published { values, sensitive } = self.published(thing, &place)?;
+            let location = location_of(view, thing)?;
+            let Published { values, sensitive } = self.published(thing, &location)?;
             let path = [&thing.path[..], &[view.ev.string_label("outputs")]].concat();
             let (hits, _) = Graph::new(&[(path.clone(), Target::Node(0))]).reads(&[], view);
             let read = hits.iter().filter_map(|hit| hit.rest.first().copied());
@@ -72,27 +74,24 @@ impl Environment {
             for name in names.iter().filter(|name| !values.contains_key(*name)) {
                 errors.append(refused(
                     thing,
-                    match sensitive.contains(name) {
-                        true => format!(
-                            "the output {name} of {place} is sensitive, so it is not given out"
-                        ),
-                        false => format!(
-                            "the state at {place} has no output {name}; declare and apply it there"
-                        ),
-                    },
+                    if sensitive.contains(name) {format!(
+                            "the output {name} of {location} is sensitive, so it is not given out"
+                        )} else {format!(
+                            "the state at {location} has no output {name}; declare and apply it there"
+                        )},
                 ));
             }
         }
         errors.into_result()
     }
 
-    fn published(&self, thing: &Found, place: &StateLocation) -> Result<Published, SpecErrors> {
-        self.outputs(place)
+    fn published(&self, thing: &Found, location: &StateLocation) -> Result<Published, SpecErrors> {
+        self.outputs(location)
             .map_err(|problem| refused(thing, problem))
     }
 }
 
-fn place_of(view: &mut View, thing: &Found) -> Result<StateLocation, SpecErrors> {
+fn location_of(view: &mut View, thing: &Found) -> Result<StateLocation, SpecErrors> {
     let name = format!("{}.state", thing.address);
     let inner = view.composite(vertex(view, thing)?);
     let Some(field) = inner.and_then(|inner| view.named(inner, "state")) else {

@@ -3,8 +3,8 @@
 //! Unifying the rule with a schema would not do: it finds nothing in an optional field, in one of
 //! several alternatives, behind a condition or in a bound such as `!="destroy"`.
 
-use super::schema::{Place, Type};
-use super::scopes::{Meaning, Scopes, Term, sole_place};
+use super::schema::{DocumentPath, Type};
+use super::scopes::{Meaning, Scopes, Term, sole_path};
 use crate::view::nearest;
 use pravo_cue::regexp::Regexp;
 use pravo_cue::syntax::names::Names;
@@ -43,7 +43,7 @@ pub fn mistakes(source: &str) -> Vec<String> {
 /// Checks a rule.
 pub(super) fn findings(source: &str) -> Findings {
     let (mut sources, mut names) = (Sources::default(), Names::new());
-    let Ok(file) = sources.add("rule", super::judge::as_file(source)) else {
+    let Ok(file) = sources.add("rule", super::evaluate::as_file(source)) else {
         return Findings::error("the rule is too large");
     };
     let tree = parse_file(&sources, file, &mut names, &Options::default()).tree;
@@ -61,7 +61,7 @@ pub(super) fn findings(source: &str) -> Findings {
     };
     for id in tree.decl_list(tree.decls) {
         if let Decl::Field(rule) = tree.decl(*id) {
-            checker.add(Scopes::top(rule.value), Some(Place::plan()));
+            checker.add(Scopes::top(rule.value), Some(DocumentPath::plan()));
         }
     }
     checker.run()
@@ -70,8 +70,8 @@ pub(super) fn findings(source: &str) -> Findings {
 struct Checker<'a> {
     scopes: Scopes<'a>,
     /// The expressions that are left to check, each with the document path that it is unified with.
-    open: Vec<(Term, Option<Place>)>,
-    seen: FxHashSet<(Term, Option<Place>)>,
+    open: Vec<(Term, Option<DocumentPath>)>,
+    seen: FxHashSet<(Term, Option<DocumentPath>)>,
     mistakes: BTreeSet<String>,
     doubts: BTreeSet<String>,
     /// Comparisons with a word that a field never has: the path of the field, and the problem.
@@ -98,9 +98,10 @@ impl Checker<'_> {
         }
         // A spare word beside the right ones does no harm.
         for (path, problem) in std::mem::take(&mut self.unknown_words) {
-            match self.with_known_word.contains(&path) {
-                true => self.doubts.insert(format!("{path}: {problem}")),
-                false => self.mistakes.insert(format!("{path}: {problem}")),
+            if self.with_known_word.contains(&path) {
+                self.doubts.insert(format!("{path}: {problem}"))
+            } else {
+                self.mistakes.insert(format!("{path}: {problem}"))
             };
         }
         if self.asks && !self.has_minimum && self.mistakes.is_empty() {
@@ -112,7 +113,7 @@ impl Checker<'_> {
         }
     }
 
-    fn add(&mut self, term: Term, place: Option<Place>) {
+    fn add(&mut self, term: Term, place: Option<DocumentPath>) {
         let place = place.filter(|place| !matches!(place.kind, Type::Any));
         if self.seen.insert((term, place.clone())) {
             self.open.push((term, place));
@@ -124,7 +125,7 @@ impl Checker<'_> {
     }
 
     /// Checks an expression against the document path that it is unified with.
-    fn unify(&mut self, term: Term, place: &Place) {
+    fn unify(&mut self, term: Term, place: &DocumentPath) {
         let is_minimum = place.path == "approvals.min";
         let found = match self.scopes.tree.expr(term.expr) {
             Expr::Ident(_) | Expr::Selector(..) | Expr::Index(..) => {
@@ -133,7 +134,7 @@ impl Checker<'_> {
                 for meaning in meanings {
                     match meaning {
                         Meaning::Term(value) => self.add(value, Some(place.clone())),
-                        Meaning::Place(_) => self.has_minimum |= is_minimum,
+                        Meaning::DocumentPath(_) => self.has_minimum |= is_minimum,
                     }
                 }
                 return;
@@ -167,7 +168,7 @@ impl Checker<'_> {
         })
     }
 
-    fn expect(&mut self, place: &Place, found: &str) {
+    fn expect(&mut self, place: &DocumentPath, found: &str) {
         let wanted = place.kind.words();
         if place.path == "approvals" && found != wanted {
             self.report(&place.path, DEMAND);
@@ -177,7 +178,7 @@ impl Checker<'_> {
     }
 
     /// Checks the literals that a value of the plan is compared with.
-    fn compare(&mut self, place: &Place, op: Op, others: &[Meaning]) {
+    fn compare(&mut self, place: &DocumentPath, op: Op, others: &[Meaning]) {
         for other in others {
             let Meaning::Term(term) = other else { continue };
             match self.scopes.tree.expr(term.expr) {
@@ -208,19 +209,19 @@ impl Checker<'_> {
     /// Checks both sides of a comparison against each other.
     fn compare_both(&mut self, left: &[Meaning], op: Op, right: &[Meaning]) {
         for (one, other) in [(left, right), (right, left)] {
-            if let Some(place) = sole_place(one) {
+            if let Some(place) = sole_path(one) {
                 self.compare(place, op, other);
             }
         }
     }
 
     /// Checks the parts of an expression.
-    fn descend(&mut self, term: Term, place: Option<Place>) {
+    fn descend(&mut self, term: Term, place: Option<DocumentPath>) {
         let tree = self.scopes.tree;
         match tree.expr(term.expr) {
             Expr::Struct { decls, .. } => self.members(term, decls, place),
             Expr::List { items, .. } => {
-                let element = place.as_ref().and_then(Place::element);
+                let element = place.as_ref().and_then(DocumentPath::element);
                 for item in tree.list(items) {
                     self.add(term.with(*item), element.clone());
                 }
@@ -270,13 +271,13 @@ impl Checker<'_> {
         }
     }
 
-    fn binary(&mut self, op: Op, left: Term, right: Term, place: Option<Place>) {
+    fn binary(&mut self, op: Op, left: Term, right: Term, place: Option<DocumentPath>) {
         let place = place.filter(|_| matches!(op, Op::And | Op::Or));
         self.add(left, place.clone());
         self.add(right, place);
         if op == Op::And {
             for (one, other) in [(left, right), (right, left)] {
-                if let Some(place) = sole_place(&self.scopes.meanings(one)) {
+                if let Some(place) = sole_path(&self.scopes.meanings(one)) {
                     self.add(other, Some(place.clone()));
                 }
             }
@@ -289,13 +290,13 @@ impl Checker<'_> {
     fn select(&mut self, base: Term, name: Option<String>) {
         self.add(base, None);
         let Some(name) = name else { return };
-        if let Some(place) = sole_place(&self.scopes.meanings(base)) {
+        if let Some(place) = sole_path(&self.scopes.meanings(base)) {
             self.field(place, &name);
         }
     }
 
     /// Returns a field of a document path, and reports it if no plan has it.
-    fn field(&mut self, place: &Place, name: &str) -> Option<Place> {
+    fn field(&mut self, place: &DocumentPath, name: &str) -> Option<DocumentPath> {
         if let Some(problem) = unknown_field(place, name) {
             self.mistakes.insert(problem);
         }
@@ -340,13 +341,13 @@ impl Checker<'_> {
         false
     }
 
-    fn call(&mut self, function: Term, arguments: &[ExprId], place: Option<Place>) {
+    fn call(&mut self, function: Term, arguments: &[ExprId], place: Option<DocumentPath>) {
         let name = match self.scopes.tree.expr(function.expr) {
             Expr::Selector(_, name) => self.scopes.name(name),
             _ => self.scopes.name(function.expr),
         };
         let arguments = Vec::from_iter(arguments.iter().map(|expr| function.with(*expr)));
-        let element = place.as_ref().and_then(Place::element);
+        let element = place.as_ref().and_then(DocumentPath::element);
         let name = name.unwrap_or_default();
         let schemas = match (name.trim_start_matches('_'), &arguments[..]) {
             ("or" | "and", [list]) | ("matchN", [_, list]) => self.scopes.elements(*list),
@@ -372,7 +373,7 @@ impl Checker<'_> {
         }
     }
 
-    fn members(&mut self, outer: Term, decls: Decls, place: Option<Place>) {
+    fn members(&mut self, outer: Term, decls: Decls, place: Option<DocumentPath>) {
         let (inside, tree) = (
             self.scopes.inside(outer, decls, place.as_ref()),
             self.scopes.tree,
@@ -389,7 +390,7 @@ impl Checker<'_> {
         }
     }
 
-    fn member(&mut self, inside: Term, field: &Field, parent: Option<&Place>) {
+    fn member(&mut self, inside: Term, field: &Field, parent: Option<&DocumentPath>) {
         let (label, value) = (self.scopes.label(field), inside.with(field.value));
         let parent = parent.filter(|_| !self.scopes.is_helper(label));
         let names = match (self.scopes.name(label), self.scopes.tree.expr(label)) {
@@ -407,14 +408,14 @@ impl Checker<'_> {
             }
         };
         let Some(parent) = parent.filter(|_| !names.is_empty()) else {
-            self.has_minimum |= parent.is_some_and(Place::is_demand);
-            return self.add(value, parent.and_then(Place::element));
+            self.has_minimum |= parent.is_some_and(DocumentPath::is_demand);
+            return self.add(value, parent.and_then(DocumentPath::element));
         };
         for name in names {
             let doubt = unknown_field(parent, &name).filter(|_| self.has_effect(&name, value));
             self.doubts.extend(doubt);
             let place = self.field(parent, &name);
-            let is_demand = place.as_ref().is_some_and(Place::is_demand);
+            let is_demand = place.as_ref().is_some_and(DocumentPath::is_demand);
             if is_demand && field.constraint != Constraint::None {
                 self.marked_demand(&parent.path_of(&name), value);
             }
@@ -438,7 +439,7 @@ impl Checker<'_> {
     }
 
     /// Checks that the label of a pattern constraint can match a field.
-    fn pattern(&mut self, pattern: Term, parent: &Place) {
+    fn pattern(&mut self, pattern: Term, parent: &DocumentPath) {
         let Some(names) = parent.names() else { return };
         for meaning in self.scopes.meanings(pattern) {
             let Meaning::Term(term) = meaning else {
@@ -458,7 +459,7 @@ impl Checker<'_> {
 }
 
 /// Returns the problem with a field that no plan has at this path.
-fn unknown_field(place: &Place, name: &str) -> Option<String> {
+fn unknown_field(place: &DocumentPath, name: &str) -> Option<String> {
     if place.field(name).is_some() || name == "$unknown" {
         return None;
     }

@@ -18,7 +18,7 @@ const CLAUSE: &str = "package policy, ";
 /// # Errors
 /// Fails if it can't be read or evaluated, or declares no policy.
 pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {
-    let Some(folder) = path.parent().filter(|_| !path.is_dir()) else {
+    let Some(directory) = path.parent().filter(|_| !path.is_dir()) else {
         let place = |inside: &str| shown.join(inside).display().to_string();
         return load(&Disk::default(), path, options).map_err(|errors| placed(errors, place));
     };
@@ -31,7 +31,7 @@ pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rul
         bytes = format!("{CLAUSE}{}", decoded.text).into();
     }
     let files = [(LOADED_AS.to_owned(), bytes)].into();
-    let disk = Disk::with_files([(folder.to_owned(), files)].into());
+    let disk = Disk::with_files([(directory.to_owned(), files)].into());
     let place = |inside: &str| {
         let Some(position) = inside.strip_prefix(LOADED_AS) else {
             return shown.with_file_name(inside).display().to_string();
@@ -42,7 +42,7 @@ pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rul
             None => format!("{}{position}", shown.display()),
         }
     };
-    load(&disk, folder, options).map_err(|errors| placed(errors, place))
+    load(&disk, directory, options).map_err(|errors| placed(errors, place))
 }
 
 fn load(disk: &Disk, root: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {

@@ -156,26 +156,26 @@ impl Type {
 
 /// A path in the document, such as `changes[].action`.
 #[derive(Clone, Debug)]
-pub(super) struct Place {
+pub(super) struct DocumentPath {
     pub(super) path: String,
     pub(super) kind: &'static Type,
 }
 
-impl PartialEq for Place {
+impl PartialEq for DocumentPath {
     fn eq(&self, other: &Self) -> bool {
         self.path == other.path
     }
 }
 
-impl Eq for Place {}
+impl Eq for DocumentPath {}
 
-impl Hash for Place {
+impl Hash for DocumentPath {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.path.hash(state);
     }
 }
 
-impl Place {
+impl DocumentPath {
     /// The whole document.
     pub(super) fn plan() -> Self {
         Self {

@@ -1,6 +1,6 @@
 //! Resolves the references of a rule from its source alone.
 
-use super::schema::Place;
+use super::schema::DocumentPath;
 use pravo_cue::syntax::literal::unquote_string;
 use pravo_cue::syntax::names::{Name, Names};
 use pravo_cue::syntax::tree::{
@@ -32,15 +32,15 @@ impl Term {
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum Meaning {
     /// A value of the plan.
-    Place(Place),
+    DocumentPath(DocumentPath),
     /// An expression of the rule that is neither a reference nor made with `&` or `|`.
     Term(Term),
 }
 
 /// Returns the document path that an expression stands for, if that is its only meaning.
-pub(super) fn sole_place(meanings: &[Meaning]) -> Option<&Place> {
+pub(super) fn sole_path(meanings: &[Meaning]) -> Option<&DocumentPath> {
     match meanings {
-        [Meaning::Place(place)] => Some(place),
+        [Meaning::DocumentPath(place)] => Some(place),
         _ => None,
     }
 }
@@ -49,7 +49,7 @@ pub(super) fn sole_place(meanings: &[Meaning]) -> Option<&Place> {
 #[derive(Clone)]
 enum Binder {
     /// A struct, with the document path that it is unified with.
-    Struct(Decls, Option<Place>),
+    Struct(Decls, Option<DocumentPath>),
     Clause(Clause),
 }
 
@@ -64,7 +64,7 @@ pub(super) struct Scopes<'a> {
     pub(super) names: &'a Names,
     all: Vec<Scope>,
     /// The scopes by their parent, their struct or clause, and their document path.
-    known: FxHashMap<(Term, usize, Option<Place>), usize>,
+    known: FxHashMap<(Term, usize, Option<DocumentPath>), usize>,
     steps: usize,
 }
 
@@ -108,7 +108,12 @@ impl<'a> Scopes<'a> {
     }
 
     /// Returns the scope inside a struct that is unified with a document path.
-    pub(super) fn inside(&mut self, outer: Term, decls: Decls, place: Option<&Place>) -> Term {
+    pub(super) fn inside(
+        &mut self,
+        outer: Term,
+        decls: Decls,
+        place: Option<&DocumentPath>,
+    ) -> Term {
         self.enter(outer, 0, Binder::Struct(decls, place.cloned()))
     }
 
@@ -162,7 +167,7 @@ impl<'a> Scopes<'a> {
     pub(super) fn strings(&self, meanings: &[Meaning]) -> Vec<String> {
         let string = |meaning: &Meaning| match meaning {
             Meaning::Term(term) => self.string(term.expr),
-            Meaning::Place(_) => None,
+            Meaning::DocumentPath(_) => None,
         };
         meanings.iter().filter_map(string).collect()
     }
@@ -213,8 +218,8 @@ impl<'a> Scopes<'a> {
                 // Only evaluation can tell which element of a list literal is selected.
                 None => {
                     let list = self.follow(vec![own(base)], depth);
-                    let element = sole_place(&list).and_then(Place::element);
-                    Vec::from_iter(element.map(Meaning::Place))
+                    let element = sole_path(&list).and_then(DocumentPath::element);
+                    Vec::from_iter(element.map(Meaning::DocumentPath))
                 }
             },
             Expr::Struct { decls, .. } => match self.tree.decl_list(decls) {
@@ -270,7 +275,7 @@ impl<'a> Scopes<'a> {
         &self,
         inside: Term,
         decls: Decls,
-        place: Option<Place>,
+        place: Option<DocumentPath>,
         name: Name,
     ) -> Option<Vec<Meaning>> {
         let mut found = Vec::new();
@@ -284,7 +289,7 @@ impl<'a> Scopes<'a> {
                     let of_plan = place.as_ref().filter(|_| !self.is_helper(label));
                     found.push(match of_plan {
                         Some(place) => match self.name(label).and_then(|own| place.field(&own)) {
-                            Some(own) => Meaning::Place(own),
+                            Some(own) => Meaning::DocumentPath(own),
                             None => return Some(Vec::new()),
                         },
                         None => Meaning::Term(inside.with(field.value)),
@@ -310,8 +315,8 @@ impl<'a> Scopes<'a> {
         for meaning in self.follow(vec![Meaning::Term(base)], depth) {
             let term = match meaning {
                 Meaning::Term(term) => term,
-                Meaning::Place(place) => {
-                    found.extend(place.field(name).map(Meaning::Place));
+                Meaning::DocumentPath(place) => {
+                    found.extend(place.field(name).map(Meaning::DocumentPath));
                     continue;
                 }
             };
@@ -335,8 +340,8 @@ impl<'a> Scopes<'a> {
         for meaning in self.follow(vec![Meaning::Term(list)], depth) {
             let term = match meaning {
                 Meaning::Term(term) => term,
-                Meaning::Place(place) => {
-                    found.extend(place.element().map(Meaning::Place));
+                Meaning::DocumentPath(place) => {
+                    found.extend(place.element().map(Meaning::DocumentPath));
                     continue;
                 }
             };

@@ -55,12 +55,13 @@ pub(crate) fn wrong_parts(view: &mut View, state: VId, name: &str) -> Vec<(VId, 
         if is_own || field == "backend" {
             return wanted(view, &field, part).map(|want| format!("{name}.{field}: want {want}"));
         }
-        Some(match is_bucket {
-            true => format!(
+        Some(if is_bucket {
+            format!(
                 "{name} has no field {field:?}; a bucket has {}",
                 OF_BUCKET.join(", ")
-            ),
-            false => format!("{name} has no field {field:?}; {EITHER}"),
+            )
+        } else {
+            format!("{name} has no field {field:?}; {EITHER}")
         })
     };
     let parts = view.children(state).into_iter();
@@ -96,7 +97,7 @@ fn wanted(view: &View, field: &str, v: VId) -> Option<&'static str> {
         ),
         "path" => (
             text(|path| !path.is_empty()),
-            "the path of a folder, such as \"states/dev\"",
+            "the path of a directory, such as \"states/dev\"",
         ),
         "bucket" => (
             text(is_bucket_name),
@@ -126,7 +127,7 @@ fn wanted(view: &View, field: &str, v: VId) -> Option<&'static str> {
             ),
             "true or false",
         ),
-        _ => (text(|text| !text.is_empty()), "a text that is not empty"),
+        _ => (text(|text| !text.is_empty()), "a non-empty string"),
     };
     (!fits).then_some(want)
 }

@@ -59,7 +59,7 @@ fn wants(spec: &mut Specification) -> BTreeMap<Address, Result<Data, SpecErrors>
     let addresses: Vec<Address> = spec.nodes().iter().map(|n| n.address.clone()).collect();
     let want = |address: Address| {
         let schema = schema_of(spec, &address);
-        let data = spec.desired(&address, &schema);
+        let data = spec.evaluate_config(&address, &schema);
         (address, data)
     };
     addresses.into_iter().map(want).collect()
@@ -68,7 +68,7 @@ fn wants(spec: &mut Specification) -> BTreeMap<Address, Result<Data, SpecErrors>
 /// The values of a node once it is applied.
 pub(super) fn applied(spec: &mut Specification, address: &Address, seed: u64) -> Option<Data> {
     let schema = schema_of(spec, address);
-    let Ok(Data::Map(mut fields)) = spec.desired(address, &schema) else {
+    let Ok(Data::Map(mut fields)) = spec.evaluate_config(address, &schema) else {
         return None;
     };
     for attribute in &schema.block.attributes {
@@ -194,7 +194,7 @@ fn asking_less_changes_nothing(root: &Root, estate: &Estate, seed: u64) -> Resul
         all.retain(|node, _| eager.dependencies(node).iter().all(|up| done.contains(up)));
         let pick = (seed + 7 * step * step) as usize % all.len();
         let (node, wanted) = all.into_iter().nth(pick).unwrap();
-        let found = lazy.desired(&node, &schema_of(&eager, &node));
+        let found = lazy.evaluate_config(&node, &schema_of(&eager, &node));
         if filled[0].is_ok() != filled[1].is_ok() || found.as_ref().ok() != wanted.as_ref().ok() {
             return Err(format!("{node} after {address}: {found:?}, not {wanted:?}"));
         }
@@ -258,9 +258,10 @@ fn kept_bodies_change_nothing(root: &Root, estate: &Estate, seed: u64) -> Result
             }
             let address = plain.nodes()[number].address.clone();
             let schema = schema_of(&plain, &address);
-            let data = match is_applied {
-                true => applied(&mut plain, &address, seed).unwrap_or(Data::Unknown),
-                false => Data::Unknown,
+            let data = if is_applied {
+                applied(&mut plain, &address, seed).unwrap_or(Data::Unknown)
+            } else {
+                Data::Unknown
             };
             if plain.fill(&address, &schema, &data) != keeping.fill(&address, &schema, &data) {
                 return Err(format!("{address} is filled in two ways"));
@@ -340,7 +341,7 @@ fn records_take_nothing_away() {
         let (before, open) = places(&spec);
         let records = records(&mut spec, seed);
         let fresh = load(&root, &files).unwrap();
-        let settled = fresh.settle(&mut |address| records.get(address).cloned());
+        let settled = fresh.resolve_containers(&mut |address| records.get(address).cloned());
         let settled = settled.unwrap_or_else(|errors| panic!("seed {seed}: {errors}"));
         let (after, now) = places(&settled);
         for address in &before {

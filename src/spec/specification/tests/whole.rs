@@ -131,7 +131,7 @@ impl Run<'_> {
     fn check_config(&mut self, address: &Address) -> TestCaseResult {
         let config = self
             .spec
-            .desired(address, &schema_of(&self.spec, address))?;
+            .evaluate_config(address, &schema_of(&self.spec, address))?;
         let is_known = config.is_wholly_known();
         prop_assert!(is_known || !self.is_ready(address), "{address} still waits");
         let config = testing::json_of_data(&config);

@@ -14,7 +14,7 @@ use pravo_state::{Address, Block, Data};
 impl Specification {
     /// Returns true if the configuration of a node constrains a value and leaves it open, so that
     /// an answer has to be checked with [`Self::fill`] even if nothing reads it. It is known once
-    /// [`Self::desired`] has evaluated the node.
+    /// [`Self::evaluate_config`] has evaluated the node.
     pub fn has_open_constraints(&self, address: &Address) -> bool {
         let number = self.number(address);
         number.is_ok_and(|number| self.links[number].has_open_constraints)
@@ -102,7 +102,7 @@ impl Specification {
         };
         let name = self.view.text(&path);
         Err(SpecErrors::at(
-            format!("{name}: this is the provider's answer, which can only be read; remove it"),
+            format!("{name}: this is set by the provider and is read-only; remove it"),
             self.view.position(field).as_ref(),
         ))
     }
@@ -133,8 +133,7 @@ impl Specification {
             let position = self.view.vertex(path).and_then(|v| self.view.position(v));
             return Err(SpecErrors::at(
                 format!(
-                    "{reader} reads {node}.{}, but it is ambiguous which element of the provider's \
-                     answer that is; write the elements as the provider returns them, or read \
+                    "{reader} reads {node}.{}, but it is ambiguous which element of the provider's result that is; write the elements as the provider returns them, or read \
                      {node}.{STATE}",
                     part.path
                 ),

@@ -16,7 +16,7 @@ const KINDS: [(&str, &str); 4] = [
 /// Returns the message for the value at `path` if it refers to a missing type. `undefined` is the
 /// field that the evaluator missed: the type, or its definition if the provider has none of a kind.
 pub(super) fn missing_type(view: &mut View, path: &[Label], undefined: &str) -> Option<String> {
-    let targets = view.own_places(path);
+    let targets = view.own_positions(path);
     targets.iter().find_map(|(target, _)| {
         let kind_of = |label: &Label| KINDS.iter().find(|(name, _)| *name == view.label(*label));
         let at = target.iter().position(|label| kind_of(label).is_some())?;

@@ -16,7 +16,7 @@ const TERRAFORM_VERSION: &str = "1.5.0";
 /// An address in Terraform's form is kept. Any other becomes a name in the root module.
 pub fn export(records: &[&Record], outputs: &Outputs, lineage: &str) -> (Value, Names) {
     let parse =
-        |record: &Record| InstanceName::parse(&record.addr, record.mode, &record.origin.kind);
+        |record: &Record| InstanceName::parse(&record.addr, record.mode, &record.origin.type_name);
     let mut names = Names::default();
     // The names that are kept come first, so that they get no number.
     for record in records {
@@ -27,7 +27,7 @@ pub fn export(records: &[&Record], outputs: &Outputs, lineage: &str) -> (Value, 
     for record in records.iter().filter(|record| parse(record).is_none()) {
         names.add(
             &record.addr,
-            InstanceName::flat(&record.addr, record.mode, &record.origin.kind),
+            InstanceName::flat(&record.addr, record.mode, &record.origin.type_name),
         );
     }
     let mut blocks = BTreeMap::<InstanceName, Vec<(&Option<Step>, &Record)>>::new();

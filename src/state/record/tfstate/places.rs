@@ -86,7 +86,7 @@ pub fn places<'a>(
                 _ => format!("{addr} is given to more than one instance"),
             });
         };
-        if instance.record.origin.kind != kind {
+        if instance.record.origin.type_name != kind {
             return Err(format!("{addr} is of type {kind}, and {name} is not"));
         }
     }
@@ -159,7 +159,7 @@ fn pair<'a>(
             By::Name => record.addr.steps().split_off(*module_steps),
         };
         match resources
-            .get(&(&record.origin.kind, steps))
+            .get(&(&record.origin.type_name, steps))
             .map(Vec::as_slice)
         {
             None => {}

@@ -27,7 +27,7 @@ impl Stamp {
 
     /// Returns true if any later write will change the stamp. Two writes within one tick of the
     /// file system's clock may get the same time, and some of these clocks count whole seconds.
-    pub(super) fn is_settled(self, now: Time) -> bool {
+    pub(super) fn is_reliable(self, now: Time) -> bool {
         let tick = if self.nanoseconds == 0 { 2000 } else { 50 };
         self.seconds.saturating_mul(1000) < now.unix_ms() - self.nanoseconds / 1_000_000 - tick
     }

@@ -3,8 +3,8 @@
 #![cfg(target_os = "linux")]
 
 use super::*;
-use crate::testing::{World, record};
-use crate::{DirObjects, Records, State, block_on};
+use crate::testing::{TestClock, record};
+use crate::{DirStore, Records, State, block_on};
 use pravo_state::{Attributes, Opaque, TransactionId};
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::time::Duration;
@@ -12,30 +12,33 @@ use tempfile::TempDir;
 
 const COUNT: usize = 3 * BLOCK;
 
-struct Place {
+struct Fixture {
     dir: TempDir,
     options: IndexOptions,
 }
 
-impl Place {
+impl Fixture {
     /// A state of varied records, with a clock that is a minute ahead of their files.
     fn new() -> Self {
         let dir = TempDir::new().unwrap();
         let made = Time::from(dir.path().metadata().unwrap().modified().unwrap());
         let options = IndexOptions {
-            folder: dir.path().join("cache"),
+            directory: dir.path().join("cache"),
             build: "one".to_owned(),
             now: made + Duration::from_secs(60),
         };
-        let place = Self { dir, options };
-        block_on(State::open_write(Arc::new(place.objects()), &World::new()))
-            .unwrap()
-            .unwrap();
-        fs::create_dir(place.path(RECORDS)).unwrap();
-        (0..COUNT).for_each(|number| place.write(&varied(number)));
+        let fixture = Self { dir, options };
+        block_on(State::open_write(
+            Arc::new(fixture.objects()),
+            &TestClock::new(),
+        ))
+        .unwrap()
+        .unwrap();
+        fs::create_dir(fixture.path(RECORDS)).unwrap();
+        (0..COUNT).for_each(|number| fixture.write(&varied(number)));
         // Later writes have to fall into another tick of the file system's clock.
         thread::sleep(Duration::from_millis(30));
-        place
+        fixture
     }
 
     fn path(&self, key: &str) -> PathBuf {
@@ -46,14 +49,14 @@ impl Place {
         fs::write(self.path(&record_key(&record.addr)), record.to_text()).unwrap();
     }
 
-    fn objects(&self) -> DirObjects {
-        DirObjects::with_index(self.path(""), "state", self.options.clone())
+    fn objects(&self) -> DirStore {
+        DirStore::with_index(self.path(""), "state", self.options.clone())
     }
 
     /// Reads the records with and without the index, and compares them.
     fn read(&self) -> Result<Records, String> {
         let [with, without] =
-            [self.objects(), DirObjects::new(self.path(""), "state")].map(|objects| {
+            [self.objects(), DirStore::new(self.path(""), "state")].map(|objects| {
                 let read = async { State::open_read(Arc::new(objects)).await?.records().await };
                 block_on(read).unwrap().map_err(|error| error.to_string())
             });
@@ -119,30 +122,30 @@ fn every_change_of_a_file_is_seen() {
         |path| fs::remove_file(path).and_then(|()| symlink("nowhere", path)),
     ];
     for (number, change) in changes.iter().enumerate() {
-        let place = Place::new();
-        let before = place.read();
-        assert_eq!(place.confirmed(), COUNT);
-        change(&place.path("resources/r0.json")).unwrap();
-        assert!(place.read() != before, "change {number}");
+        let fixture = Fixture::new();
+        let before = fixture.read();
+        assert_eq!(fixture.confirmed(), COUNT);
+        change(&fixture.path("resources/r0.json")).unwrap();
+        assert!(fixture.read() != before, "change {number}");
     }
 }
 
 #[test]
 fn a_linked_record_is_read_each_time() {
-    let place = Place::new();
-    let (link, target) = (place.path("resources/r0.json"), place.path("elsewhere"));
+    let fixture = Fixture::new();
+    let (link, target) = (fixture.path("resources/r0.json"), fixture.path("elsewhere"));
     fs::rename(&link, &target).unwrap();
     symlink(&target, &link).unwrap();
-    let before = place.read().unwrap();
-    assert_eq!((before.len(), place.confirmed()), (COUNT, COUNT - 1));
+    let before = fixture.read().unwrap();
+    assert_eq!((before.len(), fixture.confirmed()), (COUNT, COUNT - 1));
     edit_keeping_size_and_time(&target).unwrap();
-    assert!(place.read().unwrap() != before);
+    assert!(fixture.read().unwrap() != before);
 }
 
 #[test]
 fn a_damaged_index_is_written_again() {
-    let place = Place::new();
-    place.read().unwrap();
+    let fixture = Fixture::new();
+    fixture.read().unwrap();
     let damages: [fn(&mut Vec<u8>); 5] = [
         Vec::clear,
         |bytes| bytes.truncate(bytes.len() / 2),
@@ -151,69 +154,77 @@ fn a_damaged_index_is_written_again() {
         |bytes| bytes.fill(255),
     ];
     for damage in damages {
-        let mut bytes = fs::read(place.index_file()).unwrap();
+        let mut bytes = fs::read(fixture.index_file()).unwrap();
         damage(&mut bytes);
-        fs::write(place.index_file(), bytes).unwrap();
-        assert!(place.confirmed() < COUNT);
-        place.read().unwrap();
-        assert_eq!(place.confirmed(), COUNT);
+        fs::write(fixture.index_file(), bytes).unwrap();
+        assert!(fixture.confirmed() < COUNT);
+        fixture.read().unwrap();
+        assert_eq!(fixture.confirmed(), COUNT);
     }
 }
 
 #[test]
 fn only_the_same_build_with_the_same_head_reads_an_index() {
-    let mut place = Place::new();
-    place.read().unwrap();
-    assert_eq!(place.index_file().metadata().unwrap().mode() & 0o777, 0o600);
-    assert!(!String::from_utf8_lossy(&fs::read(place.index_file()).unwrap()).contains("hunter"));
-    place.options.build = "two".to_owned();
-    assert_eq!(place.confirmed(), 0);
-    place.read().unwrap();
+    let mut fixture = Fixture::new();
+    fixture.read().unwrap();
+    assert_eq!(
+        fixture.index_file().metadata().unwrap().mode() & 0o777,
+        0o600
+    );
+    assert!(!String::from_utf8_lossy(&fs::read(fixture.index_file()).unwrap()).contains("hunter"));
+    fixture.options.build = "two".to_owned();
+    assert_eq!(fixture.confirmed(), 0);
+    fixture.read().unwrap();
 
     // Sealing a state replaces its head in this way.
-    let root = place.objects().0;
+    let root = fixture.objects().0;
     let head = root.get(META).unwrap().unwrap();
-    root.replace(META, &head.bytes, &head.version, crate::Lasting::ForNow)
-        .unwrap();
-    place.read().unwrap();
-    assert_eq!(secret(&place.path(META)), None);
+    root.replace(
+        META,
+        &head.bytes,
+        &head.version,
+        crate::Durability::Unsynced,
+    )
+    .unwrap();
+    fixture.read().unwrap();
+    assert_eq!(secret(&fixture.path(META)), None);
     root.prepare().unwrap();
-    assert!(secret(&place.path(META)).is_some());
-    assert_eq!(place.confirmed(), 0);
+    assert!(secret(&fixture.path(META)).is_some());
+    assert_eq!(fixture.confirmed(), 0);
 }
 
 #[test]
 fn files_that_have_just_changed_are_left_out() {
-    let mut place = Place::new();
-    place.options.now = place
+    let mut fixture = Fixture::new();
+    fixture.options.now = fixture
         .path("resources/r0.json")
         .metadata()
         .unwrap()
         .modified()
         .unwrap()
         .into();
-    place.read().unwrap();
-    assert!(!place.options.folder.exists());
+    fixture.read().unwrap();
+    assert!(!fixture.options.directory.exists());
 }
 
 #[test]
 fn an_index_follows_many_changes_and_ends_with_its_records() {
-    let place = Place::new();
-    place.read().unwrap();
+    let fixture = Fixture::new();
+    fixture.read().unwrap();
     for (changed, confirmed) in [(2, COUNT - 2), (20, COUNT)] {
-        (0..changed).for_each(|number| place.write(&varied(number)));
-        place.read().unwrap();
-        assert_eq!(place.confirmed(), confirmed);
+        (0..changed).for_each(|number| fixture.write(&varied(number)));
+        fixture.read().unwrap();
+        assert_eq!(fixture.confirmed(), confirmed);
     }
-    fs::remove_dir_all(place.path(RECORDS)).unwrap();
-    fs::create_dir(place.path(RECORDS)).unwrap();
-    assert!(place.read().unwrap().is_empty());
-    assert!(!place.index_file().exists());
+    fs::remove_dir_all(fixture.path(RECORDS)).unwrap();
+    fs::create_dir(fixture.path(RECORDS)).unwrap();
+    assert!(fixture.read().unwrap().is_empty());
+    assert!(!fixture.index_file().exists());
 }
 
 #[test]
-fn a_cache_folder_that_cannot_be_made_hinders_nothing() {
-    let place = Place::new();
-    fs::write(&place.options.folder, "").unwrap();
-    assert_eq!(place.read().unwrap().len(), COUNT);
+fn a_cache_directory_that_cannot_be_made_hinders_nothing() {
+    let fixture = Fixture::new();
+    fs::write(&fixture.options.directory, "").unwrap();
+    assert_eq!(fixture.read().unwrap().len(), COUNT);
 }

@@ -88,20 +88,20 @@ async fn a_run_that_is_stopped_takes_no_more_locks_and_gives_back_what_it_has() 
         .store(true, std::sync::atomic::Ordering::Relaxed);
     let many: BTreeSet<Address> = (0..100).map(|at| address(&format!("r[{at}]"))).collect();
     let refusal = one.acquire_all(&many, &purpose).await;
-    assert!(matches!(refusal, Err(Refusal::State(Error::Stopped))));
+    assert!(matches!(refusal, Err(LockError::State(Error::Stopped))));
     assert!(scene.lock_keys().is_empty());
     assert!(scene.memory.operations() < 10, "one lock was tried");
 }
 
 #[tokio::test(start_paused = true)]
-async fn patience_waits_for_a_run_as_well() {
+async fn timeout_waits_for_a_run_as_well() {
     let scene = Scene::new().await;
     let one = scene.command(1, "u");
     let held = one.acquire_all(&set(&["a"]), &apply("T1")).await.unwrap();
     let mut open = scene.begin(&one, "T1").await;
     let two = scene.command(2, "u");
     let purpose = Purpose {
-        patience: Duration::from_secs(60),
+        timeout: Duration::from_secs(60),
         ..apply("T2")
     };
     let waiting = tokio::spawn(async move { two.acquire_all(&set(&["a"]), &purpose).await });
@@ -111,7 +111,7 @@ async fn patience_waits_for_a_run_as_well() {
     assert_eq!(waiting.await.unwrap().unwrap().len(), 1);
     let three = scene.command(3, "u");
     let refusal = three.acquire_all(&set(&["a"]), &apply("T3")).await;
-    assert!(matches!(refusal, Err(Refusal::Held { others: 0, .. })));
+    assert!(matches!(refusal, Err(LockError::Held { others: 0, .. })));
 }
 
 #[tokio::test]
@@ -136,10 +136,10 @@ async fn a_process_elsewhere_is_given_ten_minutes() {
         .await
         .unwrap();
     scene.machine.kill(1);
-    scene.world.pass(minutes(9));
+    scene.clock.pass(minutes(9));
     let two = scene.command(2, "u");
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
-    scene.world.pass(minutes(2));
+    scene.clock.pass(minutes(2));
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_ok());
 }
 
@@ -151,7 +151,7 @@ async fn a_number_in_use_by_another_process_counts_for_ten_minutes_at_most() {
     scene.memory.plant("locks/a.lock", text);
     let two = scene.command(2, "u");
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
-    scene.world.pass(minutes(11));
+    scene.clock.pass(minutes(11));
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_ok());
 }
 
@@ -160,12 +160,12 @@ async fn a_renewed_lock_lives_on_and_a_former_holder_changes_nothing() {
     let scene = Scene::new().await;
     let one = scene.on_host(Host::new("ci-1"), 1, "u");
     let mut held = vec![one.acquire(&address("a"), &apply("T1")).await.unwrap()];
-    scene.world.pass(minutes(9));
+    scene.clock.pass(minutes(9));
     one.renew(&mut held[0]).await.unwrap();
-    scene.world.pass(minutes(9));
+    scene.clock.pass(minutes(9));
     let two = scene.command(2, "v");
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
-    scene.world.pass(minutes(2));
+    scene.clock.pass(minutes(2));
     two.acquire(&address("a"), &apply("T2")).await.unwrap();
     let after = scene.memory.contents();
     let lost = one.renew(&mut held[0]).await.unwrap_err().to_string();
@@ -190,7 +190,7 @@ async fn a_lost_answer_is_no_lost_lock() {
         .inject(scene.memory.operations(), Fault::AnswerLost);
     one.renew(&mut held).await.unwrap();
     // The renewal is done, its answer is lost, and it can't be read back.
-    scene.world.pass(minutes(1));
+    scene.clock.pass(minutes(1));
     scene
         .memory
         .inject(scene.memory.operations(), Fault::AnswerLost);
@@ -199,7 +199,7 @@ async fn a_lost_answer_is_no_lost_lock() {
         .inject(scene.memory.operations() + 1, Fault::NotDone);
     let unsure = one.renew(&mut held).await.unwrap_err();
     assert!(matches!(unsure, LockLost::Unconfirmed(_)), "{unsure}");
-    scene.world.pass(minutes(1));
+    scene.clock.pass(minutes(1));
     one.renew(&mut held).await.unwrap();
     scene
         .memory
@@ -261,12 +261,12 @@ async fn a_run_is_interrupted_when_neither_process_nor_lock_lives() {
     let mut held = one.acquire(&address("a"), &apply("T1")).await.unwrap();
     let open = scene.begin(&one, "T1").await;
     let two = scene.command(2, "u");
-    scene.world.pass(minutes(9));
+    scene.clock.pass(minutes(9));
     one.renew(&mut held).await.unwrap();
-    scene.world.pass(minutes(5));
+    scene.clock.pass(minutes(5));
     let locks = scene.state.locks().await.unwrap();
     assert!(!two.is_interrupted(open.transaction(), &locks));
-    scene.world.pass(minutes(6));
+    scene.clock.pass(minutes(6));
     assert!(two.is_interrupted(open.transaction(), &locks));
 }
 
@@ -357,7 +357,7 @@ async fn the_lock_of_a_process_that_lives_here_is_held_whatever_the_clock_says()
     let scene = Scene::new().await;
     let one = scene.command(1, "u");
     let held = one.acquire(&address("a"), &apply("T1")).await.unwrap();
-    scene.world.pass(minutes(600));
+    scene.clock.pass(minutes(600));
     let two = scene.command(2, "u");
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
     assert_eq!(two.liveness(&held.lock.holder), Liveness::Alive);
@@ -368,11 +368,11 @@ async fn the_lock_of_a_process_that_lives_here_is_held_whatever_the_clock_says()
 #[tokio::test]
 async fn a_lock_ahead_of_the_clock_needs_no_force() {
     let scene = Scene::new().await;
-    scene.world.pass(minutes(60));
+    scene.clock.pass(minutes(60));
     let one = scene.on_host(Host::new("ci-1"), 1, "u");
     one.acquire(&address("a"), &apply("T1")).await.unwrap();
     let behind = Scene {
-        world: Arc::new(World::new()),
+        clock: Arc::new(TestClock::new()),
         ..scene
     };
     let two = behind.command(2, "u");

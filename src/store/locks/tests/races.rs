@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::testing::record;
-use crate::{DirObjects, Fault};
+use crate::{DirStore, Fault};
 use proptest::prelude::*;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::task::JoinSet;
@@ -72,10 +72,10 @@ async fn of_runs_that_start_together_one_gets_through_and_no_lock_is_left() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_held_node_has_one_writer_in_a_directory() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let mut scene = Scene::new().await;
-    let objects: Arc<dyn Objects> = Arc::new(DirObjects::new(folder.path(), "state"));
-    scene.state = State::open_write(objects, scene.world.as_ref())
+    let objects: Arc<dyn ObjectStore> = Arc::new(DirStore::new(directory.path(), "state"));
+    scene.state = State::open_write(objects, scene.clock.as_ref())
         .await
         .unwrap();
     scene.state.put_record(&record("a"), None).await.unwrap();
@@ -86,7 +86,7 @@ async fn a_held_node_has_one_writer_in_a_directory() {
         writers.spawn(async move {
             for _ in 0..rounds {
                 let purpose = Purpose {
-                    patience: Duration::from_secs(120),
+                    timeout: Duration::from_secs(120),
                     ..Purpose::default()
                 };
                 let held = locker.acquire_all(&set(&["a"]), &purpose).await.unwrap();

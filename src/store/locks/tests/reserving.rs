@@ -58,7 +58,7 @@ async fn an_own_reservation_outlives_a_rejected_apply_and_a_written_refresh() {
         .acquire(&address("a"), &Purpose::default())
         .await
         .unwrap();
-    scene.world.pass(minutes(11));
+    scene.clock.pass(minutes(11));
     alice.release(held, Ending::Nothing).await.unwrap();
     assert!(scene.lock_keys().is_empty(), "it expired in the meantime");
 }
@@ -71,13 +71,13 @@ async fn own_reservations_are_extended_and_expired_ones_are_free() {
         .reserve_all(&set(&["a"]), minutes(10), minutes(0))
         .await
         .unwrap();
-    scene.world.pass(minutes(5));
+    scene.clock.pass(minutes(5));
     let until = alice
         .reserve_all(&set(&["a", "b"]), minutes(10), minutes(0))
         .await
         .unwrap();
     assert_eq!(scene.lock_of("a").await.unwrap().expires, Some(until));
-    scene.world.pass(minutes(10));
+    scene.clock.pass(minutes(10));
     let bob = scene.command(2, "bob");
     assert!(!bob.is_reserved_by_other(&scene.lock_of("a").await.unwrap()));
     bob.reserve_all(&set(&["a"]), minutes(1), minutes(0))

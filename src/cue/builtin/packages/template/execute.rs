@@ -114,7 +114,7 @@ impl Run<'_> {
                 at,
                 text,
             } => {
-                self.template(dot, name, data.as_ref(), (*at, text))?;
+                self.template(dot, name, data.as_ref(), *at, text)?;
             }
             Node::Break => return Ok(Flow::Break),
             Node::Continue => return Ok(Flow::Continue),
@@ -146,7 +146,8 @@ impl Run<'_> {
         dot: &Slot,
         name: &str,
         data: Option<&Pipe>,
-        (at, text): (usize, &str),
+        at: usize,
+        text: &str,
     ) -> Step<()> {
         let Some(nodes) = self.templates.get(name) else {
             let name = quote_go(name);

@@ -82,7 +82,7 @@ impl Walk<'_> {
                     let Some(frame) = self.frame(ev, scope, up) else {
                         self.pathless.variable |= work.own && tail.is_empty();
                         self.pathless.part |= work.own && !tail.is_empty();
-                        (x, scope) = self.variable(scope, (up, label), tail)?;
+                        (x, scope) = self.variable(scope, up, label, tail)?;
                         continue;
                     };
                     match self.named(ev, frame, label) {
@@ -178,7 +178,8 @@ impl Walk<'_> {
     fn variable(
         &self,
         mut scope: Scope,
-        (up, label): (u32, Label),
+        up: u32,
+        label: Label,
         tail: &mut Tail,
     ) -> Option<(XId, Scope)> {
         for _ in 0..up {

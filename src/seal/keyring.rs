@@ -1,7 +1,7 @@
-//! The roster, `access/roster.json`: the members of a state, and its keys wrapped for them.
+//! The keyring, `access/roster.json`: the members of a state, and its keys wrapped for them.
 
 use crate::identity::Verifier;
-use crate::sealed::no_roster;
+use crate::sealed::no_keyring;
 use crate::{Identity, Member, READERS_FILE, Readers, Seen, file};
 use pravo_state::policy::Role;
 use pravo_state::{hash, json};
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::HashMap;
 
-pub(crate) const ROSTER: &str = "access/roster.json";
+pub(crate) const KEYRING: &str = "access/roster.json";
 
 /// The keys and the trust of a command, all from outside of the state.
 pub struct Access {
@@ -35,7 +35,7 @@ pub(crate) enum Phase {
 }
 
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Roster {
+pub(crate) struct Keyring {
     pub(crate) lineage: String,
     pub(crate) version: u64,
     pub(crate) phase: Phase,
@@ -51,15 +51,15 @@ pub(crate) struct Roster {
 
 #[derive(Serialize, Deserialize)]
 struct Signed<'a> {
-    #[serde(borrow)]
-    roster: &'a RawValue,
+    #[serde(rename = "roster", borrow)]
+    keyring: &'a RawValue,
     signer: String,
     signature: String,
 }
 
-/// A roster that was verified, with its store keys.
+/// A keyring that was verified, with its store keys.
 pub(crate) struct Keys {
-    pub(crate) roster: Roster,
+    pub(crate) keyring: Keyring,
     /// The key of each epoch, from epoch 1.
     pub(crate) epochs: Vec<[u8; 32]>,
     /// The keys that may sign objects, each with the last epoch in which it may.
@@ -68,20 +68,20 @@ pub(crate) struct Keys {
 }
 
 impl Keys {
-    /// Reads, verifies and unwraps the roster of a state, if it has one.
+    /// Reads, verifies and unwraps the keyring of a state, if it has one.
     pub(crate) async fn read(state: &State, access: &Access) -> Result<Option<Self>, Error> {
-        let Some(object) = state.objects().get(ROSTER).await? else {
+        let Some(object) = state.objects().get(KEYRING).await? else {
             return Ok(None);
         };
-        let roster = verified(&object.bytes, &access.readers)
-            .map_err(|problem| state.broken(ROSTER, problem))?;
-        if state.lineage() != Some(&roster.lineage) {
+        let keyring = verified(&object.bytes, &access.readers)
+            .map_err(|problem| state.broken(KEYRING, problem))?;
+        if state.lineage() != Some(&keyring.lineage) {
             return Err(state.broken(
-                ROSTER,
+                KEYRING,
                 "belongs to another state; put it back from a copy of this one",
             ));
         }
-        let keys = Self::unwrap(state, roster, access, object.version)?;
+        let keys = Self::unwrap(state, keyring, access, object.version)?;
         let (now, file) = (keys.seen(), &access.seen_file);
         let problem = match &access.seen {
             Some(seen) if seen.origin != now.origin => "has other keys than",
@@ -89,7 +89,7 @@ impl Keys {
             _ => return Ok(Some(keys)),
         };
         Err(state.broken(
-            ROSTER,
+            KEYRING,
             format!(
                 "{problem} the one that this machine has seen; if an admin replaced the state, \
              remove {file}"
@@ -99,23 +99,23 @@ impl Keys {
 
     fn unwrap(
         state: &State,
-        roster: Roster,
+        keyring: Keyring,
         access: &Access,
         version: Version,
     ) -> Result<Self, Error> {
-        let clear = file::open(&access.identity, roster.keys.as_bytes()).map_err(|problem| {
+        let clear = file::open(&access.identity, keyring.keys.as_bytes()).map_err(|problem| {
             state.unfit(format!(
                 "{problem}; an admin has to put the key into {READERS_FILE} and run \"pravo \
                  protect rekey\""
             ))
         })?;
         let (epochs @ [_, ..], []) = clear.as_chunks::<32>() else {
-            return Err(state.broken(ROSTER, "holds no whole keys"));
+            return Err(state.broken(KEYRING, "has incomplete keys"));
         };
         let mut signers = HashMap::new();
         for (readers, last) in [
-            (&roster.former, epochs.len() - 1),
-            (&roster.members, epochs.len()),
+            (&keyring.former, epochs.len() - 1),
+            (&keyring.members, epochs.len()),
         ] {
             let writers = readers
                 .0
@@ -126,47 +126,47 @@ impl Keys {
             }));
         }
         Ok(Self {
-            roster,
+            keyring,
             epochs: epochs.to_vec(),
             signers,
             version,
         })
     }
 
-    /// Signs and writes a roster, after it has shown that the signer can open it.
+    /// Signs and writes a keyring, after it has shown that the signer can open it.
     pub(crate) async fn write(
         state: &State,
-        roster: Roster,
+        keyring: Keyring,
         access: &Access,
         over: Option<&Version>,
     ) -> Result<Self, Error> {
-        let raw = serde_json::value::to_raw_value(&roster).expect("a roster has names as keys");
-        let keys = Self::unwrap(state, roster, access, Version::new(""))?;
+        let raw = serde_json::value::to_raw_value(&keyring).expect("a keyring has names as keys");
+        let keys = Self::unwrap(state, keyring, access, Version::new(""))?;
         let signature = access.identity.sign("roster", &[raw.get().as_bytes()]);
         let text = json::pretty(&Signed {
-            roster: &raw,
+            keyring: &raw,
             signer: access.identity.key(),
             signature,
         });
-        match state.objects().put(ROSTER, text.into(), over).await? {
+        match state.objects().put(KEYRING, text.into(), over).await? {
             Written::Done(version) => Ok(Self { version, ..keys }),
-            Written::Refused => Err(state.conflict(ROSTER)),
+            Written::Refused => Err(state.conflict(KEYRING)),
         }
     }
 
     pub(crate) fn seen(&self) -> Seen {
         Seen {
-            version: self.roster.version,
+            version: self.keyring.version,
             origin: hash::sha256_hex(&[b"pravo origin 1\n", &self.epochs[0][..]].concat()),
             ..Seen::default()
         }
     }
 
-    /// Returns the member with a key, in the weaker of its roles in the roster and in the readers
+    /// Returns the member with a key, in the weaker of its roles in the keyring and in the readers
     /// file. So an edit of the file takes rights away at once, and gives them only through an
     /// admin.
     pub(crate) fn member(&self, readers: &Readers, key: &str) -> Option<Member> {
-        let member = self.roster.members.find(key)?;
+        let member = self.keyring.members.find(key)?;
         Some(Member {
             role: member.role.min(readers.find(key)?.role),
             ..member.clone()
@@ -174,25 +174,25 @@ impl Keys {
     }
 }
 
-/// Returns the member who claims to have signed the roster of a state. Nothing is verified.
+/// Returns the member who claims to have signed the keyring of a state. Nothing is verified.
 ///
 /// # Errors
-/// Fails if the roster is missing or can't be read, or its signer is none of its members.
-pub async fn roster_signer(state: &State) -> Result<Member, Error> {
-    let object = state.objects().get(ROSTER).await?;
-    let object = object.ok_or_else(|| no_roster(state))?;
+/// Fails if the keyring is missing or can't be read, or its signer is none of its members.
+pub async fn keyring_signer(state: &State) -> Result<Member, Error> {
+    let object = state.objects().get(KEYRING).await?;
+    let object = object.ok_or_else(|| no_keyring(state))?;
     let find = || {
         let signed: Signed<'_> = json::parse(&object.bytes)?;
-        let roster: Roster = json::parse(signed.roster.get().as_bytes())?;
-        let member = roster.members.find(&signed.signer).cloned();
+        let keyring: Keyring = json::parse(signed.keyring.get().as_bytes())?;
+        let member = keyring.members.find(&signed.signer).cloned();
         member.ok_or_else(|| "is signed by none of its members".to_owned())
     };
-    find().map_err(|problem| state.broken(ROSTER, problem))
+    find().map_err(|problem| state.broken(KEYRING, problem))
 }
 
-fn verified(bytes: &[u8], readers: &Readers) -> Result<Roster, String> {
+fn verified(bytes: &[u8], readers: &Readers) -> Result<Keyring, String> {
     let Signed {
-        roster,
+        keyring,
         signer,
         signature,
     } = json::parse(bytes)?;
@@ -201,13 +201,13 @@ fn verified(bytes: &[u8], readers: &Readers) -> Result<Roster, String> {
         .filter(|member| member.role == Role::Admin)
     else {
         return Err(format!(
-            "is signed by {signer:?}, which is no admin in {READERS_FILE}; update the \
+            "is signed by {signer:?}, which is not an admin in {READERS_FILE}; update the \
              checkout. To remove that admin, another one runs \"pravo protect rekey\" before \
              the line is changed"
         ));
     };
-    if !admin.has_signed("roster", roster.get(), &signature) {
+    if !admin.has_signed("roster", keyring.get(), &signature) {
         return Err("has a wrong signature; put it back from a copy of the state".to_owned());
     }
-    json::parse(roster.get().as_bytes())
+    json::parse(keyring.get().as_bytes())
 }

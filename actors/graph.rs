@@ -8,7 +8,8 @@ use pravo_spec::saved::UnreadProtection;
 use pravo_spec::{AttributeReads, NodeDecl, OpenContainer, OutputDecl, ProviderDecl};
 use pravo_state::diagnostic::with_version;
 use pravo_state::{
-    Address, AttributePath, Block, Data, Mode, Promises, ProviderSchema, Record, Schema, Type, json,
+    Address, AttributePath, Block, Data, Mode, ProviderSchema, Record, RecordedLifecycle, Schema,
+    Type, json,
 };
 use pravo_store::Records;
 use sha2::{Digest, Sha256};
@@ -16,13 +17,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 pub(crate) mod current;
-pub(crate) mod judge;
+pub(crate) mod ephemerals;
 pub(crate) mod open;
-pub(crate) mod transients;
+pub(crate) mod policy;
 
 use crate::specified::Specified;
+use ephemerals::Ephemerals;
 use open::Open;
-use transients::Transients;
 
 /// A schema and the type of its objects.
 #[derive(Debug)]
@@ -112,8 +113,8 @@ impl Declared {
 /// Returns true if a record is of another type or provider than the node at its address.
 pub(crate) fn is_foreign(record: &Record, decl: &NodeDecl) -> bool {
     record.mode != decl.mode
-        || record.origin.kind != decl.offered.kind
-        || record.origin.provider != decl.offered.source
+        || record.origin.type_name != decl.resource_type.type_name
+        || record.origin.provider != decl.resource_type.source
 }
 
 /// A declared provider instance.
@@ -128,7 +129,7 @@ pub(crate) struct Instance {
 /// All declared nodes and their edges. A node is identified by its index in the order of the
 /// specification.
 #[derive(Debug)]
-pub(crate) struct Estate {
+pub(crate) struct ResourceGraph {
     pub(crate) nodes: Vec<Declared>,
     pub(crate) graph: Graph,
     reads: AttributeReads,
@@ -159,7 +160,7 @@ pub(crate) struct Estate {
     pub(crate) secrets: Vec<String>,
     /// The indexes of the nodes whose types have sensitive attributes.
     pub(crate) with_secrets: Vec<usize>,
-    pub(crate) transients: Transients,
+    pub(crate) ephemerals: Ephemerals,
 }
 
 /// The schemas of types by source, each prepared when it is first needed.
@@ -213,7 +214,7 @@ pub(crate) fn age(age: &pravo_spec::Age) -> Age {
     }
 }
 
-impl Estate {
+impl ResourceGraph {
     /// Builds the graph of a specification.
     ///
     /// # Errors
@@ -241,7 +242,7 @@ impl Estate {
                 decl,
             });
         }
-        let transients = Transients::new(spec, &installed)?;
+        let ephemerals = Ephemerals::new(spec, &installed)?;
         let graph = Graph::new(
             nodes
                 .iter()
@@ -287,12 +288,12 @@ impl Estate {
             default_age,
             fingerprint: spec.fingerprint(),
             secrets,
-            transients,
+            ephemerals,
         })
     }
 
-    /// Like [`Estate::new`], but first decides the open containers with the `planned` values, or
-    /// else the records. This is for commands that plan no declared node.
+    /// Like [`ResourceGraph::new`], but first decides the open containers with the `planned`
+    /// values, or else the records. This is for commands that plan no declared node.
     pub(crate) fn without_rounds(
         spec: &mut dyn Specified,
         installed: BTreeMap<String, Installed>,
@@ -303,11 +304,11 @@ impl Estate {
         if has_answers {
             open::decide_by_records(spec, planned, records, &Types::new(&installed))?;
         }
-        let estate = Self::new(spec, installed, records)?;
+        let graph = Self::new(spec, installed, records)?;
         Ok(Self {
             has_answers,
             unread_protection: spec.unread_protection(),
-            ..estate
+            ..graph
         })
     }
 
@@ -323,36 +324,40 @@ impl Estate {
     }
 
     /// Returns the index of a declared node.
-    pub(crate) fn place(&self, address: &Address) -> Option<usize> {
-        self.graph.place(address)
+    pub(crate) fn index(&self, address: &Address) -> Option<usize> {
+        self.graph.index(address)
     }
 
     /// Returns the lifecycle settings of a recorded node: from the specification if it is declared,
     /// and else from its record.
-    pub(crate) fn promises(&self, place: Option<usize>, record: &Record) -> Promises {
-        match place {
-            Some(place) => self.nodes[place]
+    pub(crate) fn recorded_lifecycle(
+        &self,
+        index: Option<usize>,
+        record: &Record,
+    ) -> RecordedLifecycle {
+        match index {
+            Some(index) => self.nodes[index]
                 .decl
                 .extras
                 .lifecycle
-                .promises(Some(record)),
-            None => record.promises(),
+                .recorded_lifecycle(Some(record)),
+            None => record.recorded_lifecycle(),
         }
     }
 
     /// Returns true if a plan has moved a record, and the node at its address has that `$from`.
     pub(crate) fn asks_for_move(&self, record: &Record) -> bool {
         let is_named = |former: &Address| {
-            let place = self.place(&record.addr);
-            place.is_some_and(|place| self.nodes[place].decl.extras.from.contains(former))
+            let index = self.index(&record.addr);
+            index.is_some_and(|index| self.nodes[index].decl.extras.from.contains(former))
         };
         record.extras.moved_from.iter().any(is_named)
     }
 
     /// Returns the refresh age of a record, declared or not.
     pub(crate) fn age_of(&self, address: &Address) -> &Arc<Age> {
-        self.place(address)
-            .map_or(&self.default_age, |place| &self.nodes[place].age)
+        self.index(address)
+            .map_or(&self.default_age, |index| &self.nodes[index].age)
     }
 
     /// Returns the installed version of a provider, or an empty string.
@@ -370,8 +375,11 @@ impl Estate {
 
     /// Returns the current schema of a record's type.
     pub(crate) fn type_of(&self, record: &Record) -> Option<&Arc<Typed>> {
-        self.types
-            .get(record.mode, &record.origin.provider, &record.origin.kind)
+        self.types.get(
+            record.mode,
+            &record.origin.provider,
+            &record.origin.type_name,
+        )
     }
 }
 
@@ -381,11 +389,14 @@ fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
     let promised: BTreeMap<&Address, &Record> = promised
         .flat_map(|kept| kept.addresses().map(|address| (address, &kept.value)))
         .collect();
-    let is_first = |place: &usize| {
-        let decl = &nodes[*place].decl;
+    let is_first = |index: &usize| {
+        let decl = &nodes[*index].decl;
         let mut names = std::iter::once(&decl.address).chain(&decl.extras.from);
         let record = names.find_map(|name| promised.get(name).copied());
-        decl.extras.lifecycle.promises(record).create_before_destroy
+        decl.extras
+            .lifecycle
+            .recorded_lifecycle(record)
+            .create_before_destroy
     };
     (0..nodes.len()).filter(is_first).collect()
 }
@@ -409,10 +420,14 @@ fn find_type(
     types: &Types,
 ) -> Result<Arc<Typed>, RunError> {
     let plugin = installed
-        .get(decl.offered.source.as_str())
-        .ok_or_else(|| not_installed(&decl.offered.source))?;
+        .get(decl.resource_type.source.as_str())
+        .ok_or_else(|| not_installed(&decl.resource_type.source))?;
     types
-        .get(decl.mode, &decl.offered.source, &decl.offered.kind)
+        .get(
+            decl.mode,
+            &decl.resource_type.source,
+            &decl.resource_type.type_name,
+        )
         .cloned()
         .ok_or_else(|| {
             let what = match decl.mode {
@@ -422,8 +437,8 @@ fn find_type(
             RunError::failed(format!(
                 "{}: the provider {} has no {what} {}",
                 decl.address,
-                with_version(&decl.offered.source, &plugin.version),
-                decl.offered.kind
+                with_version(&decl.resource_type.source, &plugin.version),
+                decl.resource_type.type_name
             ))
         })
 }

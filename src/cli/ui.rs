@@ -20,7 +20,7 @@ static FAILED: OnceLock<io::Error> = OnceLock::new();
 /// The two output streams of a command. A closed pipe is not an error, so an apply continues
 /// without a reader.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Screen {
+pub(crate) struct Ui {
     /// Colours of results.
     pub(crate) paint: Paint,
     /// Colours of warnings and errors.
@@ -37,7 +37,7 @@ pub(crate) struct Screen {
     pub(crate) verbose: bool,
 }
 
-impl Screen {
+impl Ui {
     /// Returns how plans are rendered.
     pub(crate) fn style(self) -> Style {
         Style {
@@ -51,7 +51,7 @@ impl Screen {
         !self.json && !self.is_reserved
     }
 
-    /// Prints a result. A failed write is reported later, by [`Screen::end`].
+    /// Prints a result. A failed write is reported later, by [`Ui::end`].
     pub(crate) fn result(self, text: &str) {
         self.raw(&self.paint.printable(text));
     }
@@ -86,7 +86,7 @@ impl Screen {
             return code;
         };
         let text = format!("standard output could not be written: {error}");
-        self.tell(&Diagnostic::error(text));
+        self.report(&Diagnostic::error(text));
         let good = [Code::Done as u8, Code::Changes as u8];
         if good.contains(&code) {
             Code::Error as u8
@@ -114,7 +114,7 @@ impl Screen {
     }
 
     /// Prints an error or a warning.
-    pub(crate) fn tell(self, diagnostic: &Diagnostic) {
+    pub(crate) fn report(self, diagnostic: &Diagnostic) {
         self.emit([events::diagnostic(diagnostic)]);
         let text = exit::diagnostic(diagnostic, self.error_paint);
         let mut out = io::stderr().lock();
@@ -123,7 +123,7 @@ impl Screen {
 
     /// Prints a warning of one line.
     pub(crate) fn warn(self, line: &str) {
-        self.tell(&Diagnostic::warning(line));
+        self.report(&Diagnostic::warning(line));
     }
 }
 

@@ -1,5 +1,5 @@
-//! The folder of installed plugins below a root. Whatever appears there appears whole: it is made
-//! in a folder beside it and then renamed.
+//! The directory of installed plugins below a root. Whatever appears there appears whole: it is
+//! made in a directory beside it and then renamed.
 
 use pravo_provider::package::{INSTALLED, checksum, platform};
 use pravo_provider::{Source, Version};
@@ -12,21 +12,21 @@ use tempfile::TempDir;
 /// The subdirectory for unfinished downloads and packages.
 const UNFINISHED: &str = ".unfinished";
 
-/// The folder of installed plugins, held by this process alone.
-pub(crate) struct Shelf {
-    folder: PathBuf,
+/// The directory of installed plugins, held by this process alone.
+pub(crate) struct PluginDir {
+    directory: PathBuf,
     _held: File,
 }
 
-impl Shelf {
-    /// Opens the folder of a root and waits until no other process installs there. `busy` is called
-    /// before a wait.
+impl PluginDir {
+    /// Opens the directory of a root and waits until no other process installs there. `busy` is
+    /// called before a wait.
     pub(crate) fn open(root: &Path, busy: impl FnOnce()) -> io::Result<Self> {
-        let folder = root.join(INSTALLED);
-        let unfinished = folder.join(UNFINISHED);
+        let directory = root.join(INSTALLED);
+        let unfinished = directory.join(UNFINISHED);
         fs::create_dir_all(&unfinished)?;
-        // Plugins are no part of a specification: version control passes the folder over.
-        fs::write(folder.join(".gitignore"), "*\n")?;
+        // Plugins are no part of a specification: version control passes the directory over.
+        fs::write(directory.join(".gitignore"), "*\n")?;
         let held = File::create(unfinished.join("held"))?;
         match held.try_lock() {
             Ok(()) => {}
@@ -45,7 +45,7 @@ impl Shelf {
             }
         }
         Ok(Self {
-            folder,
+            directory,
             _held: held,
         })
     }
@@ -56,7 +56,7 @@ impl Shelf {
             .chars()
             .filter(char::is_ascii_alphanumeric)
             .collect();
-        let path = self.folder.join(UNFINISHED).join(format!("{name}.zip"));
+        let path = self.directory.join(UNFINISHED).join(format!("{name}.zip"));
         let mut options = File::options();
         let file = options.read(true).write(true).create(true).truncate(false);
         Ok((path.clone(), file.open(path)?))
@@ -64,18 +64,18 @@ impl Shelf {
 
     /// A file without a name, for an archive that nobody can read on later.
     pub(crate) fn scratch(&self) -> io::Result<File> {
-        tempfile::tempfile_in(self.folder.join(UNFINISHED))
+        tempfile::tempfile_in(self.directory.join(UNFINISHED))
     }
 
     /// Returns the path of a package in a directory of packages.
-    pub(crate) fn place(folder: &Path, source: &Source, version: &Version) -> PathBuf {
-        let provider = folder.join(source.to_string());
+    pub(crate) fn location(directory: &Path, source: &Source, version: &Version) -> PathBuf {
+        let provider = directory.join(source.to_string());
         provider.join(version.to_string()).join(platform())
     }
 
     /// Creates an empty temporary directory on the same disk as a package's destination.
-    pub(crate) fn desk(&self, shared: Option<&Path>) -> io::Result<TempDir> {
-        let beside = self.folder.join(UNFINISHED);
+    pub(crate) fn staging(&self, shared: Option<&Path>) -> io::Result<TempDir> {
+        let beside = self.directory.join(UNFINISHED);
         tempfile::Builder::new()
             .prefix(UNFINISHED)
             .permissions(Permissions::from_mode(0o755))
@@ -91,13 +91,13 @@ impl Shelf {
         source: &Source,
         version: &Version,
     ) -> io::Result<()> {
-        let place = Self::place(shared.unwrap_or(&self.folder), source, version);
-        // Another root may run the same package from the shared folder.
-        if shared.is_none() || checksum(&place).ok().as_deref() != Some(sum) {
-            replace(&place, package.path(), &self.desk(shared)?)?;
+        let location = Self::location(shared.unwrap_or(&self.directory), source, version);
+        // Another root may run the same package from the shared directory.
+        if shared.is_none() || checksum(&location).ok().as_deref() != Some(sum) {
+            replace(&location, package.path(), &self.staging(shared)?)?;
         }
         match shared {
-            Some(_) => self.link(&place, source, version),
+            Some(_) => self.link(&location, source, version),
             None => Ok(()),
         }
     }
@@ -109,21 +109,25 @@ impl Shelf {
         source: &Source,
         version: &Version,
     ) -> io::Result<()> {
-        let desk = self.desk(None)?;
-        let link = desk.path().join("new");
+        let staging = self.staging(None)?;
+        let link = staging.path().join("new");
         std::os::unix::fs::symlink(fs::canonicalize(package)?, &link)?;
-        replace(&Self::place(&self.folder, source, version), &link, &desk)
+        replace(
+            &Self::location(&self.directory, source, version),
+            &link,
+            &staging,
+        )
     }
 }
 
 /// Renames something to its destination. Whatever was there is removed with the temporary
 /// directory.
-fn replace(place: &Path, new: &Path, desk: &TempDir) -> io::Result<()> {
-    if let Some(parent) = place.parent() {
+fn replace(location: &Path, new: &Path, staging: &TempDir) -> io::Result<()> {
+    if let Some(parent) = location.parent() {
         fs::create_dir_all(parent)?;
     }
-    if place.symlink_metadata().is_ok() {
-        fs::rename(place, desk.path().join("old"))?;
+    if location.symlink_metadata().is_ok() {
+        fs::rename(location, staging.path().join("old"))?;
     }
-    fs::rename(new, place)
+    fs::rename(new, location)
 }

@@ -48,8 +48,8 @@ fn an_ephemeral_resource_is_open_while_something_reached_reads_it() {
         assert!(!text(shown).contains(SECRET));
     }
     let state = estate.world.dir.join("pravo.state");
-    for folder in ["resources", "txn"] {
-        for file in fs::read_dir(state.join(folder)).unwrap() {
+    for directory in ["resources", "txn"] {
+        for file in fs::read_dir(state.join(directory)).unwrap() {
             let held = fs::read(file.unwrap().path()).unwrap();
             assert!(!text(&held).contains(SECRET));
         }

@@ -314,7 +314,7 @@ impl Conversion<'_> {
             }
             Err(found) => {
                 self.fail(
-                    &format!("want a value a provider takes, found {found}"),
+                    &format!("want a value that a provider accepts, found {found}"),
                     position,
                 );
                 Data::Null

@@ -2,7 +2,7 @@
 
 mod generate;
 
-use super::{Aim, PlanWork, Refreshed, told};
+use super::{Aim, PlanWork, Refreshed, annotate};
 use crate::node::ask::{Asked, Object};
 use crate::node::context::NodeContext;
 use crate::node::record::{Succession, Writer};
@@ -10,32 +10,32 @@ use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::secrets::Secrets;
-use crate::transaction::Adopt;
+use crate::transaction::Import;
 use pravo_plan::{Reason, Triggers};
 use pravo_provider::ImportKey;
 use pravo_state::{Operation, Record, Severity};
-use pravo_store::{Kept, Version};
+use pravo_store::{Version, Versioned};
 use std::sync::Arc;
 
 /// Imports the object that a node names, and records it. From then on the node is planned like any
 /// other with a record.
-pub(super) async fn adopt(
+pub(super) async fn import(
     context: &NodeContext,
     work: &mut PlanWork,
     plugin: &ProviderHandle,
     refreshed: &mut Refreshed,
 ) -> Result<(), RunError> {
-    let (Aim::Declared(task), Some(place)) = (&work.aim, work.place) else {
+    let (Aim::Declared(task), Some(index)) = (&work.aim, work.index) else {
         return Ok(());
     };
     let Some(key) = task.import.clone() else {
         return Ok(());
     };
     let id = key.to_string();
-    let named = context.estate.named(&work.source);
+    let named = context.graph.named(&work.source);
     let asked = Asked {
         plugin,
-        kind: &work.kind,
+        type_name: &work.type_name,
         typed: &work.typed,
         named,
     };
@@ -47,26 +47,26 @@ pub(super) async fn adopt(
         )));
     }
     let found = find(context, work, &asked, &key).await;
-    let object = found.map_err(|problem| told(context, work, problem))?;
+    let object = found.map_err(|problem| annotate(context, work, problem))?;
     let writer = Writer {
-        estate: &context.estate,
+        graph: &context.graph,
         txn: &work.txn,
         now: work.now,
         sensitive: &[],
         triggers: &Triggers::default(),
         protects: false,
     };
-    let node = &context.estate.nodes[place];
+    let node = &context.graph.nodes[index];
     // The record gets no hash, because no apply has confirmed this configuration.
-    let made = writer.record(node, &object, &task.provider, "", (None, Succession::Goes));
+    let made = writer.record(node, &object, &task.provider, "", None, Succession::Goes);
     let mut record = made.map_err(|problem| {
         RunError::failed(format!(
-            "{}: what was imported can't be kept: {problem}",
+            "{}: could not record the imported object: {problem}",
             work.address
         ))
     })?;
     record.applied_at = None;
-    record.extras.adopted = true;
+    record.extras.is_imported = true;
     record.extras.is_planned_import = !task.is_by_hand;
     context.evaluator.note_secrets(&mut record).await;
     let mut secrets = Secrets::default();
@@ -78,9 +78,10 @@ pub(super) async fn adopt(
     };
     record.extras.imported = Some(shown.clone());
     let kept = Arc::new(keep(context, work, record).await?);
-    refreshed.written = match task.write {
-        true => Some(generate::configuration(&asked, &object).await),
-        false => None,
+    refreshed.written = if task.write {
+        Some(generate::configuration(&asked, &object).await)
+    } else {
+        None
     };
     if let Aim::Declared(task) = &mut work.aim {
         task.causes = vec![Reason::Imported(shown)];
@@ -100,19 +101,19 @@ async fn keep(
     context: &NodeContext,
     work: &PlanWork,
     record: Record,
-) -> Result<Kept<Record>, RunError> {
+) -> Result<Versioned<Record>, RunError> {
     if !context
         .unwritten
         .may_write(&context.locker, &record.addr)
         .await
     {
         context.unwritten.add(&record.addr);
-        return Ok(Kept {
+        return Ok(Versioned {
             value: record,
             version: Version::new(""),
         });
     }
-    let kept = work.transaction.send(Adopt(record)).await;
+    let kept = work.transaction.send(Import(record)).await;
     kept.map_err(|_| RunError::failed("the transaction ended"))?
 }
 
@@ -137,7 +138,7 @@ async fn find(
     if object.data.is_null() {
         return Err(Problem::refused(format!(
             "there is no {} with the ID {id:?} to import",
-            work.kind
+            work.type_name
         )));
     }
     Ok(object)

@@ -13,7 +13,7 @@ use crate::run::{Drift, RunError};
 use pravo_plan::drift::{Drifted, Report};
 use pravo_plan::{Reason, reach};
 use pravo_state::{Mode, Record, TransactionKind};
-use pravo_store::Kept;
+use pravo_store::Versioned;
 use std::sync::Arc;
 
 /// Reports the drift that is known, also where some records could not be read.
@@ -23,15 +23,9 @@ pub(in crate::planner) async fn find_drift(
     first_actor: u64,
     FindDrift { options, limit }: FindDrift,
 ) -> Result<Drift, RunError> {
-    let mut run = PlanRun::new(
-        context,
-        (inbox, first_actor),
-        TransactionKind::Plan,
-        options,
-    )
-    .await?;
+    let mut run = PlanRun::new(context, inbox, first_actor, TransactionKind::Plan, options).await?;
     let found = match limit {
-        Some(limit) => run.logged_sweep(limit).await,
+        Some(limit) => run.logged_refresh_expired(limit).await,
         None => {
             let planned = run.logged_plan().await;
             planned.map(|plan| (Report::of(&plan), plan.warnings))
@@ -52,8 +46,11 @@ pub(in crate::planner) async fn find_drift(
 }
 
 impl PlanRun<'_> {
-    async fn logged_sweep(&mut self, limit: usize) -> Result<(Report, Vec<String>), RunError> {
-        let report = self.sweep(limit).await;
+    async fn logged_refresh_expired(
+        &mut self,
+        limit: usize,
+    ) -> Result<(Report, Vec<String>), RunError> {
+        let report = self.refresh_expired(limit).await;
         let summary = |report: &Report| {
             format!(
                 "{} of {} records read, {} drifted",
@@ -72,7 +69,7 @@ impl PlanRun<'_> {
     fn marks(&self, due: usize) -> Report {
         let (records, reads) = (&self.findings.records, &self.findings.reads);
         let resources = Vec::from_iter(records.sorted().filter(|kept| kept.mode == Mode::Managed));
-        let describe = |kept: &&Kept<Record>| {
+        let describe = |kept: &&Versioned<Record>| {
             let is_new = reads
                 .get(&kept.addr)
                 .is_some_and(|(_, found)| found.is_drift());
@@ -98,7 +95,7 @@ impl PlanRun<'_> {
         }
     }
 
-    async fn sweep(&mut self, limit: usize) -> Result<Report, RunError> {
+    async fn refresh_expired(&mut self, limit: usize) -> Result<Report, RunError> {
         self.context.evaluator.ask(Load(self.input())).await?;
         gather::stopped_creates(self.context, &mut self.findings).await;
         let records = self.findings.records.clone();
@@ -108,7 +105,7 @@ impl PlanRun<'_> {
             .collect();
         due.retain(|kept| {
             self.context
-                .estate
+                .graph
                 .age_of(&kept.addr)
                 .is_older(kept.refreshed_at, self.findings.now)
         });
@@ -118,20 +115,20 @@ impl PlanRun<'_> {
                 Ok(work) => self.active.plan_record(Role::Record, Box::new(work)),
                 Err(error) => self.errors.push((LAST, error)),
             }
-            self.hear_records(ActiveNodes::has_room).await?;
+            self.receive_records(ActiveNodes::has_capacity).await?;
         }
-        self.hear_records(ActiveNodes::is_idle).await?;
+        self.receive_records(ActiveNodes::is_idle).await?;
         self.finish()?;
         Ok(self.marks(due.len() - self.findings.reads.len()))
     }
 
     /// Returns the refresh of a record through the instance that wrote it, whatever is declared at
     /// its address now.
-    async fn read_of(&self, kept: &Kept<Record>) -> Result<PlanWork, RunError> {
-        let (estate, address) = (&self.context.estate, &kept.addr);
+    async fn read_of(&self, kept: &Versioned<Record>) -> Result<PlanWork, RunError> {
+        let (graph, address) = (&self.context.graph, &kept.addr);
         let missing = || {
             instance::missing(
-                estate,
+                graph,
                 &kept.origin.provider_key,
                 &kept.origin.provider,
                 std::slice::from_ref(address),
@@ -142,12 +139,12 @@ impl PlanRun<'_> {
             .map_err(|error| error.unwrap_or_else(missing))?;
         Ok(PlanWork {
             address: address.clone(),
-            place: estate.place(address),
+            index: graph.index(address),
             mode: kept.mode,
-            kind: kept.origin.kind.clone(),
+            type_name: kept.origin.type_name.clone(),
             source: kept.origin.provider.clone(),
             typed: removed::usable_type(self.context, kept, &provider)?,
-            age: estate.age_of(address).clone(),
+            age: graph.age_of(address).clone(),
             record: Some(Arc::new(kept.clone())),
             earlier: None,
             provider: self

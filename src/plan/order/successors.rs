@@ -10,14 +10,14 @@ pub struct Making<'a> {
     /// The source of the provider.
     pub provider: &'a str,
     /// The resource type.
-    pub kind: &'a str,
+    pub type_name: &'a str,
     /// The hash of the configuration, or the object's name if the name alone identifies it.
     pub config_hash: &'a str,
 }
 
 /// The objects that a plan destroys and creates for one node.
 #[derive(Clone, Copy, Debug)]
-pub struct Turn<'a> {
+pub struct ObjectChange<'a> {
     /// The node.
     pub address: &'a Address,
     /// The object that is destroyed.
@@ -29,7 +29,7 @@ pub struct Turn<'a> {
 /// Two nodes, of which one destroys an object and the other creates one with the same
 /// configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Heir {
+pub struct Successor {
     /// The index of the node that destroys the old object.
     pub old: usize,
     /// The index of the node that creates the new one.
@@ -41,62 +41,66 @@ pub struct Heir {
 
 /// Finds a successor for each destroyed object whose configuration is created elsewhere, in the
 /// order of the given indexes. Each gets only one, because thousands of objects may be alike.
-pub fn heirs<'a>(turns: impl IntoIterator<Item = (usize, Turn<'a>)>) -> Vec<Heir> {
+pub fn successors<'a>(
+    changes: impl IntoIterator<Item = (usize, ObjectChange<'a>)>,
+) -> Vec<Successor> {
     let mut alike: HashMap<Making<'_>, (Vec<usize>, Vec<usize>)> = HashMap::new();
     // An object that is replaced at its own address is ordered already.
-    let moving = turns.into_iter().filter(|(_, turn)| turn.old != turn.new);
-    let (places, turns): (Vec<usize>, Vec<Turn<'a>>) = moving.unzip();
-    let moving = || turns.iter().enumerate();
-    if moving().all(|(_, turn)| turn.new.is_none()) {
+    let moving = changes
+        .into_iter()
+        .filter(|(_, change)| change.old != change.new);
+    let (indexes, changes): (Vec<usize>, Vec<ObjectChange<'a>>) = moving.unzip();
+    let moving = || changes.iter().enumerate();
+    if moving().all(|(_, change)| change.new.is_none()) {
         return Vec::new();
     }
-    for (at, turn) in moving() {
-        if let Some(old) = turn.old {
+    for (at, change) in moving() {
+        if let Some(old) = change.old {
             alike.entry(old).or_default().0.push(at);
         }
     }
-    for (at, turn) in moving() {
-        if let Some((_, new)) = turn.new.and_then(|new| alike.get_mut(&new)) {
+    for (at, change) in moving() {
+        if let Some((_, new)) = change.new.and_then(|new| alike.get_mut(&new)) {
             new.push(at);
         }
     }
-    let mut heirs = Vec::new();
+    let mut successors = Vec::new();
     for (mut old, mut new) in alike.into_values() {
-        old.sort_by_key(|at| turns[*at].address);
-        new.sort_by_key(|at| turns[*at].address);
-        let near = near(&turns, &old, &new);
+        old.sort_by_key(|at| changes[*at].address);
+        new.sort_by_key(|at| changes[*at].address);
+        let near = near(&changes, &old, &new);
         let free = |at: &&usize| !near.iter().any(|pair| pair.1 == **at);
         let mut free = new.iter().filter(free);
         for old in old {
             let near = near.iter().find(|pair| pair.0 == old);
-            let heir = near.map(|pair| &pair.1);
-            if let Some(new) = heir.or_else(|| free.next()).or(new.last()) {
-                heirs.push(Heir {
-                    old: places[old],
-                    new: places[*new],
-                    renamed: heir.is_some(),
+            let successor = near.map(|pair| &pair.1);
+            if let Some(new) = successor.or_else(|| free.next()).or(new.last()) {
+                successors.push(Successor {
+                    old: indexes[old],
+                    new: indexes[*new],
+                    renamed: successor.is_some(),
                 });
             }
         }
     }
-    heirs.sort_by_key(|heir| heir.old);
-    heirs
+    successors.sort_by_key(|successor| successor.old);
+    successors
 }
 
 /// Pairs old and new nodes if they are the only ones whose addresses differ in just one step, or
 /// that share the last step. A single old and a single new node are always paired.
-fn near(turns: &[Turn<'_>], old: &[usize], new: &[usize]) -> Vec<(usize, usize)> {
+fn near(changes: &[ObjectChange<'_>], old: &[usize], new: &[usize]) -> Vec<(usize, usize)> {
     if let ([old], [new]) = (old, new) {
         return vec![(*old, *new)];
     }
     let mut sharing: BTreeMap<Shared, (Vec<usize>, Vec<usize>)> = BTreeMap::new();
     for at in old {
-        for shared in without_one(turns[*at].address) {
+        for shared in without_one(changes[*at].address) {
             sharing.entry(shared).or_default().0.push(*at);
         }
     }
     for at in new {
-        for shared in without_one(turns[*at].address) {
+        for shared in without_one(changes[*at].address) {
             if let Some((_, new)) = sharing.get_mut(&shared) {
                 new.push(*at);
             }

@@ -1,7 +1,7 @@
 //! Decides when ephemeral values are needed, and keeps them out of messages and digests.
 
 use super::{EvalState, ProviderNow};
-use crate::estate::transients::{Reader, What};
+use crate::graph::ephemerals::{Reader, What};
 use pravo_spec::SpecErrors;
 use pravo_state::{Address, AttributePath, Block, Data, Nesting, PathStep};
 use std::sync::Arc;
@@ -43,45 +43,45 @@ pub(crate) enum Next {
 impl EvalState {
     /// Returns true if the reader needs an ephemeral value that has not been requested yet.
     pub(super) fn lacks(&self, reader: Reader<'_>) -> bool {
-        let mut places = self.estate.transients.of(reader).iter();
-        places.any(|place| self.passing[*place] == Passing::Asleep)
+        let mut indexes = self.graph.ephemerals.of(reader).iter();
+        indexes.any(|index| self.passing[*index] == Passing::Asleep)
     }
 
     /// Returns true if the reader needs an ephemeral value that is not available now.
     pub(super) fn lacks_value(&self, reader: Reader<'_>) -> bool {
-        let mut places = self.estate.transients.of(reader).iter();
-        places.any(|place| self.passing[*place] != Passing::Given)
+        let mut indexes = self.graph.ephemerals.of(reader).iter();
+        indexes.any(|index| self.passing[*index] != Passing::Given)
     }
 
     /// Returns true if the reader needs a function that has not been called yet.
     pub(super) fn lacks_call(&self, reader: Reader<'_>) -> bool {
-        let transients = &self.estate.transients;
-        let asleep = |place: &usize| self.passing[*place] == Passing::Asleep;
-        let mut places = transients.of(reader).iter();
-        places.any(|place| asleep(place) && transients.list[*place].is_call())
+        let ephemerals = &self.graph.ephemerals;
+        let asleep = |index: &usize| self.passing[*index] == Passing::Asleep;
+        let mut indexes = ephemerals.of(reader).iter();
+        indexes.any(|index| asleep(index) && ephemerals.list[*index].is_call())
     }
 
     /// Returns the next step for getting an ephemeral value. `for_delete` is true if it is needed
     /// to destroy an object, which may have to happen before its dependencies are replaced.
-    pub(crate) fn request(&mut self, place: usize, for_delete: bool) -> Result<Next, SpecErrors> {
-        let passing = self.passing[place];
+    pub(crate) fn request(&mut self, index: usize, for_delete: bool) -> Result<Next, SpecErrors> {
+        let passing = self.passing[index];
         if passing == Passing::Given || passing == Passing::Waits && !for_delete {
             return Ok(Next::Nothing);
         }
-        let estate = Arc::clone(&self.estate);
-        let passing = &estate.transients.list[place];
+        let graph = Arc::clone(&self.graph);
+        let passing = &graph.ephemerals.list[index];
         let (typed, key) = match &passing.what {
             What::Variable => return Ok(Next::Nothing),
-            What::Ephemeral(offered, typed) => (typed, Some(&offered.provider_key)),
+            What::Ephemeral(resource_type, typed) => (typed, Some(&resource_type.provider_key)),
             What::Call(_, typed, _) => (typed, None),
         };
         self.fill_addresses(&passing.decl.dependencies)?;
-        let config = self.spec.desired(passing.address(), &typed.schema);
+        let config = self.spec.evaluate_config(passing.address(), &typed.schema);
         let config = self.discreet(config)?;
-        self.note_transient_config(passing.address(), &typed.block, &config)?;
+        self.note_ephemeral_config(passing.address(), &typed.block, &config)?;
         let provider = key.map(|key| self.provider(key)).transpose()?;
         let is_known = provider.as_ref().is_none_or(ProviderNow::is_known);
-        let pending = self.pending_before_opening(place);
+        let pending = self.pending_before_opening(index);
         // A provider needs its credentials to plan at all, so they wait only for objects that do
         // not exist yet. They are opened again after each change.
         let exists = |at: &usize| {
@@ -89,7 +89,7 @@ impl EvalState {
                 && (for_delete || self.keeps_object(*at))
         };
         let may_open = pending.is_empty()
-            || estate.transients.configures_provider(place) && pending.iter().all(exists);
+            || graph.ephemerals.configures_provider(index) && pending.iter().all(exists);
         if is_known && config.is_wholly_known() && may_open {
             let pending = pending.len();
             return Ok(Next::Run(EphemeralCall {
@@ -98,14 +98,14 @@ impl EvalState {
                 pending,
             }));
         }
-        self.pass(place, Passing::Waits, &Data::Unknown)?;
+        self.pass(index, Passing::Waits, &Data::Unknown)?;
         Ok(Next::Defer)
     }
 
     /// Returns true if the planned values of a node are those of its recorded object: the `id` is
     /// the same or, for a type without one, nothing is unknown.
-    fn keeps_object(&self, place: usize) -> bool {
-        let (Ok(Some(planned)), Ok(Some(recorded))) = (self.value(place), self.recorded(place))
+    fn keeps_object(&self, index: usize) -> bool {
+        let (Ok(Some(planned)), Ok(Some(recorded))) = (self.value(index), self.recorded(index))
         else {
             return false;
         };
@@ -117,67 +117,67 @@ impl EvalState {
 
     /// Returns the dependencies of an ephemeral resource that an apply has to change first. A
     /// function needs only its arguments.
-    fn pending_before_opening(&self, place: usize) -> Vec<usize> {
-        let transient = &self.estate.transients.list[place];
-        if transient.is_call() {
+    fn pending_before_opening(&self, index: usize) -> Vec<usize> {
+        let ephemeral = &self.graph.ephemerals.list[index];
+        if ephemeral.is_call() {
             return Vec::new();
         }
         let is_pending = |at: &usize| {
             let node = &self.nodes[*at];
             node.is_pending() || node.waits || node.is_held() && self.record(*at).is_none()
         };
-        let dependencies = transient.decl.dependencies.iter();
-        let places = dependencies.filter_map(|address| self.estate.place(address));
-        places.filter(is_pending).collect()
+        let dependencies = ephemeral.decl.dependencies.iter();
+        let indexes = dependencies.filter_map(|address| self.graph.index(address));
+        indexes.filter(is_pending).collect()
     }
 
     /// Fills an ephemeral value into the specification.
-    pub(crate) fn give(&mut self, place: usize, value: &Data) -> Result<(), SpecErrors> {
-        let estate = Arc::clone(&self.estate);
-        if let What::Ephemeral(_, typed) = &estate.transients.list[place].what {
+    pub(crate) fn give(&mut self, index: usize, value: &Data) -> Result<(), SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        if let What::Ephemeral(_, typed) = &graph.ephemerals.list[index].what {
             self.learn_ephemeral(&typed.block, value);
         }
-        self.pass(place, Passing::Given, value)
+        self.pass(index, Passing::Given, value)
     }
 
-    fn pass(&mut self, place: usize, passing: Passing, value: &Data) -> Result<(), SpecErrors> {
-        let estate = Arc::clone(&self.estate);
-        let transient = &estate.transients.list[place];
-        if let What::Ephemeral(_, typed) | What::Call(_, typed, _) = &transient.what {
-            let filled = self.spec.fill(transient.address(), &typed.schema, value);
+    fn pass(&mut self, index: usize, passing: Passing, value: &Data) -> Result<(), SpecErrors> {
+        let graph = Arc::clone(&self.graph);
+        let ephemeral = &graph.ephemerals.list[index];
+        if let What::Ephemeral(_, typed) | What::Call(_, typed, _) = &ephemeral.what {
+            let filled = self.spec.fill(ephemeral.address(), &typed.schema, value);
             self.discreet(filled)?;
             // A provider instance that reads it now has another configuration.
             self.providers
-                .retain(|key, _| !estate.transients.configure(key));
+                .retain(|key, _| !graph.ephemerals.configure(key));
         }
-        self.passing[place] = passing;
+        self.passing[index] = passing;
         Ok(())
     }
 
     /// Drops all ephemeral values, because they are closed or their inputs may have changed.
-    pub(crate) fn forget_transients(&mut self) {
-        for place in 0..self.passing.len() {
-            self.forget_transient(place);
+    pub(crate) fn forget_ephemerals(&mut self) {
+        for index in 0..self.passing.len() {
+            self.forget_ephemeral(index);
         }
     }
 
-    fn forget_transient(&mut self, place: usize) {
-        if self.passing[place] == Passing::Given
-            && let Err(errors) = self.pass(place, Passing::Asleep, &Data::Unknown)
+    fn forget_ephemeral(&mut self, index: usize) {
+        if self.passing[index] == Passing::Given
+            && let Err(errors) = self.pass(index, Passing::Asleep, &Data::Unknown)
         {
-            tracing::debug!(%errors, "a value could not be taken away");
+            tracing::debug!(%errors, "could not drop an ephemeral value");
         }
-        self.passing[place] = Passing::Asleep;
+        self.passing[index] = Passing::Asleep;
     }
 
     /// Asks again for the values that waited for an apply or that depend on the applied node.
-    pub(super) fn wake_transients(&mut self, applied: &Address) {
-        let estate = Arc::clone(&self.estate);
-        for (place, transient) in estate.transients.list.iter().enumerate() {
-            let dependencies = &transient.decl.dependencies;
-            if self.passing[place] == Passing::Waits || dependencies.binary_search(applied).is_ok()
+    pub(super) fn wake_ephemerals(&mut self, applied: &Address) {
+        let graph = Arc::clone(&self.graph);
+        for (index, ephemeral) in graph.ephemerals.list.iter().enumerate() {
+            let dependencies = &ephemeral.decl.dependencies;
+            if self.passing[index] == Passing::Waits || dependencies.binary_search(applied).is_ok()
             {
-                self.forget_transient(place);
+                self.forget_ephemeral(index);
             }
         }
     }

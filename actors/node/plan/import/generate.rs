@@ -1,6 +1,6 @@
 //! Finds the configuration that `import -generate` writes, by asking the provider about drafts.
 
-use crate::estate::Wanted;
+use crate::graph::Wanted;
 use crate::node::ask::{Asked, Object};
 use pravo_plan::written::{Draft, configurations, distance};
 use pravo_state::{Data, Severity};

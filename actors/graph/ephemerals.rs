@@ -3,14 +3,14 @@
 use super::{Installed, Typed};
 use crate::run::RunError;
 use crate::specified::Specified;
-use pravo_spec::{Needs, Offered, Transient, TransientDecl, function_schema};
+use pravo_spec::{Ephemeral, EphemeralDecl, Needs, ResourceType, function_schema};
 use pravo_state::{Address, Function};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// All declared ephemeral values, which are identified by their index.
 #[derive(Debug)]
-pub(crate) struct Transients {
+pub(crate) struct Ephemerals {
     pub(crate) list: Vec<Passing>,
     /// The keys of the provider instances that read an ephemeral value or a secret variable.
     secretive: Vec<String>,
@@ -26,7 +26,7 @@ pub(crate) struct Transients {
 /// A value that exists only while a command runs.
 #[derive(Debug)]
 pub(crate) struct Passing {
-    pub(crate) decl: TransientDecl,
+    pub(crate) decl: EphemeralDecl,
     pub(crate) what: What,
 }
 
@@ -34,8 +34,8 @@ pub(crate) struct Passing {
 pub(crate) enum What {
     /// An environment variable, which is available from the start.
     Variable,
-    Ephemeral(Offered, Arc<Typed>),
-    Call(Offered, Arc<Typed>, Function),
+    Ephemeral(ResourceType, Arc<Typed>),
+    Call(ResourceType, Arc<Typed>, Function),
 }
 
 impl Passing {
@@ -59,21 +59,21 @@ pub(crate) enum Reader<'a> {
     Output(usize),
 }
 
-impl Transients {
+impl Ephemerals {
     pub(super) fn new(
         spec: &dyn Specified,
         installed: &BTreeMap<String, Installed>,
     ) -> Result<Self, RunError> {
-        let (declared, needs) = spec.transients();
+        let (declared, needs) = spec.ephemerals();
         let mut list = Vec::with_capacity(declared.len());
         for decl in declared {
             let what = what(&decl, installed)?;
             list.push(Passing { decl, what });
         }
         // Variables are available from the start, so nothing waits for them.
-        let lasting = |mut all: Vec<Vec<usize>>| {
-            for places in &mut all {
-                places.retain(|place| !matches!(list[*place].what, What::Variable));
+        let durability = |mut all: Vec<Vec<usize>>| {
+            for indexes in &mut all {
+                indexes.retain(|index| !matches!(list[*index].what, What::Variable));
             }
             all
         };
@@ -83,22 +83,22 @@ impl Transients {
             outputs,
         } = needs;
         let is_sensitive =
-            |place: &usize| matches!(list[*place].decl.what, Transient::Sensitive(_));
+            |index: &usize| matches!(list[*index].decl.what, Ephemeral::Sensitive(_));
         let sensitive = [&nodes, &outputs].map(|all| {
             (0..all.len())
                 .filter(|at| all[*at].iter().any(is_sensitive))
                 .collect()
         });
-        let (nodes, outputs) = (lasting(nodes), lasting(outputs));
+        let (nodes, outputs) = (durability(nodes), durability(outputs));
         let keys = spec.providers().into_iter().map(|provider| provider.key);
         let reads: Vec<(String, Vec<usize>)> = keys.zip(providers).collect();
-        let secretive = reads.iter().filter(|(_, places)| !places.is_empty());
+        let secretive = reads.iter().filter(|(_, indexes)| !indexes.is_empty());
         let secretive = secretive.map(|(key, _)| key.clone()).collect();
         let (keys, providers): (Vec<_>, Vec<_>) = reads.into_iter().unzip();
         Ok(Self {
             secretive,
             sensitive,
-            instances: keys.into_iter().zip(lasting(providers)).collect(),
+            instances: keys.into_iter().zip(durability(providers)).collect(),
             nodes,
             outputs,
             list,
@@ -108,16 +108,16 @@ impl Transients {
     /// Returns the indexes of the values that a reader needs, in dependency order.
     pub(crate) fn of(&self, reader: Reader<'_>) -> &[usize] {
         let found = match reader {
-            Reader::Node(place) => self.nodes.get(place),
+            Reader::Node(index) => self.nodes.get(index),
             Reader::Instance(key) => self.instances.get(key),
-            Reader::Output(place) => self.outputs.get(place),
+            Reader::Output(index) => self.outputs.get(index),
         };
         found.map_or(&[], Vec::as_slice)
     }
 
     /// Returns true if the configuration of some provider instance reads this ephemeral value.
-    pub(crate) fn configures_provider(&self, place: usize) -> bool {
-        self.instances.values().any(|read| read.contains(&place))
+    pub(crate) fn configures_provider(&self, index: usize) -> bool {
+        self.instances.values().any(|read| read.contains(&index))
     }
 
     /// Returns true if the configuration of a provider instance reads any ephemeral value or secret
@@ -132,44 +132,50 @@ impl Transients {
     pub(crate) fn is_volatile(&self, reader: Reader<'_>) -> bool {
         let [nodes, outputs] = &self.sensitive;
         let reads_variable = match reader {
-            Reader::Node(place) => nodes.contains(&place),
-            Reader::Output(place) => outputs.contains(&place),
+            Reader::Node(index) => nodes.contains(&index),
+            Reader::Output(index) => outputs.contains(&index),
             Reader::Instance(_) => false,
         };
         reads_variable
             || self
                 .of(reader)
                 .iter()
-                .any(|place| self.list[*place].is_call())
+                .any(|index| self.list[*index].is_call())
     }
 }
 
 /// Looks up the schema of an ephemeral resource or a function.
-fn what(decl: &TransientDecl, installed: &BTreeMap<String, Installed>) -> Result<What, RunError> {
-    let (offered, word) = match &decl.what {
-        Transient::Variable(_) | Transient::Sensitive(_) | Transient::Unread => {
+fn what(decl: &EphemeralDecl, installed: &BTreeMap<String, Installed>) -> Result<What, RunError> {
+    let (resource_type, word) = match &decl.what {
+        Ephemeral::Variable(_) | Ephemeral::Sensitive(_) | Ephemeral::Unread => {
             return Ok(What::Variable);
         }
-        Transient::Ephemeral(offered) => (offered, "ephemeral resource"),
-        Transient::Call(offered) => (offered, "function"),
+        Ephemeral::Ephemeral(resource_type) => (resource_type, "ephemeral resource"),
+        Ephemeral::Call(resource_type) => (resource_type, "function"),
     };
-    let plugin = installed.get(&*offered.source);
-    let plugin = plugin.ok_or_else(|| super::not_installed(&offered.source))?;
+    let plugin = installed.get(&*resource_type.source);
+    let plugin = plugin.ok_or_else(|| super::not_installed(&resource_type.source))?;
     let found = match &decl.what {
-        Transient::Call(_) => plugin.schema.functions.get(&*offered.kind).map(|function| {
-            let typed = Typed::new(&function_schema(function));
-            What::Call(offered.clone(), typed, function.clone())
-        }),
+        Ephemeral::Call(_) => {
+            plugin
+                .schema
+                .functions
+                .get(&*resource_type.type_name)
+                .map(|function| {
+                    let typed = Typed::new(&function_schema(function));
+                    What::Call(resource_type.clone(), typed, function.clone())
+                })
+        }
         _ => plugin
             .schema
             .ephemerals
-            .get(&*offered.kind)
-            .map(|schema| What::Ephemeral(offered.clone(), Typed::new(schema))),
+            .get(&*resource_type.type_name)
+            .map(|schema| What::Ephemeral(resource_type.clone(), Typed::new(schema))),
     };
     found.ok_or_else(|| {
         RunError::failed(format!(
             "{}: the provider {} v{} has no {word} {}",
-            decl.address, offered.source, plugin.version, offered.kind
+            decl.address, resource_type.source, plugin.version, resource_type.type_name
         ))
     })
 }

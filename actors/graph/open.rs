@@ -72,13 +72,17 @@ pub(crate) fn decide_by_records(
     types: &Types,
 ) -> Result<(), SpecErrors> {
     let mut secrets = Secrets::default();
-    let decided = spec.settle(&mut |address| {
+    let decided = spec.resolve_containers(&mut |address| {
         let (typed, object) = if let Some(value) = planned.get(address) {
             let typed = types.get(value.mode, &value.source, &value.type_name)?;
             (typed, value.object.clone())
         } else {
             let record = records.get(address)?;
-            let typed = types.get(record.mode, &record.origin.provider, &record.origin.kind)?;
+            let typed = types.get(
+                record.mode,
+                &record.origin.provider,
+                &record.origin.type_name,
+            )?;
             if record.gone || record.schema_version != typed.schema.version {
                 return None;
             }
@@ -109,9 +113,9 @@ impl Open {
         paths.add(&containers);
         stuck_paths.add(&stuck);
         let readers = containers.iter().flat_map(|container| &container.readers);
-        let readers = readers.filter_map(|reader| graph.place(reader));
+        let readers = readers.filter_map(|reader| graph.index(reader));
         let held = graph.reachable(readers.chain(recorded_readers(&containers, graph, records)));
-        let is_held = |node: &Address| graph.place(node).is_some_and(|place| held[place]);
+        let is_held = |node: &Address| graph.index(node).is_some_and(|index| held[index]);
         let reading_held = outputs
             .iter()
             .filter(|output| output.dependencies.iter().any(is_held))
@@ -134,8 +138,8 @@ impl Open {
     }
 
     /// Returns true if a node can't be planned, because it reads an open container.
-    pub(crate) fn holds(&self, place: usize) -> bool {
-        self.held.get(place) == Some(&true)
+    pub(crate) fn holds(&self, index: usize) -> bool {
+        self.held.get(index) == Some(&true)
     }
 
     /// Returns true if an address, declared or not, lies in an open container.
@@ -229,14 +233,14 @@ fn recorded_readers(containers: &[OpenContainer], graph: &Graph, records: &Recor
     data.add(containers.iter().filter(|c| c.undecided == Undecided::Data));
     let (mut needed, mut readers) = (FxHashMap::default(), Vec::new());
     for record in records.values().filter(|_| !data.0.is_empty()) {
-        let undeclared = |used: &&Address| graph.place(used).is_none();
+        let undeclared = |used: &&Address| graph.index(used).is_none();
         let used = record.dependencies.iter().filter(undeclared);
         for deciders in used.flat_map(|used| data.around(used.as_str())) {
-            let places = deciders.iter().filter_map(|node| graph.place(node));
+            let indexes = deciders.iter().filter_map(|node| graph.index(node));
             let needed = needed
                 .entry(deciders)
-                .or_insert_with(|| graph.needed(places));
-            readers.extend(graph.place(&record.addr).filter(|place| !needed[*place]));
+                .or_insert_with(|| graph.needed(indexes));
+            readers.extend(graph.index(&record.addr).filter(|index| !needed[*index]));
         }
     }
     readers

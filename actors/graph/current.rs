@@ -1,28 +1,28 @@
 //! The current resource graph of a session, which each round of a plan replaces.
 
-use super::Estate;
+use super::ResourceGraph;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 /// A shared handle that always points to the newest graph. Earlier ones are kept, so a reference to
 /// one stays valid.
 #[derive(Clone)]
-pub(crate) struct CurrentEstate(Arc<Version>);
+pub(crate) struct CurrentGraph(Arc<Version>);
 
 struct Version {
-    estate: Arc<Estate>,
-    next: OnceLock<CurrentEstate>,
+    graph: Arc<ResourceGraph>,
+    next: OnceLock<CurrentGraph>,
 }
 
-impl CurrentEstate {
-    pub(crate) fn new(estate: Arc<Estate>) -> Self {
+impl CurrentGraph {
+    pub(crate) fn new(graph: Arc<ResourceGraph>) -> Self {
         let next = OnceLock::new();
-        Self(Arc::new(Version { estate, next }))
+        Self(Arc::new(Version { graph, next }))
     }
 
     /// Replaces the graph. No node may be running, because indexes change.
-    pub(crate) fn replace(&self, estate: Arc<Estate>) {
-        self.newest().next.get_or_init(|| Self::new(estate));
+    pub(crate) fn replace(&self, graph: Arc<ResourceGraph>) {
+        self.newest().next.get_or_init(|| Self::new(graph));
     }
 
     fn newest(&self) -> &Version {
@@ -34,10 +34,10 @@ impl CurrentEstate {
     }
 }
 
-impl Deref for CurrentEstate {
-    type Target = Arc<Estate>;
+impl Deref for CurrentGraph {
+    type Target = Arc<ResourceGraph>;
 
-    fn deref(&self) -> &Arc<Estate> {
-        &self.newest().estate
+    fn deref(&self) -> &Arc<ResourceGraph> {
+        &self.newest().graph
     }
 }

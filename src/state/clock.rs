@@ -3,7 +3,7 @@
 use crate::Time;
 
 /// Provides the current time and random bytes. It is passed in so that tests can control both.
-pub trait Outside: Send + Sync + 'static {
+pub trait ClockAndRng: Send + Sync + 'static {
     /// Returns the current time.
     fn now(&self) -> Time;
 

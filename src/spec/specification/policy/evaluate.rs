@@ -31,7 +31,7 @@ const BYTES_PER_BYTE: u64 = 1 << 10;
 
 /// The findings of a rule that lets a plan pass.
 #[derive(Debug, Default)]
-pub struct Judgement {
+pub struct RuleResult {
     /// The approvals that it asks for.
     pub demand: Option<Demand>,
     /// A field that it sets and the plan lacks. That is no conflict, and often a typing error.
@@ -44,7 +44,7 @@ pub struct Judgement {
 ///
 /// # Errors
 /// Returns a line for each conflict. A rule that can't be decided also refuses the plan.
-pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
+pub fn check_rule(source: &str, document: &Value) -> Result<RuleResult, Vec<String>> {
     let explain =
         |errors| Vec::from_iter(lines(errors).iter().map(|line| explained(line, document)));
     let plan = document.to_string().replace(UNKNOWN, CLOSED_UNKNOWN);
@@ -57,7 +57,7 @@ pub fn judge(source: &str, document: &Value) -> Result<Judgement, Vec<String>> {
     for branch in &branches {
         demands.extend(demand(&mut view, *branch)?);
     }
-    Ok(Judgement {
+    Ok(RuleResult {
         demand: Demand::strongest(demands),
         unmatched: branches
             .iter()

@@ -89,9 +89,10 @@ fn an_object_that_is_not_to_be_destroyed_is_forgotten() {
     for whole in [true, false] {
         let world = World::new();
         world.apply(&thing("1", forgotten())).unwrap();
-        let applied = match whole {
-            true => world.destroy(&thing("1", Lifecycle::default())).unwrap(),
-            false => world.apply(&Sketch::new([])).unwrap(),
+        let applied = if whole {
+            world.destroy(&thing("1", Lifecycle::default())).unwrap()
+        } else {
+            world.apply(&Sketch::new([])).unwrap()
         };
         assert_eq!((applied.destroyed, applied.forgotten), (0, 1));
         assert_eq!(world.cloud.names(), ["a"]);

@@ -1,13 +1,13 @@
-//! Filesystem mirrors: packages in a folder, unpacked or as archives.
+//! Filesystem mirrors: packages in a directory, unpacked or as archives.
 
-use pravo_provider::package::{folders, platform, unpacked};
+use pravo_provider::package::{directories, platform, unpacked};
 use pravo_provider::{Source, Version};
 use std::path::{Path, PathBuf};
 
-/// A package in a folder.
+/// A package in a directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Package {
-    /// The folder of its files.
+    /// The directory of its files.
     Unpacked(PathBuf),
     /// Its archive.
     Packed(PathBuf),
@@ -17,7 +17,7 @@ pub(crate) enum Package {
 /// both forms the unpacked one comes first.
 pub(crate) fn packages(mirror: &Path, source: &Source) -> Vec<(Version, Package)> {
     let ready = unpacked(mirror, source).into_iter();
-    let ready = ready.map(|(version, folder)| (version, Package::Unpacked(folder)));
+    let ready = ready.map(|(version, directory)| (version, Package::Unpacked(directory)));
     let start = format!("terraform-provider-{}_", source.kind);
     let end = format!("_{}.zip", platform());
     let archive = |path: PathBuf| {
@@ -25,8 +25,8 @@ pub(crate) fn packages(mirror: &Path, source: &Source) -> Vec<(Version, Package)
         let version = name.strip_prefix(&start)?.strip_suffix(&end)?;
         Some((Version::parse(version)?, Package::Packed(path)))
     };
-    let folders = folders(mirror, source).into_iter();
-    let entries = folders.filter_map(|folder| std::fs::read_dir(folder).ok());
+    let directories = directories(mirror, source).into_iter();
+    let entries = directories.filter_map(|directory| std::fs::read_dir(directory).ok());
     let paths = entries.flatten().flatten().map(|entry| entry.path());
     ready.chain(paths.filter_map(archive)).collect()
 }

@@ -1,11 +1,11 @@
 //! Checks a plan against the policies: once as a whole, and again when the apply learns values that
 //! were unknown.
 
-use crate::estate::Estate;
-use crate::run::{Class, RunError};
+use crate::graph::ResourceGraph;
+use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
 use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
-use pravo_spec::Judgement;
+use pravo_spec::RuleResult;
 use pravo_state::policy::{Approved, Demand, Rule};
 use pravo_state::text::one_line;
 use pravo_state::{Address, Data, Diagnostic, Mode};
@@ -22,14 +22,14 @@ const MOST_CHARACTERS: usize = 300;
 
 /// Checks one plan against a set of rules.
 #[derive(Debug)]
-pub struct Judge {
+pub struct PolicyChecker {
     /// The approvals that the apply has.
     pub approved: Approved,
     rules: Vec<(String, Rule)>,
     /// The document without its changes.
     frame: Value,
     /// The index of each change, by address.
-    places: HashMap<String, usize>,
+    indexes: HashMap<String, usize>,
     known: Mutex<Known>,
 }
 
@@ -42,7 +42,7 @@ struct Known {
 
 /// The findings of all rules.
 #[derive(Debug, Default)]
-pub struct Verdict {
+pub struct PolicyResult {
     /// The number of rules that let the plan pass.
     pub satisfied: usize,
     /// An error for each other rule.
@@ -53,17 +53,19 @@ pub struct Verdict {
     pub demands: Vec<Demand>,
 }
 
-impl Judge {
-    pub(crate) fn new(estate: &Estate, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
-        let nodes = estate.nodes.iter().map(|node| &node.decl);
-        let nodes = nodes.map(|node| skipped(&node.address, node.mode, &node.offered.kind));
+impl PolicyChecker {
+    pub(crate) fn new(graph: &ResourceGraph, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
+        let nodes = graph.nodes.iter().map(|node| &node.decl);
+        let nodes =
+            nodes.map(|node| skipped(&node.address, node.mode, &node.resource_type.type_name));
         Self::of_nodes(nodes.collect(), plan, rules)
     }
 
     /// Creates a checker without a specification. The records stand in for the declared nodes.
     pub fn of_records(records: &Records, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
         let records = records.values();
-        let nodes = records.map(|record| skipped(&record.addr, record.mode, &record.origin.kind));
+        let nodes =
+            records.map(|record| skipped(&record.addr, record.mode, &record.origin.type_name));
         Self::of_nodes(nodes.collect(), plan, rules)
     }
 
@@ -79,7 +81,7 @@ impl Judge {
                 .chain(&output.after)
                 .for_each(|value| secrets.all(value));
         }
-        let mut frame = document(&as_judged(nodes, plan), Shown::WithSkipped);
+        let mut frame = document(&as_checked(nodes, plan), Shown::WithSkipped);
         let changes = frame["changes"].take();
         let addrs = changes
             .as_array()
@@ -90,20 +92,20 @@ impl Judge {
             approved: Approved::default(),
             rules,
             frame,
-            places: addrs.zip(0..).collect(),
+            indexes: addrs.zip(0..).collect(),
             known: Mutex::new(Known { changes, secrets }),
         }
     }
 
     /// Checks the plan against every rule.
-    pub fn verdict(&self) -> Verdict {
-        self.verdict_of(self.rules.iter(), &self.known())
+    pub fn verdict(&self) -> PolicyResult {
+        self.decision_of(self.rules.iter(), &self.known())
     }
 
     /// Checks the plan again with the object that a change is about to create or update.
-    pub(crate) fn admit(&self, change: &Change, after: &Data) -> Result<(), RunError> {
+    pub(crate) fn enforce(&self, change: &Change, after: &Data) -> Result<(), RunError> {
         let (mut known, value) = (self.known(), document::value(after));
-        let entry = &mut known.changes[self.places[change.address.as_str()]];
+        let entry = &mut known.changes[self.indexes[change.address.as_str()]];
         if entry["after"] == value {
             return Ok(());
         }
@@ -114,21 +116,22 @@ impl Judge {
         // explicitly let unknown values pass, and for those that reject this change alone.
         let concerned = self.rules.iter().filter(|(_, rule)| {
             let is_content =
-                || judge_all(rule, &alone).is_ok_and(|found| self.lack(found.demand).is_none());
+                || check_all(rule, &alone).is_ok_and(|found| self.lack(found.demand).is_none());
             rule.source.contains("$unknown") || !is_content()
         });
-        let Verdict {
+        let PolicyResult {
             mut refusals,
             demands,
             ..
-        } = self.verdict_of(concerned, &known);
+        } = self.decision_of(concerned, &known);
         refusals.extend(self.lack(Demand::strongest(demands)).map(Diagnostic::error));
-        match refusals.is_empty() {
-            true => Ok(()),
-            false => Err(RunError {
-                class: Class::Refused,
+        if refusals.is_empty() {
+            Ok(())
+        } else {
+            Err(RunError {
+                error_kind: ErrorKind::Refused,
                 diagnostics: refusals,
-            }),
+            })
         }
     }
 
@@ -160,15 +163,15 @@ impl Judge {
         vec![document, unmoved]
     }
 
-    fn verdict_of<'a>(
+    fn decision_of<'a>(
         &self,
         rules: impl Iterator<Item = &'a (String, Rule)>,
         known: &Known,
-    ) -> Verdict {
-        let (mut verdict, mut whole) = (Verdict::default(), None);
+    ) -> PolicyResult {
+        let (mut verdict, mut whole) = (PolicyResult::default(), None);
         for (name, rule) in rules {
             let documents = whole.get_or_insert_with(|| self.documents(known.changes.clone()));
-            match judge_all(rule, documents) {
+            match check_all(rule, documents) {
                 Ok(found) => {
                     verdict.satisfied += 1;
                     verdict.demands.extend(found.demand.map(|demand| Demand {
@@ -198,10 +201,10 @@ impl Judge {
 }
 
 /// Checks each document against a rule, and returns the strongest demand for approvals.
-fn judge_all(rule: &Rule, documents: &[Value]) -> Result<Judgement, Vec<String>> {
-    let mut found = pravo_spec::judge(&rule.source, &documents[0])?;
+fn check_all(rule: &Rule, documents: &[Value]) -> Result<RuleResult, Vec<String>> {
+    let mut found = pravo_spec::check_rule(&rule.source, &documents[0])?;
     for document in &documents[1..] {
-        let other = pravo_spec::judge(&rule.source, document)?.demand;
+        let other = pravo_spec::check_rule(&rule.source, document)?.demand;
         found.demand = Demand::strongest(Vec::from_iter(found.demand.into_iter().chain(other)));
     }
     Ok(found)
@@ -209,7 +212,7 @@ fn judge_all(rule: &Rule, documents: &[Value]) -> Result<Judgement, Vec<String>>
 
 /// Returns the plan as rules see it: with an entry for each declared node, and the counts of the
 /// remaining changes.
-fn as_judged(nodes: Vec<LeftAlone>, plan: &Plan) -> Plan {
+fn as_checked(nodes: Vec<LeftAlone>, plan: &Plan) -> Plan {
     let mut summary = Summary {
         add: 0,
         change: 0,

@@ -15,7 +15,7 @@ impl Specification {
     ///
     /// # Errors
     /// Fails if the specification is wrong with these values in place.
-    pub fn settle(mut self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
+    pub fn resolve_containers(mut self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
         let mut asked = HashSet::new();
         for round in 0.. {
             let mut wanted = self.waited_for();
@@ -44,14 +44,14 @@ impl Specification {
         Ok(self)
     }
 
-    /// Like [`Specification::settle`], but fills in the recorded values of all nodes. It does so in
-    /// dependency order, so that a value which the source now computes is not mistaken for open and
-    /// overwritten with its old value.
+    /// Like [`Specification::resolve_containers`], but fills in the recorded values of all nodes.
+    /// It does so in dependency order, so that a value which the source now computes is not
+    /// mistaken for open and overwritten with its old value.
     ///
     /// # Errors
-    /// As for [`Specification::settle`] and [`Specification::fill`].
+    /// See [`Specification::resolve_containers`] and [`Specification::fill`].
     pub fn fill_all(self, recorded: &mut Recorded<'_>) -> Result<Self, SpecErrors> {
-        let mut this = self.settle(recorded)?;
+        let mut this = self.resolve_containers(recorded)?;
         for number in this.in_order() {
             let address = this.nodes[number].address.clone();
             if let Some((schema, data)) = recorded(&address) {

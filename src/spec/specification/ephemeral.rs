@@ -13,7 +13,7 @@ use crate::fill::Filling;
 use crate::generate::parameter_name;
 use crate::graph::{Graph, Hit};
 use crate::view::View;
-use crate::{Needs, ProviderDecl, SpecErrors, Transient, TransientDecl};
+use crate::{Ephemeral, EphemeralDecl, Needs, ProviderDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::syntax::source::Pos;
 use pravo_state::{
@@ -48,9 +48,9 @@ impl Edges {
         let direct = self.nodes.clone();
         let mut read = Needs::default();
         for edges in &mut self.nodes {
-            let (nodes, transients) = behind(&direct, first, edges);
+            let (nodes, ephemerals) = behind(&direct, first, edges);
             *edges = nodes;
-            read.nodes.push(transients);
+            read.nodes.push(ephemerals);
         }
         let lists = [
             (&mut self.outputs, &mut read.outputs),
@@ -59,9 +59,9 @@ impl Edges {
         for (all, read) in lists {
             for numbers in all {
                 let edges = numbers.iter().map(|number| (*number, Pos::NONE)).collect();
-                let (nodes, transients) = behind(&direct, first, &edges);
+                let (nodes, ephemerals) = behind(&direct, first, &edges);
                 *numbers = nodes.into_keys().collect();
-                read.push(transients);
+                read.push(ephemerals);
             }
         }
         self.needs = read;
@@ -95,8 +95,8 @@ fn behind(
 
 impl Specification {
     /// Returns the ephemeral values.
-    pub fn transients(&self) -> &[TransientDecl] {
-        &self.transients
+    pub fn ephemerals(&self) -> &[EphemeralDecl] {
+        &self.ephemerals
     }
 
     /// Returns the ephemeral values that each node, provider and output reads.
@@ -106,17 +106,17 @@ impl Specification {
 
     /// Returns true if the value that is read must never be recorded.
     pub(super) fn is_unrecorded(&self, hit: &Hit<Label>) -> bool {
-        self.transient(hit).is_some_and(|t| t.what.is_secret())
+        self.ephemeral(hit).is_some_and(|t| t.what.is_secret())
     }
 
     /// Returns true if the value that is read is ephemeral and must never be shown.
     pub(super) fn is_hidden(&self, hit: &Hit<Label>) -> bool {
-        self.transient(hit).is_some_and(|t| t.what.is_hidden())
+        self.ephemeral(hit).is_some_and(|t| t.what.is_hidden())
     }
 
-    fn transient(&self, hit: &Hit<Label>) -> Option<&TransientDecl> {
+    fn ephemeral(&self, hit: &Hit<Label>) -> Option<&EphemeralDecl> {
         let number = hit.node.checked_sub(self.nodes.len())?;
-        self.transients.get(number)
+        self.ephemerals.get(number)
     }
 
     /// Fills in the secret environment variables. Returns their values, for masking.
@@ -124,7 +124,7 @@ impl Specification {
     /// # Errors
     /// Fails if a variable is not set, or violates its constraint.
     pub fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
-        let secrets = secrets(&self.environment, &self.transients)?;
+        let secrets = secrets(&self.environment, &self.ephemerals)?;
         let first = self.nodes.len();
         for (number, value) in &secrets {
             let value = ("value".to_owned(), Filling::String(value.clone()));
@@ -135,9 +135,9 @@ impl Specification {
             let path = self.links[first + number].path.clone();
             // The evaluator's own error would quote the value.
             if self.view.current(&path).is_err() {
-                let TransientDecl {
+                let EphemeralDecl {
                     address, position, ..
-                } = &self.transients[*number];
+                } = &self.ephemerals[*number];
                 let what = format!(
                     "{address}: the value of the environment variable is not what the \
                      specification asks for"
@@ -156,7 +156,7 @@ impl Specification {
         block: &Block,
     ) -> Result<(), SpecErrors> {
         // An attribute that it reads of another node may be made from one.
-        if !self.transients.iter().any(|t| t.what.is_secret()) {
+        if !self.ephemerals.iter().any(|t| t.what.is_secret()) {
             return Ok(());
         }
         let top = self.links[number].path.clone();
@@ -180,16 +180,16 @@ impl Specification {
             .view
             .evaluated(path)
             .and_then(|v| self.view.position(v));
-        let Some(transient) = self.transient(source) else {
+        let Some(ephemeral) = self.ephemeral(source) else {
             return SpecErrors::default();
         };
-        let (name, words) = (self.view.text(path), transient.what.words());
+        let (name, words) = (self.view.text(path), ephemeral.what.words());
         let what = format!(
             "{name} would record the value of {}, {words}: only providers, ephemeral resources, \
              function calls and write-only attributes can take it",
-            transient.address
+            ephemeral.address
         );
-        let places = [place.as_ref(), transient.position.as_ref()];
+        let places = [place.as_ref(), ephemeral.position.as_ref()];
         let places = places.into_iter().flatten().map(|p| format!("    {p}"));
         SpecErrors::with_detail(what, places.collect::<Vec<_>>().join("\n"))
     }
@@ -214,18 +214,18 @@ impl Specification {
 /// Fails if any is not set.
 pub(crate) fn secrets(
     environment: &Environment,
-    transients: &[TransientDecl],
+    ephemerals: &[EphemeralDecl],
 ) -> Result<Vec<(usize, String)>, SpecErrors> {
     let mut errors = SpecErrors::default();
     let mut secrets = Vec::new();
-    for (number, transient) in transients.iter().enumerate() {
-        let (Transient::Variable(name) | Transient::Sensitive(name)) = &transient.what else {
+    for (number, ephemeral) in ephemerals.iter().enumerate() {
+        let (Ephemeral::Variable(name) | Ephemeral::Sensitive(name)) = &ephemeral.what else {
             continue;
         };
-        let who = (&transient.address, transient.position.as_ref());
-        match environment.read(name, who) {
+        let (address, position) = (&ephemeral.address, ephemeral.position.as_ref());
+        match environment.read(name, address, position) {
             Ok(Some(value)) => secrets.push((number, value)),
-            Ok(None) => errors.append(unset(name, who, "")),
+            Ok(None) => errors.append(unset(name, address, position, "")),
             Err(error) => errors.append(error),
         }
     }
@@ -236,12 +236,13 @@ pub(crate) fn secrets(
 pub(super) fn declared(
     view: &mut View,
     found: &[Found],
-    (graph, edges): (&Graph<Label>, &Edges),
+    graph: &Graph<Label>,
+    edges: &Edges,
     providers: &[ProviderDecl],
-) -> Result<Vec<TransientDecl>, SpecErrors> {
+) -> Result<Vec<EphemeralDecl>, SpecErrors> {
     let first = found.iter().filter(|f| f.kind.is_node()).count();
-    let mut transients = Vec::new();
-    for thing in found.iter().filter(|f| f.kind.is_transient()) {
+    let mut ephemerals = Vec::new();
+    for thing in found.iter().filter(|f| f.kind.is_ephemeral()) {
         let v = vertex(view, thing)?;
         let what = match thing.kind {
             Kind::SensitiveEnv if text_of(view, v, &["default"]).is_some() => {
@@ -252,27 +253,27 @@ pub(super) fn declared(
                 return Err(SpecErrors::at(text, thing.position.as_ref()));
             }
             Kind::SensitiveEnv => {
-                Transient::Sensitive(text_of(view, v, &["name"]).unwrap_or_default())
+                Ephemeral::Sensitive(text_of(view, v, &["name"]).unwrap_or_default())
             }
-            Kind::UnreadOutputs => Transient::Unread,
-            Kind::SecretEnv => Transient::Variable(text_of(view, v, &["name"]).unwrap_or_default()),
+            Kind::UnreadOutputs => Ephemeral::Unread,
+            Kind::SecretEnv => Ephemeral::Variable(text_of(view, v, &["name"]).unwrap_or_default()),
             kind => {
-                let (offered, _) = built(view, thing, graph, providers)?;
+                let (resource_type, _) = built(view, thing, graph, providers)?;
                 match kind {
-                    Kind::Ephemeral => Transient::Ephemeral(offered),
-                    _ => Transient::Call(offered),
+                    Kind::Ephemeral => Ephemeral::Ephemeral(resource_type),
+                    _ => Ephemeral::Call(resource_type),
                 }
             }
         };
-        let reads = edges.nodes[first + transients.len()].keys();
-        transients.push(TransientDecl {
+        let reads = edges.nodes[first + ephemerals.len()].keys();
+        ephemerals.push(EphemeralDecl {
             address: thing.address.clone(),
             what,
             dependencies: edges.sorted(reads.copied()),
             position: thing.position.clone(),
         });
     }
-    Ok(transients)
+    Ok(ephemerals)
 }
 
 /// Builds a schema for a function call, as if it were a resource: the parameters by name, a

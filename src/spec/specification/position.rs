@@ -8,7 +8,7 @@ use pravo_state::{Address, AttributePath, PathStep};
 impl Specification {
     /// Returns the source position of a node's attribute: that of the deepest step of its path that
     /// is written, or else that of the node.
-    pub fn place_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
+    pub fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
         let number = self.number(address).ok()?;
         let mut place = self.position(number).cloned();
         let mut at = self.view.vertex(&self.links[number].path)?;

@@ -1,13 +1,13 @@
 //! Imports one object for `pravo import`, and plans what would happen to it next.
 
 use super::PlanRun;
-use crate::estate::transients::Reader;
 use crate::evaluator::state::Task;
 use crate::evaluator::{Configure, EvaluateConfig, Load};
+use crate::graph::ephemerals::Reader;
 use crate::node::plan::{self, Aim, Planned};
-use crate::options::{Adopted, Options};
+use crate::options::{Imported, Options};
 use crate::planner::context::RunContext;
-use crate::planner::{AdoptObject, Inbox, gather};
+use crate::planner::{ImportObject, Inbox, gather};
 use crate::run::RunError;
 use crate::transaction::Close;
 use pravo_plan::Reason;
@@ -17,30 +17,31 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Imports the object of one declared resource. Everything else is left alone.
-pub(in crate::planner) async fn adopt(
+pub(in crate::planner) async fn import(
     context: &RunContext,
     inbox: Inbox,
     first_actor: u64,
-    asked: &AdoptObject,
-) -> Result<Adopted, RunError> {
+    asked: &ImportObject,
+) -> Result<Imported, RunError> {
     let mut run = PlanRun::new(
         context,
-        (inbox, first_actor),
+        inbox,
+        first_actor,
         TransactionKind::Import,
         Options::default(),
     )
     .await?;
-    let place = match run.place_to_import(&asked.address).await {
-        Ok(place) => place,
+    let index = match run.index_to_import(&asked.address).await {
+        Ok(index) => index,
         Err(error) => {
-            if context.estate.has_answers {
+            if context.graph.has_answers {
                 run.log(Err(&error)).await;
             }
             return Err(error);
         }
     };
-    let adopted = run.adopt(place, asked).await;
-    let (status, summary, errors) = match &adopted {
+    let imported = run.import(index, asked).await;
+    let (status, summary, errors) = match &imported {
         Ok(_) => (Status::Applied, "1 imported", Vec::new()),
         Err(error) => {
             let errors = error.diagnostics.iter().map(|d| d.summary.clone());
@@ -54,22 +55,22 @@ pub(in crate::planner) async fn adopt(
     };
     let closed = run.transaction.send(close).await;
     closed.map_err(|_| RunError::failed("the transaction of the import ended"))??;
-    adopted
+    imported
 }
 
 impl PlanRun<'_> {
     /// Finds the resource. If it is in an open container or reads one, plans what decides that.
-    async fn place_to_import(&mut self, address: &Address) -> Result<usize, RunError> {
+    async fn index_to_import(&mut self, address: &Address) -> Result<usize, RunError> {
         self.undo_unconfirmed().await?;
-        let estate = &self.context.estate;
-        let is_open = || estate.open.contains(address.as_str());
-        if estate
-            .place(address)
-            .map_or_else(is_open, |place| estate.open.holds(place))
+        let graph = &self.context.graph;
+        let is_open = || graph.open.contains(address.as_str());
+        if graph
+            .index(address)
+            .map_or_else(is_open, |index| graph.open.holds(index))
         {
             self.decide_nodes().await?;
         }
-        let problem = match estate.place(address) {
+        let problem = match graph.index(address) {
             None if is_open() => {
                 "may be declared only after an apply; apply the other changes first".to_owned()
             }
@@ -77,39 +78,38 @@ impl PlanRun<'_> {
                 "is not declared; declare it with its type first, such as {address}: \
                  $aws.#Resource.aws_instance"
             ),
-            Some(place) if estate.nodes[place].decl.mode == Mode::Data => {
+            Some(index) if graph.nodes[index].decl.mode == Mode::Data => {
                 "is a data source; only resources are imported".to_owned()
             }
             Some(_) if self.findings.records.get(address).is_some() => format!(
                 "is recorded already; if it is to be another object, run \"pravo state rm \
                  {address}\" first"
             ),
-            Some(place) => return Ok(place),
+            Some(index) => return Ok(index),
         };
         Err(RunError::failed(format!("{address} {problem}")))
     }
 
     /// Evaluates what the node and its provider need for the import.
-    async fn import_task(&mut self, place: usize, asked: &AdoptObject) -> Result<Task, RunError> {
-        let estate = Arc::clone(&self.context.estate);
-        let node = &estate.nodes[place];
-        let keys = [node.decl.offered.provider_key.to_string()].into();
+    async fn import_task(&mut self, index: usize, asked: &ImportObject) -> Result<Task, RunError> {
+        let graph = Arc::clone(&self.context.graph);
+        let node = &graph.nodes[index];
+        let keys = [node.decl.resource_type.provider_key.to_string()].into();
         self.read_provider_inputs(&keys).await;
         self.context
             .nodes
             .ephemerals
-            .provide(Reader::Node(place))
+            .provide(Reader::Node(index))
             .await?;
-        let config = match asked.write {
-            true => Data::Null,
-            false => {
-                self.context
-                    .evaluator
-                    .ask(EvaluateConfig(asked.address.clone()))
-                    .await??
-            }
+        let config = if asked.write {
+            Data::Null
+        } else {
+            self.context
+                .evaluator
+                .ask(EvaluateConfig(asked.address.clone()))
+                .await??
         };
-        let key = node.decl.offered.provider_key.clone();
+        let key = node.decl.resource_type.provider_key.clone();
         Ok(Task {
             config,
             hash: None,
@@ -126,21 +126,21 @@ impl PlanRun<'_> {
         })
     }
 
-    async fn adopt(&mut self, place: usize, asked: &AdoptObject) -> Result<Adopted, RunError> {
-        if !self.context.estate.has_answers {
+    async fn import(&mut self, index: usize, asked: &ImportObject) -> Result<Imported, RunError> {
+        if !self.context.graph.has_answers {
             self.context.evaluator.ask(Load(self.input())).await?;
         }
-        let estate = Arc::clone(&self.context.estate);
-        let node = &estate.nodes[place];
-        let task = self.import_task(place, asked).await?;
+        let graph = Arc::clone(&self.context.graph);
+        let node = &graph.nodes[index];
+        let task = self.import_task(index, asked).await?;
         let work = self
-            .node_input(place)
+            .node_input(index)
             .work(&self.context.nodes, Aim::Declared(Box::new(task)));
         let mut report = plan::run(&self.context.nodes, work).await;
         self.findings.note_read(&report);
         let written = report.written.take();
         let (gate, records) = (self.gate(BTreeSet::new()), self.findings.records.clone());
-        if let Some(record) = records.at(place) {
+        if let Some(record) = records.at(index) {
             self.findings.warnings.remove(&asked.address);
             self.warn_of_twins(&gate, record);
             for text in self.findings.warnings.values().flatten() {
@@ -161,14 +161,14 @@ impl PlanRun<'_> {
             Err(error) => Err(error),
             Ok(Planned::Same { .. }) => Ok(None),
             Ok(Planned::Entry(entry)) => {
-                let (change, _) = gather::declared_change(&estate, &self.findings, place, *entry);
+                let (change, _) = gather::declared_change(&graph, &self.findings, index, *entry);
                 let mut changes = [change];
                 gather::mark(self.context, &self.findings.records, &mut changes).await?;
                 let [change] = changes;
                 Ok(Some(Box::new(change)))
             }
         };
-        Ok(Adopted {
+        Ok(Imported {
             next,
             written: written.map(|config| (Arc::clone(&node.typed.block), config)),
             txn: self.txn.clone(),
