@@ -420,10 +420,10 @@ impl Keeper {
 
     /// Reports a failure as a warning, because the value is still in use.
     fn warn(&self, what: &str, error: CallError) {
-        for told in Problem::from(error).diagnostics() {
-            let text = format!("{} {what}: {}", self.address, told.summary);
+        for reported in Problem::from(error).diagnostics() {
+            let text = format!("{} {what}: {}", self.address, reported.summary);
             let mut warning = Diagnostic::warning(text);
-            warning.detail = told.detail;
+            warning.detail = reported.detail;
             self.send(warning);
         }
     }

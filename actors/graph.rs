@@ -383,7 +383,7 @@ impl ResourceGraph {
     }
 }
 
-/// Returns the places of the nodes that have `create_before_destroy`, or whose records do.
+/// Returns the indexes of the nodes that have `create_before_destroy`, or whose records do.
 fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
     let promised = records.values().filter(|kept| kept.create_before_destroy);
     let promised: BTreeMap<&Address, &Record> = promised

@@ -244,8 +244,8 @@ impl Run<'_> {
             return Ok(());
         };
         let (change, planned) = (Arc::clone(&self.work.subject.change), planned.clone());
-        let judged = tokio::task::spawn_blocking(move || checker.enforce(&change, &planned)).await;
-        judged
+        let checked = tokio::task::spawn_blocking(move || checker.enforce(&change, &planned)).await;
+        checked
             .unwrap_or_else(|_| Err(RunError::failed("could not check the policies")))
             .map_err(Stopped::Whole)
     }

@@ -19,7 +19,7 @@ pub(super) struct Gate {
     going: BTreeSet<Address>,
     /// For each address, a record that has come to depend on it since the plan was made.
     pub(super) new_dependents: BTreeMap<Address, Address>,
-    /// The places of the nodes whose `$from` names an address.
+    /// The indexes of the nodes whose `$from` names an address.
     successors: OnceCell<HashMap<Address, Vec<usize>>>,
     /// The records that may hold one object, by type and [`same::key`].
     alike: OnceCell<HashMap<Name, HashMap<String, Vec<Address>>>>,
@@ -98,7 +98,7 @@ impl Gate {
             && !same::is_copy(record, twin)
     }
 
-    /// Returns the places of the nodes that name a record: by its address, with `$from`, or by an
+    /// Returns the indexes of the nodes that name a record: by its address, with `$from`, or by an
     /// address that it had before a move that this specification does not ask for.
     pub(super) fn nodes_naming(&self, record: &Record) -> Vec<usize> {
         let graph = &self.graph;

@@ -130,7 +130,7 @@ pub(super) struct Provider {
     events: Sender<Event>,
     /// The current process or why there is none; `None` before the first start has ended.
     current: Option<Result<Process, Problem>>,
-    /// Processes that nodes may still use, though another took their place.
+    /// The processes that were replaced, but that nodes may still use.
     retired: Vec<Process>,
     /// The number of nodes that the current process has served since it was measured.
     served: usize,

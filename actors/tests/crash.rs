@@ -54,12 +54,12 @@ pub(super) fn dies(world: &World, sketch: &Sketch, step: u64) {
     };
     for orphan in &orphans {
         let start = format!("{orphan}: an apply (txn ");
-        let told = plan
+        let reported = plan
             .warnings
             .iter()
             .any(|warning| warning.starts_with(&start));
         assert!(
-            told,
+            reported,
             "step {step}: {orphan} is nobody's, warnings {:?}",
             plan.warnings
         );

@@ -423,11 +423,11 @@ fn a_secret_that_a_provider_repeats_is_masked() {
         ])
     };
     world.cloud.mishap("user", Mishap::Babbles);
-    let told = |sketch: &Sketch| world.apply(sketch).unwrap().error.unwrap().to_string();
+    let reported = |sketch: &Sketch| world.apply(sketch).unwrap().error.unwrap().to_string();
     let masked = "Error: user: no Some(\"login (sensitive)\")";
-    assert_eq!(told(&sketch("login ")), masked);
+    assert_eq!(reported(&sketch("login ")), masked);
     // Of a node that this run does not look at the record tells.
-    assert_eq!(told(&sketch("login ")), masked);
+    assert_eq!(reported(&sketch("login ")), masked);
     let log = &world.transactions()[0];
     assert_eq!(log.error.as_deref(), Some(&masked[7..]));
 }
@@ -469,18 +469,19 @@ fn a_provider_that_stores_another_value_than_the_configured_one_is_told_of() {
     let running = world.start(&sketch, None).unwrap();
     let plan = running.session.plan().unwrap();
     assert_eq!(running.session.apply(plan).unwrap().error, None);
-    let told = running.events.try_iter().find_map(|event| match event {
+    let reported = running.events.try_iter().find_map(|event| match event {
         Event::Diagnosed { diagnostic, .. } => Some(diagnostic),
         _ => None,
     });
-    let told = told.unwrap();
-    assert_eq!(told.severity, pravo_state::Severity::Warning);
+    let reported = reported.unwrap();
+    assert_eq!(reported.severity, pravo_state::Severity::Warning);
     assert!(
-        told.summary
+        reported
+            .summary
             .starts_with("a: the provider stored other values"),
-        "{told:?}"
+        "{reported:?}"
     );
-    assert_eq!(told.detail, "  - input: \"C\" instead of \"POSIX\"");
+    assert_eq!(reported.detail, "  - input: \"C\" instead of \"POSIX\"");
     drop(running);
     let change = |sketch: &Sketch| world.plan(sketch).unwrap().changes.pop();
     assert!(change(&sketch).is_none(), "nothing changed");

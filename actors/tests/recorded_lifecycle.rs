@@ -42,20 +42,20 @@ fn a_protected_object_is_neither_destroyed_nor_replaced_until_that_is_lifted() {
     assert!(world.plan(&thing("1", protected(true))).unwrap().is_empty());
     for lifecycle in [protected(true), silent.clone()] {
         let text = refusal(&world, &thing("2", lifecycle));
-        let told = "a: would be replaced, as force cannot change in place, but prevent_destroy";
-        assert!(text.contains(told), "{text}");
+        let reported = "a: would be replaced, as force cannot change in place, but prevent_destroy";
+        assert!(text.contains(reported), "{text}");
     }
     // Neither the line nor the whole resource can be deleted to lift it.
     assert!(world.plan(&thing("1", silent.clone())).unwrap().is_empty());
-    let told = "a: would be destroyed, but prevent_destroy is set";
+    let reported = "a: would be destroyed, but prevent_destroy is set";
     let text = refusal(&world, &nothing);
     assert!(
-        text.contains(told) && text.contains("put the resource back"),
+        text.contains(reported) && text.contains("put the resource back"),
         "{text}"
     );
     let running = world.start_with(&thing("1", silent.clone()), None, true);
     let text = running.unwrap().session.plan().unwrap_err().to_string();
-    assert!(text.contains(told), "{text}");
+    assert!(text.contains(reported), "{text}");
     assert_eq!(world.cloud.names(), ["a"]);
     world.cloud.calls();
     // A change of the promise alone asks nobody.

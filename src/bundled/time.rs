@@ -43,8 +43,8 @@ fn bad_id(id: &str, expected: &str) -> Fault {
     )
 }
 
-/// The parts of an import's identifier, each nothing where it is empty; nothing when there are not
-/// so many, or none is set.
+/// Splits an import ID into `N` parts, with `None` for an empty one. Returns `None` if the number
+/// of parts is wrong, or if all are empty.
 fn parts_of_id<const N: usize>(id: &str) -> Option<[Option<&str>; N]> {
     let parts: Vec<_> = id
         .split(',')

@@ -61,8 +61,8 @@ pub(crate) fn plugin() -> Plugin {
         .ephemeral("tls_public_key", public_key::shape(), public_key::PublicKey)
 }
 
-/// An attribute that holds PEM. Records of old versions hold a digest in its place, which is no
-/// reason for a new object.
+/// Returns an attribute that holds PEM. Records of old versions hold a digest instead, which does
+/// not force a replacement.
 fn pem_field(name: &'static str) -> Field {
     let is_pem = |change: &Change<'_>| {
         let before = change.prior.as_str().unwrap_or_default();

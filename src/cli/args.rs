@@ -180,7 +180,7 @@ pub(crate) enum Command {
     /// Find the providers of the specification and generate their CUE packages
     #[command(after_help = "Example:\n  pravo -C network init")]
     Init(Init),
-    /// Translate a directory of Terraform into CUE, take over its state, and check both by a plan
+    /// Translate a Terraform configuration into CUE, take over its state, and check both by a plan
     #[command(after_help = "Example:\n  pravo adopt infra -var-file prod.tfvars")]
     Adopt(Adopt),
     /// Evaluate the specification and find its resources, without the state

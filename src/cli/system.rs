@@ -74,7 +74,7 @@ pub(crate) fn program() -> Result<PathBuf, String> {
 pub(crate) fn ignores_hangup() -> bool {
     // SAFETY: all zeros are a valid value of this plain struct of the system.
     let mut action: libc::sigaction = unsafe { std::mem::zeroed() };
-    // SAFETY: without a new action the call only writes the present one to the place it is given.
+    // SAFETY: without a new action, the call only writes the current one through the given pointer.
     let asked = unsafe { libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut action) };
     asked == 0 && action.sa_sigaction == libc::SIG_IGN
 }

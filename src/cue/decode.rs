@@ -1,4 +1,4 @@
-//! Data formats to trees of the language.
+//! Decodes YAML, TOML and JSON Schema to CUE syntax trees.
 
 pub mod jsonschema;
 pub mod toml;
@@ -6,11 +6,11 @@ pub mod yaml;
 
 use crate::syntax::source::Pos;
 
-/// Why a text is no document of its format.
+/// The reason why a document is invalid.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DecodeError {
-    /// The text as it prints.
+    /// The message.
     pub text: String,
-    /// Where, if the format tells.
+    /// The position, if the format gives one.
     pub pos: Pos,
 }

@@ -1,63 +1,192 @@
-//! The evaluator: from syntax trees to values.
+//! The evaluator, which turns syntax trees into values.
 //!
-//! [`Evaluator`] owns everything of a load. Packages are added to it
-//! ([`package`]), values are vertices ([`vertex`]) that are evaluated when asked for (`unify`)
-//! and looked at through the methods in [`inspect`]; errors are data ([`error`]).
+//! An [`Evaluator`] owns everything that it loads and computes. Add packages to it ([`package`]),
+//! evaluate their vertices ([`vertex`]) and read the results ([`inspect`]). Errors are values too
+//! ([`error`]). `docs/evaluator.md` explains how it works.
 
-pub mod altered;
-mod arcs;
-mod binop;
-mod bounds;
-pub mod call;
-mod cheap;
-mod closed;
-mod compare;
-mod comprehension;
-mod conjunct;
 pub mod context;
-mod convert;
-mod copy;
-pub mod counters;
-mod cycle;
-mod data;
-mod disjunct;
-pub(crate) mod equal;
-pub mod error;
-mod expr;
-mod expression;
-pub mod fill;
-mod insert;
-pub mod inspect;
-pub mod kind;
-pub mod label;
+mod edit;
 pub mod library;
-pub mod limit;
-mod lookup;
 mod lower;
-mod misfit;
-mod need;
-pub(crate) mod node;
-pub mod package;
-mod predeclared;
-pub mod program;
+pub(crate) mod model;
 pub mod reference;
-mod report;
-mod resolve;
-mod sched;
-mod settled;
-mod share;
-mod source_text;
-mod tasks;
-mod text;
-mod unify;
-pub mod units;
-pub mod unknown;
-pub mod validate;
-pub mod value;
-mod values;
-pub mod vertex;
-
+pub(crate) mod solve;
+mod store;
 #[cfg(test)]
 mod tests;
+mod view;
 
-pub use context::Evaluator;
+pub use edit::{altered, fill, units};
+pub use lower::package;
+pub use model::{error, kind, label, program, value, vertex};
+pub use solve::expr::call;
+pub use solve::{limit, unknown, validate};
+pub use view::{counters, inspect};
+
+use std::sync::Arc;
+
+use crate::syntax::names::Names;
+use crate::syntax::source::Sources;
+use crate::syntax::tree::Experiments;
+use label::Label;
+use library::{Functions, Library};
+use program::Program;
+use store::budget::Budget;
+use store::caches::Caches;
+use store::errors::Errors;
+use store::frames::Frames;
+use store::groups::Groups;
+use store::reads::ReadLog;
+use store::registers::{Registers, Trial};
+use store::tasks::Tasks;
+use store::values::Values;
+use store::vertices::Vertices;
+use vertex::{Env, EnvId, RefId, RefNode, VId, Vertex};
+
+/// Evaluates CUE packages. It owns all their sources, programs and values, and can be sent to
+/// another thread.
+pub struct Evaluator {
+    /// The interned names, labels and strings.
+    pub names: Names,
+    /// The source texts that positions point into.
+    pub sources: Sources,
+    /// The expressions of all packages, with their references resolved.
+    pub program: Program,
+    /// If true, optional fields are evaluated with their struct. Otherwise they are evaluated when
+    /// they are asked for.
+    pub eager_optional: bool,
+    /// If true, the fields of a struct with an undecided clause can be read. Otherwise they are as
+    /// undecided as the struct, if that was evaluated first.
+    pub partial: bool,
+    /// If true, a reference to an evaluated scalar takes its value and not its conjuncts. A chain
+    /// of references then costs linear time, but a conflict names fewer positions.
+    pub copies_scalars: bool,
+    /// If false, everything takes the general path. Only tests turn it off.
+    has_fast_paths: bool,
+
+    library: Arc<dyn Library>,
+    functions: Functions,
+    pub(crate) packages: Vec<package::Loaded>,
+    /// The experiments that each file turns on.
+    experiments: Vec<Experiments>,
+    /// The number of `let` clauses so far, which makes their labels unique.
+    let_count: u32,
+    fills: Vec<fill::Fill>,
+    /// The vertices that a reset has dropped, but that their readers may still point to.
+    discarded: Vec<VId>,
+
+    pub(crate) vertices: Vertices,
+    pub(crate) frames: Frames,
+    pub(crate) values: Values,
+    pub(crate) errors: Errors,
+    groups: Groups,
+    tasks: Tasks,
+
+    pub(crate) reg: Registers,
+    trial: Trial,
+    budget: Budget,
+    caches: Caches,
+    reads: ReadLog,
+    /// The values that are still to come. It is `None` until [`Evaluator::expect_answers`].
+    unknowns: Option<Box<unknown::Unknowns>>,
+    /// The fields to evaluate, while [`Evaluator::finalize_for`] runs.
+    needed: Option<edit::need::Needed>,
+}
+
+impl std::fmt::Debug for Evaluator {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Evaluator")
+            .field("vertices", &self.vertices.len())
+            .field("exprs", &self.program.exprs.len())
+            .finish()
+    }
+}
+
+impl Evaluator {
+    /// Creates an evaluator without packages. `library` provides the standard packages.
+    pub fn new(library: Arc<dyn Library>) -> Evaluator {
+        let mut evaluator = Evaluator {
+            names: Names::new(),
+            sources: Sources::new(),
+            program: Program::new(),
+            eager_optional: false,
+            partial: false,
+            copies_scalars: false,
+            has_fast_paths: true,
+            library,
+            functions: Functions::default(),
+            packages: Vec::new(),
+            experiments: Vec::new(),
+            let_count: 0,
+            fills: Vec::new(),
+            discarded: Vec::new(),
+            vertices: Vertices::new(),
+            frames: Frames::new(),
+            values: Values::default(),
+            errors: Errors::default(),
+            groups: Groups::new(),
+            tasks: Tasks::default(),
+            reg: Registers::default(),
+            trial: Trial::default(),
+            budget: Budget::default(),
+            caches: Caches::default(),
+            reads: ReadLog::default(),
+            unknowns: None,
+            needed: None,
+        };
+        evaluator.loader().reserve();
+        evaluator
+    }
+
+    /// Returns the label of a regular field with exactly this name.
+    pub fn string_label(&mut self, name: &str) -> Label {
+        Label::string(self.names.intern(name))
+    }
+
+    /// Returns the label that an identifier declares. A hidden label belongs to the package with
+    /// this ID.
+    pub fn identifier_label(&mut self, name: &str, package: &str) -> Label {
+        let name = self.names.intern(name);
+        label::identifier(&mut self.names, name, package)
+    }
+
+    /// Returns a label as it appears in paths, quoted unless it is an identifier.
+    pub fn label_text(&self, label: Label) -> String {
+        crate::eval::view::text::selector(&self.names, label)
+    }
+
+    #[inline]
+    pub(crate) fn new_vertex(&mut self, vertex: Vertex) -> VId {
+        let before = self.vertices.len();
+        let v = self.vertices.add(vertex);
+        if self.vertices.len() > before {
+            self.note_growth(before + 1);
+        }
+        v
+    }
+
+    pub(crate) fn new_env(&mut self, up: EnvId, vertex: VId) -> EnvId {
+        self.push_env(Env {
+            up,
+            vertex,
+            label: Label::NONE,
+            run: 0,
+        })
+    }
+
+    pub(crate) fn push_env(&mut self, env: Env) -> EnvId {
+        let env = self.frames.add(env);
+        self.note_growth(self.frames.len());
+        env
+    }
+
+    /// Returns one of the references through which a conjunct came.
+    pub fn reference(&self, r: RefId) -> Option<RefNode> {
+        r.is_some().then(|| self.frames[r])
+    }
+
+    /// Returns the size of the vertex table, which is a measure of the work done.
+    pub fn vertex_count(&self) -> usize {
+        self.vertices.len()
+    }
+}

@@ -1,50 +1,84 @@
-//! LANGUAGE: the text of a specification to a value. No input or output, no async, no other room.
+//! An implementation of the [CUE](https://cuelang.org) language: parser, evaluator, standard
+//! packages and printers. It does no input or output, and needs no other crate of pravo.
 //!
-//! An [`Evaluator`](eval::Evaluator) owns everything: sources and names, programs, values, errors.
-//! Files are parsed ([`syntax::parser`]), make up a package ([`eval::package`]), and the value of a
-//! package is evaluated as far as it is asked for ([`eval`]). Values and errors become text in
-//! [`print`](mod@print); [`builtin`] holds the standard packages, [`decode`] reads YAML and TOML.
-//! `openapi` describes definitions as documents of OpenAPI.
+//! # Evaluate a text and look up a path
+//!
+//! An [`Evaluator`](eval::Evaluator) owns all sources and values. Evaluation is lazy, so a lookup
+//! computes only what its path needs.
 //!
 //! ```
-//! use pravo_cue::builtin::StandardLibrary;
-//! use pravo_cue::eval::Evaluator;
-//! use pravo_cue::eval::package::PackageSource;
-//! use pravo_cue::eval::validate::Config;
-//! use pravo_cue::eval::value::{Data, Val};
-//! use pravo_cue::print::{Profile, print_value};
-//! use pravo_cue::syntax::format::Style;
-//! use pravo_cue::syntax::parser::{Options, parse_file};
+//! use pravo_cue::{builtin::StandardLibrary, compile, eval::Evaluator};
 //! use std::sync::Arc;
 //!
-//! let text = "#Port: >1024 & <65536\nport: #Port & 8080\nurl: \"http://localhost:\\(port)\"\n";
 //! let mut ev = Evaluator::new(Arc::new(StandardLibrary));
-//! let file = ev.sources.add("/web.cue", text).expect("a short text");
-//! let parsed = parse_file(&ev.sources, file, &mut ev.names, &Options::default());
-//! assert!(parsed.errors.is_empty());
-//! let package = ev.add_package(PackageSource {
-//!     id: "_".into(),
-//!     files: vec![Arc::new(parsed.tree)],
-//!     ..PackageSource::default()
-//! });
-//! let root = ev.root(package.expect("all names are known"));
+//! let text = r#"web: {port: *8080 | int, url: "http://localhost:\(port)"}"#;
+//! let package = compile(&mut ev, "web.cue", text).unwrap();
 //!
-//! // One path, without the rest.
-//! let url = ev.string_label("url");
-//! let url = ev.eval_path(root, &[url]).expect("there is such a field");
-//! assert!(ev.error_of_value(url).is_none());
+//! let path = [ev.string_label("web"), ev.string_label("url")];
+//! let url = ev.eval_path(ev.root(package), &path).unwrap();
+//! assert_eq!(ev.str(ev.value(url)), Some("http://localhost:8080"));
+//! ```
 //!
-//! // Everything, its errors, and its text.
+//! # Fill in a value and print the result
+//!
+//! A fill is unified with the package, as if another file declared it. The package then has a new
+//! root.
+//!
+//! ```
+//! # use pravo_cue::{builtin::StandardLibrary, compile, eval::Evaluator};
+//! # let mut ev = Evaluator::new(std::sync::Arc::new(StandardLibrary));
+//! use pravo_cue::eval::value::{Data, Val};
+//! use pravo_cue::print::{DataStyle, JsonStyle, Profile, print_value, to_data, write_json};
+//! use pravo_cue::syntax::format::Style;
+//!
+//! let package = compile(&mut ev, "size.cue", "zones: int\nhosts: zones * 2").unwrap();
+//! let (zones, three) = (ev.string_label("zones"), ev.new_int(3));
+//! let three = ev.data_scalar(three);
+//! ev.fill(package, &[zones], three);
+//!
+//! let root = ev.root(package);
+//! ev.finalize(root);
+//! let value = Val::bare(Data::Vertex(root));
+//! let cue = print_value(&mut ev, value, &Profile::eval("_"), Style::default()).unwrap();
+//! assert_eq!(cue, "zones: 3\nhosts: 6\n");
+//!
+//! let data = to_data(&ev, value, DataStyle::default()).unwrap();
+//! assert_eq!(write_json(&data, JsonStyle::default()), r#"{"zones":3,"hosts":6}"#);
+//! ```
+//!
+//! # Read errors with their positions
+//!
+//! Errors are values. [`validate`](eval::Evaluator::validate) collects those of a whole tree.
+//!
+//! ```
+//! # use pravo_cue::{builtin::StandardLibrary, compile, eval::Evaluator};
+//! # let mut ev = Evaluator::new(std::sync::Arc::new(StandardLibrary));
+//! use pravo_cue::eval::validate::Config;
+//!
+//! let syntax_errors = compile(&mut ev, "broken.cue", "port: {").unwrap_err();
+//! assert_eq!(syntax_errors[0].message, "expected '}', found 'EOF'");
+//!
+//! let package = compile(&mut ev, "port.cue", "port: >1024\nport: 80").unwrap();
+//! let root = ev.root(package);
 //! ev.finalize(root);
 //! let error = ev.validate(root, Config { all: true, ..Config::default() });
-//! assert!(ev.reports(error).is_empty());
-//! let style = Style { simplify: false, spaces: true };
-//! let printed = print_value(&mut ev, Val::bare(Data::Vertex(root)), &Profile::eval("_"), style);
-//! let printed = printed.expect("a short value");
-//! assert_eq!(printed, "#Port: >1024 & <65536\nport:  8080\nurl:   \"http://localhost:8080\"\n");
+//!
+//! let report = &ev.reports(error)[0];
+//! assert_eq!(report.headline(), "port: invalid value 80 (out of bound >1024)");
+//! let positions = report.positions(&ev.sources).into_iter();
+//! let lines = positions.map(|pos| ev.sources.locate(pos).unwrap().line);
+//! assert_eq!(Vec::from_iter(lines), [1, 2]);
 //! ```
+//!
+//! # Modules
+//!
+//! [`syntax`] parses and formats source, [`eval`] evaluates it, and [`print`](mod@print) writes
+//! values and errors. [`builtin`] has the standard packages, and [`decode`] reads YAML, TOML and
+//! JSON Schema.
 
 pub mod builtin;
+mod compile;
+mod data;
 pub mod decode;
 pub mod eval;
 pub mod number;
@@ -52,4 +86,6 @@ mod openapi;
 pub mod print;
 pub mod regexp;
 pub mod syntax;
-mod written;
+mod text;
+
+pub use compile::compile;

@@ -1,5 +1,4 @@
-//! Decimal numbers as the language computes with them: exact integers, 34 digits otherwise, half
-//! up.
+//! CUE's numbers: exact integers, and decimals with 34 digits that round half up.
 
 mod arith;
 mod coefficient;
@@ -18,7 +17,7 @@ pub use coefficient::Coefficient;
 pub use decimal::{Decimal, Form};
 pub use parse::{LiteralError, Multiplier, parse_decimal, parse_literal};
 
-/// Which of the two disjoint number types a value has; `5` and `5.0` never unify.
+/// The type of a number. The two are disjoint, so `5` and `5.0` never unify.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum NumberKind {
     /// `int`: written without fraction and exponent, or the result of operations on ints only.
@@ -37,7 +36,7 @@ pub struct Number {
 }
 
 impl Number {
-    /// An integer.
+    /// Returns an integer.
     pub fn int(value: i64) -> Self {
         Self {
             kind: NumberKind::Int,
@@ -45,7 +44,7 @@ impl Number {
         }
     }
 
-    /// A float with the shortest digits that read back as `value`.
+    /// Returns a float with the shortest digits that read back as `value`.
     pub fn float(value: f64) -> Self {
         Self {
             kind: NumberKind::Float,
@@ -53,7 +52,7 @@ impl Number {
         }
     }
 
-    /// A number of kind int from a decimal that is already known to be integral.
+    /// Returns a number of kind int from a decimal that is already known to be integral.
     pub fn from_int_decimal(value: Decimal) -> Self {
         Self {
             kind: NumberKind::Int,
@@ -61,8 +60,8 @@ impl Number {
         }
     }
 
-    /// A decimal as library functions return it: an int if it is integral or
-    /// infinite, else a float.
+    /// Returns a decimal as library functions return it: an int if it is integral or infinite, else
+    /// a float.
     pub fn from_result(value: Decimal) -> Self {
         if !value.is_finite() {
             return Self {
@@ -82,7 +81,7 @@ impl Number {
         }
     }
 
-    /// Whether the type is `int`.
+    /// Returns true if the type is `int`.
     pub fn is_int(&self) -> bool {
         self.kind == NumberKind::Int
     }
@@ -95,7 +94,7 @@ impl Number {
         }
     }
 
-    /// `a + b`. Fails on an exponent out of range.
+    /// Returns `a + b`. Fails if the exponent is out of range.
     pub fn add(&self, other: &Self) -> Result<Self, ArithmeticError> {
         Ok(Self {
             kind: self.joined(other),
@@ -103,7 +102,7 @@ impl Number {
         })
     }
 
-    /// `a - b`. Fails on an exponent out of range.
+    /// Returns `a - b`. Fails if the exponent is out of range.
     pub fn sub(&self, other: &Self) -> Result<Self, ArithmeticError> {
         Ok(Self {
             kind: self.joined(other),
@@ -111,7 +110,7 @@ impl Number {
         })
     }
 
-    /// `a * b`. Fails on an exponent out of range.
+    /// Returns `a * b`. Fails if the exponent is out of range.
     pub fn mul(&self, other: &Self) -> Result<Self, ArithmeticError> {
         Ok(Self {
             kind: self.joined(other),
@@ -119,7 +118,8 @@ impl Number {
         })
     }
 
-    /// `a / b`, always a float. Fails on a zero divisor or an exponent out of range.
+    /// Returns `a / b`, which is always a float. Fails on a zero divisor or an exponent out of
+    /// range.
     pub fn quo(&self, other: &Self) -> Result<Self, ArithmeticError> {
         Ok(Self {
             kind: NumberKind::Float,
@@ -127,7 +127,7 @@ impl Number {
         })
     }
 
-    /// The unary minus: exact; minus zero is zero.
+    /// Returns the exact negation. Minus zero is zero.
     pub fn neg(&self) -> Self {
         Self {
             kind: self.kind,
@@ -155,15 +155,14 @@ impl Number {
         self.value.int_rem(&other.value).map(Self::from_int_decimal)
     }
 
-    /// The text of the value as JSON, interpolation and messages show it (`1E+3`, `1.50`).
+    /// Returns the text of the value as JSON, interpolation and messages show it (`1E+3`, `1.50`).
     pub fn text(&self) -> String {
         self.value.to_scientific()
     }
 
-    /// The token of the value in a synthesised syntax tree: a float without point or exponent
-    /// gets a
-    /// trailing point (`1001.`), which the formatter completes to `1001.0` and YAML prints as it
-    /// is.
+    /// Returns the token of the value in a synthesised syntax tree: a float without point or
+    /// exponent gets a trailing point (`1001.`), which the formatter completes to `1001.0` and YAML
+    /// prints as it is.
     pub fn token(&self) -> String {
         let mut text = self.text();
         if self.kind == NumberKind::Float && !text.contains(['e', 'E', '.']) {

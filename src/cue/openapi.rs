@@ -1,4 +1,4 @@
-//! Definitions to the document of OpenAPI that describes them.
+//! Generates the OpenAPI document that describes some definitions.
 //!
 //! A generator walks over evaluated values and asks what they were made of ([`split`]): references
 //! stay references, conjunctions and disjunctions become combinations of schemas ([`build`]),
@@ -15,37 +15,38 @@ mod structural;
 mod subsume;
 mod view;
 
-use crate::builtin::Data;
-use crate::eval::context::Evaluator;
+use rustc_hash::FxHashMap;
+
+use crate::data::Data;
+use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::library::Yield;
 use crate::eval::vertex::VId;
 use crate::syntax::source::Pos;
-use rustc_hash::FxHashMap;
 use schema::{Builder, Map};
 use view::Step;
 
-/// What is wanted of a document.
+/// The options for a document.
 #[derive(Debug)]
 pub struct Request {
     /// The version of OpenAPI: `3.0.0` or `3.1.0`.
     pub version: String,
-    /// Whether schemas stand in the place of references.
+    /// If true, references are replaced by their schemas.
     pub expand: bool,
     /// The information about the document; taken from the schemas if there is none.
     pub info: Option<Vec<(String, Data)>>,
 }
 
-/// Why there is no document.
+/// The reason why no document was generated.
 #[derive(Debug)]
 pub(crate) enum Stop {
-    /// A value is not there yet.
+    /// A value is not evaluated yet.
     Yield,
-    /// Something is not known yet.
+    /// A value is incomplete.
     Lacking(String),
-    /// A fault of its own, and where it lies.
+    /// An error message and its position.
     Text(String, Pos),
-    /// The error that a value is.
+    /// The error of a value.
     Error(ErrId),
 }
 
@@ -73,7 +74,7 @@ struct Generator<'a> {
     /// The value whose definitions are described.
     inst: VId,
     expand: bool,
-    /// Whether an exclusive bound is a flag beside the bound, as it was before 3.1.
+    /// True if an exclusive bound is a flag beside the bound, as it was before 3.1.
     exclusive_flag: bool,
     path: Vec<Step>,
     schemas: Map,
@@ -83,7 +84,7 @@ struct Generator<'a> {
     nodes: Vec<VId>,
 }
 
-/// The document that describes the definitions of a value.
+/// Returns the document that describes the definitions of a value.
 pub(crate) fn document(ev: &mut Evaluator, schema: VId, request: Request) -> Done<Data> {
     let mut generator = Generator {
         ev,

@@ -1,4 +1,7 @@
-//! Values to texts: the value printer, JSON, YAML, and the texts of errors.
+//! Prints values as CUE, JSON, YAML and TOML, and formats errors.
+//!
+//! Start with [`print_value`] for CUE, [`to_data`] for the encoders and [`write_reports`] for
+//! errors.
 
 mod build;
 mod data;
@@ -23,7 +26,7 @@ mod yaml_scalar;
 #[cfg(test)]
 mod tests;
 
-pub use crate::builtin::{JsonStyle, write_json};
+pub use crate::data::json_writer::{JsonStyle, write_json};
 pub use data::{DataError, DataStyle, NotData, to_data};
 pub use order::Around;
 pub use printer::{Profile, print_open, print_value, value_tree};

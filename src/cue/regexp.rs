@@ -15,12 +15,12 @@ use std::fmt;
 /// Memory a compiled expression may take, in bytes.
 const SIZE_LIMIT: usize = 256 << 20;
 
-/// Why a text is no regular expression, in the words of Go.
+/// The reason why a regular expression is invalid, in the words of Go.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegexpError {
-    /// What is wrong.
+    /// The description of the problem.
     pub what: &'static str,
-    /// The part of the expression that is.
+    /// The part of the expression that has the problem.
     pub fragment: String,
 }
 
@@ -45,7 +45,7 @@ pub struct Regexp {
 }
 
 impl Regexp {
-    /// Compiles an expression. The error is a fault of its syntax or its size.
+    /// Compiles an expression. Fails if it is invalid or too large.
     pub fn new(source: &str) -> Result<Self, RegexpError> {
         let parsed = parse::translate(source)?;
         let regex = Regex::builder()
@@ -67,7 +67,7 @@ impl Regexp {
         })
     }
 
-    /// Whether it matches somewhere.
+    /// Returns true if it matches somewhere.
     pub fn is_match(&self, text: &[u8]) -> bool {
         self.regex.is_match(text)
     }
@@ -77,8 +77,8 @@ impl Regexp {
         &self.names
     }
 
-    /// The first `limit` matches, each with the ranges of its groups; a group that took no part
-    /// has none.
+    /// Returns the first `limit` matches, each with the ranges of its groups; a group that took no
+    /// part has none.
     pub fn matches(&self, text: &str, limit: usize) -> Vec<Vec<Option<(usize, usize)>>> {
         self.regex
             .captures_iter(text)
@@ -87,7 +87,7 @@ impl Regexp {
             .collect()
     }
 
-    /// All matches replaced by what `f` appends for each.
+    /// Replaces each match with what `f` appends.
     pub fn replace(
         &self,
         text: &str,
@@ -114,7 +114,7 @@ fn groups(captures: &Captures) -> Vec<Option<(usize, usize)>> {
         .collect()
 }
 
-/// The text with everything that has a meaning in expressions escaped.
+/// Returns the text with everything that has a meaning in expressions escaped.
 pub fn quote_meta(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {

@@ -1,4 +1,6 @@
-//! Texts to trees and trees to text: positions, tokens, literals, the parser and the formatter.
+//! Parses CUE source into syntax trees, and formats trees as source.
+//!
+//! Start with [`parser::parse_file`] and [`format::format`].
 
 pub mod attribute;
 pub mod binding;

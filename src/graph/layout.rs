@@ -24,7 +24,7 @@ const COLUMN_GAP: f64 = 48.0;
 /// The size of a box's second line, relative to its first.
 const DETAIL_SCALE: f64 = 11.0 / 13.0;
 
-/// How often the columns are reordered, in both directions.
+/// The number of times that the columns are reordered, in both directions.
 const SWEEPS: usize = 4;
 
 /// The error for a graph with more than [`MAX_NODES`] nodes or [`MAX_EDGES`] edges.

@@ -35,7 +35,7 @@ pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Su
     if archive.len() > LIMITS.0 {
         return Err(format!("it holds more than {} files", LIMITS.0));
     }
-    let (mut files, mut entries, mut room) = (Vec::new(), Vec::new(), LIMITS.1);
+    let (mut files, mut entries, mut space) = (Vec::new(), Vec::new(), LIMITS.1);
     for index in 0..archive.len() {
         let mut entry = archive.by_index(index).map_err(broken)?;
         let name = entry.name().map_err(broken)?.into_owned();
@@ -54,7 +54,7 @@ pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Su
             entries.push((name, nothing));
         } else if entry.is_file() {
             let mode = entry.unix_mode().unwrap_or(0o644);
-            let sum = store(&mut entry, &path, mode, &mut room);
+            let sum = store(&mut entry, &path, mode, &mut space);
             let sum = sum.map_err(|error| format!("{name}: {error}"))?;
             files.push((plain, sum));
             entries.push((name, sum));
@@ -74,7 +74,7 @@ pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Su
 }
 
 /// Writes one file and returns its SHA-256. It is an error if the name exists.
-fn store(from: &mut impl Read, path: &Path, mode: u32, room: &mut u64) -> io::Result<[u8; 32]> {
+fn store(from: &mut impl Read, path: &Path, mode: u32, space: &mut u64) -> io::Result<[u8; 32]> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }
@@ -82,12 +82,12 @@ fn store(from: &mut impl Read, path: &Path, mode: u32, room: &mut u64) -> io::Re
     let mut options = File::options();
     let mut file = options.write(true).create_new(true).mode(mode).open(path)?;
     let mut copied = Copied {
-        from: from.take(*room + 1),
+        from: from.take(*space + 1),
         to: &mut file,
         bytes: 0,
     };
     let sum = sha256(&mut copied)?;
-    *room = room.checked_sub(copied.bytes).ok_or_else(|| {
+    *space = space.checked_sub(copied.bytes).ok_or_else(|| {
         io::Error::other(format!("the package is larger than {} GiB", LIMITS.1 >> 30))
     })?;
     Ok(sum)

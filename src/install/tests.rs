@@ -205,7 +205,7 @@ fn a_broken_download_is_read_on() {
         .collect();
     let rest = format!("bytes={}-", package("2.0.0").len() / 2);
     assert_eq!(ranges, [None, Some(rest.as_str())]);
-    assert_eq!(root.told.lock().unwrap().len(), 1);
+    assert_eq!(root.reported.lock().unwrap().len(), 1);
 }
 
 #[test]

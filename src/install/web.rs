@@ -191,8 +191,8 @@ impl<'a> Web<'a> {
         }
     }
 
-    /// Reads a large file into another, behind what that holds already. `progress` is told how many
-    /// bytes are there, of how many.
+    /// Downloads a large file, appending to what `file` already holds. `progress` receives the
+    /// bytes so far and the total.
     pub(crate) fn download(
         &self,
         url: &Url,

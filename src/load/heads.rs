@@ -145,7 +145,7 @@ fn is_misnamed(name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    //! Names that are told, and names that are not.
+    //! Tests which file names are reported.
 
     use super::is_misnamed;
 

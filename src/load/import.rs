@@ -206,7 +206,7 @@ impl Set {
         Ok(self.packages.len() - 1)
     }
 
-    /// Problems that name the packages which led to them, where they have no place of their own.
+    /// Adds the chain of importing packages to the problems that have no position of their own.
     fn by_importers(&self, mut problems: Problems) -> Problems {
         for p in problems.iter_mut().filter(|p| !p.pos.is_valid()) {
             p.importers.clone_from(&self.importers);
@@ -397,7 +397,7 @@ impl Found {
 }
 
 impl Set {
-    /// A package whose text was given; it has the place it would have on disk.
+    /// Loads a package from given source, under the path that it would have on disk.
     fn import_given(
         &mut self,
         ev: &mut Evaluator,

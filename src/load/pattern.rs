@@ -143,7 +143,7 @@ impl Set {
             && guessed
             && !packages.iter().any(|(n, _)| implied.as_ref() == Some(n))
         {
-            // Which package is meant is found out before files are read as a whole.
+            // Decide which package is meant before the files are parsed completely.
             self.refuse_several(dir, &packages)?;
         }
         if !listing.errors.is_empty() {
@@ -378,7 +378,7 @@ impl Set {
             let rel = path::shown(&self.dir, &dir);
             match self.local(ev, &dir, parts.qualifier.as_deref(), &rel) {
                 Ok(instance) => out.push(instance),
-                // Of packages with errors of syntax only the first is told.
+                // Only the first package with syntax errors is reported.
                 Err(more) if self.holds_broken(ev, &dir)? => {
                     broken.get_or_insert(more);
                 }

@@ -8,7 +8,7 @@ use pravo_cue::syntax::source::Pos;
 /// A problem, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Problem {
-    /// The text as it prints, without place.
+    /// The message, without its position.
     pub(crate) text: String,
     /// Its position, if it has one.
     pub(crate) pos: Pos,

@@ -262,7 +262,7 @@ enum Kind {
 struct Finder<'a> {
     tree: &'a Tree,
     names: &'a Names,
-    /// The labels on the way to the place that is looked at.
+    /// The path of the field that is being visited.
     path: Vec<String>,
     found: Vec<Tag>,
     problems: Problems,

@@ -62,7 +62,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Decoded {
     Decoded { text, bad }
 }
 
-/// The text of a file. Where nothing but text is accepted, anything else is an error at its place.
+/// Reads a file as text. If only text is accepted, an invalid byte is an error with its position.
 pub(crate) fn read<'a>(
     ev: &mut Evaluator,
     path: &str,
@@ -138,7 +138,7 @@ pub(crate) fn merged(text: &str) -> Option<String> {
     marked.then(|| of_merge(MARKS[0]))
 }
 
-/// Characters that word processors and web pages put in the place of others.
+/// The characters that word processors and web pages substitute for plain ones.
 const LOOKALIKES: &[(&str, &str)] = &[
     (
         "\u{201c}\u{201d}\u{201e}\u{201f}\u{ab}\u{bb}\u{ff02}",

@@ -10,7 +10,7 @@ const DEFAULT_BYTES: usize = 7600;
 /// The least size that can be asked for.
 const MIN_BYTES: usize = 1000;
 
-/// The room that is kept for the counts and the names of fields.
+/// The bytes that are reserved for the counts and the names of fields.
 const SPARE_BYTES: usize = 150;
 
 /// The most warnings in an answer.
@@ -101,7 +101,7 @@ impl Answer {
         }
     }
 
-    /// Returns the JSON text of the part that fits. The fields get at most half of the room.
+    /// Returns the JSON text of the part that fits. The fields get at most half of the budget.
     pub(crate) fn text(&self, window: &Window) -> String {
         let budget = window.max_bytes - SPARE_BYTES;
         let mut document = self.fields.clone();
@@ -156,8 +156,7 @@ fn size(value: &Value) -> usize {
     Value::from(value.to_string()).to_string().len()
 }
 
-/// Cuts a value down to a size, and says so in the place of each cut. An object loses its largest
-/// field first.
+/// Shrinks a value to a size, and marks each cut. An object loses its largest field first.
 fn shrink(value: &mut Value, limit: usize) {
     let whole = size(value);
     if whole <= limit {

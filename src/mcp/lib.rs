@@ -10,7 +10,7 @@ mod transport;
 
 pub use server::serve;
 
-/// How much an agent may do. Each level includes those before it.
+/// The permissions of an agent. Each level includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Access {
     /// It can read the state and check the specification. No provider is started.

@@ -43,11 +43,11 @@ pub struct Summary {
     pub left: Vec<String>,
     /// Records of resources.
     pub resources: usize,
-    /// Of these, the ones read from their providers.
+    /// The number of these that were read from their providers.
     pub resources_read: usize,
     /// Records read from their providers.
     pub refreshed: usize,
-    /// Of these, the ones that have drifted.
+    /// The number of these that have drifted.
     pub drifted: usize,
     /// Records not read that are within their refresh age.
     pub within_refresh_age: usize,

@@ -197,7 +197,7 @@ pub(crate) async fn launch(
     })
 }
 
-/// Connects to a plugin that runs already. It was not told to use TLS.
+/// Connects to a plugin that is already running, without TLS.
 async fn attach(running: &Running, limit: Duration) -> Result<Launched, LaunchFailure> {
     let connection = connect::connect(running.location.clone(), None);
     let connection = match tokio::time::timeout(limit, connection).await {

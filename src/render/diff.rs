@@ -353,7 +353,7 @@ impl Differ {
         is_empty && !self.verbose && !self.masks(slot)
     }
 
-    /// One value at its place.
+    /// Renders one value in its slot.
     pub(crate) fn value<'a>(&mut self, pair: Pair<'a>, slot: Slot<'_, 'a>) {
         if self.masks(slot) {
             return self.masked(pair, slot);

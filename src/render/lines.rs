@@ -182,7 +182,7 @@ pub(crate) fn changed_list<'a>(differ: &mut Differ, lists: Lists<'a>, slot: Slot
     differ.push(Glyph::None, slot.depth, format!("]{}{suffix}", slot.tail));
 }
 
-/// A value that another takes the place of: `old -> new`.
+/// Renders a value that is replaced: `old -> new`.
 pub(crate) fn replaced<'a>(
     differ: &mut Differ,
     before: &'a Data,

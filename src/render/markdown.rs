@@ -11,10 +11,10 @@ use pravo_state::Address;
 use pravo_state::text::{one_line, printable};
 use std::collections::BTreeMap;
 
-/// The smallest limit that leaves room for the counts and the note on what is left out.
+/// The smallest limit that fits the counts and the note on what is left out.
 pub const MIN_BYTES: usize = 1000;
 
-/// The room that is kept for that note.
+/// The bytes that are reserved for that note.
 const NOTE_BYTES: usize = 500;
 
 /// The most characters of a code span.
@@ -193,7 +193,7 @@ fn heading(plan: &Plan, report: &Report) -> String {
 fn push_destroys(page: &mut Page, plan: &Plan, destroys: &[&Change]) -> usize {
     let heading = format!("#### Destroys {}\n\n", counted(destroys.len(), "resource"));
     let items = destroys.iter().map(|change| item(plan, change));
-    // The full form must leave room for the verdicts.
+    // The full form must leave enough bytes for the policy results.
     if items.clone().map(|item| item.len()).sum::<usize>() + heading.len() < page.budget() * 3 / 4 {
         return page.push_some(&heading, items, "\n");
     }

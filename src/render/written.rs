@@ -4,7 +4,7 @@ use pravo_plan::{Path, PathStep};
 use pravo_state::Data;
 use std::borrow::Cow;
 
-/// An object with something in the place of each value that is written only.
+/// Returns an object with a placeholder for each write-only value.
 pub(super) fn with_written<'a>(object: Option<&'a Data>, set: &[Path]) -> Option<Cow<'a, Data>> {
     let object = object?;
     if set.is_empty() {

@@ -597,7 +597,7 @@ impl<S: Step> Graph<S> {
         for built_from in references.iter_mut().filter(|r| r.own) {
             built_from.shape |= shape;
         }
-        // What something was taken from lies in no gap because a part of it is not there.
+        // The source of a selection is not in a gap just because one of its parts is missing.
         let skipped = self.helper(path, source).unwrap_or(0);
         let inherited = source.inherited(path, skipped).into_iter();
         let inherited =

@@ -187,6 +187,7 @@ pub struct Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Origin {
     /// The resource type, such as `local_file`.
+    #[serde(rename = "kind")]
     pub type_name: Name,
     /// The source of the provider, with its host.
     pub provider: Name,

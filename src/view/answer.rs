@@ -28,9 +28,9 @@ pub(crate) struct Question {
     txn: String,
     /// The selected resource.
     pub(crate) resource: String,
-    /// How many steps of its dependencies are drawn.
+    /// The number of levels of its dependencies that are drawn.
     up: Option<usize>,
-    /// How many steps of its dependents are drawn.
+    /// The number of levels of its dependents that are drawn.
     down: Option<usize>,
     /// Words that the address, the type or a value must contain.
     q: String,
@@ -54,7 +54,7 @@ impl Question {
 }
 
 /// Returns the answer of that name, or `None` if there is none. A question about something that
-/// does not exist is answered with a field `error`, which the page shows in its place.
+/// does not exist is answered with a field `error`, which the page shows instead.
 pub(crate) fn answer(snapshot: &Snapshot, name: &str, question: &Question) -> Option<Value> {
     let answer: fn(&Scope<'_>) -> Result<Value, String> = match name {
         "overview" => return Some(overview::answer(snapshot)),

@@ -8,7 +8,8 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// How long a request waits for the first snapshot, before the page says that it is still reading.
+/// The time that a request waits for the first snapshot, before the page says that it is still
+/// reading.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// After a read, the thread rests for this many times as long as the read took.

@@ -164,17 +164,17 @@ fn check(world: &World, round: &str) {
     let records = recorded(world);
     let plan = world.pravo(&["plan", "-t", &format!("round={round}")]);
     assert!(plan.status.success(), "{}", text(&plan.stderr));
-    let told = text(&plan.stderr);
+    let reported = text(&plan.stderr);
     for entry in fs::read_dir(world.dir.join("objects"))
         .into_iter()
         .flatten()
     {
         let name = entry.unwrap().file_name().to_string_lossy().into_owned();
         let address = name.split('-').next().unwrap().to_owned();
-        let uncertain = told.contains(&format!("Warning: {address}: "));
+        let uncertain = reported.contains(&format!("Warning: {address}: "));
         assert!(
             records.contains(&address) || uncertain,
-            "{name} is forgotten\n{told}"
+            "{name} is forgotten\n{reported}"
         );
     }
     world.ok(&["apply", "-auto-approve", "-t", &format!("round={round}")]);

@@ -78,8 +78,8 @@ fn an_ephemeral_resource_is_closed_after_an_error() {
         json!({"call": "schema", "sensitive": ["answer"]}),
     ]);
     estate.ok(&["init"]);
-    let told = estate.fail();
-    assert!(told.contains("no (sensitive) here"), "{told}");
+    let reported = estate.fail();
+    assert!(reported.contains("no (sensitive) here"), "{reported}");
     assert_eq!(opened(&estate), 2);
 }
 
@@ -88,9 +88,9 @@ fn a_plain_ephemeral_result_is_shown_in_messages_but_not_logged() {
     let said = format!("no {SECRET} here");
     let estate = estate(&[json!({"call": "plan", "error": said, "log": format!("got {SECRET}")})]);
     let mut plan = estate.command(&["plan"]);
-    let told = text(&plan.env("PRAVO_LOG", "debug").output().unwrap().stderr);
-    assert!(told.contains(&said), "{told}");
-    assert!(told.contains("got (sensitive)"), "{told}");
+    let reported = text(&plan.env("PRAVO_LOG", "debug").output().unwrap().stderr);
+    assert!(reported.contains(&said), "{reported}");
+    assert!(reported.contains("got (sensitive)"), "{reported}");
 }
 
 #[test]
@@ -107,8 +107,11 @@ fn a_function_result_is_secret_only_if_an_argument_is() {
     estate.ok(&["validate"]);
     for secret in ["pass.value", "$safe.token", "\"a \\(pass.value)\""] {
         estate.declare(&call(secret));
-        let told = estate.ends(6, "validate");
-        assert!(told.contains("would record the value of pass"), "{told}");
+        let reported = estate.ends(6, "validate");
+        assert!(
+            reported.contains("would record the value of pass"),
+            "{reported}"
+        );
     }
 }
 
@@ -130,9 +133,9 @@ fn what_reads_an_ephemeral_resource_that_does_not_open_is_not_planned() {
     let mut estate = Estate::new("6", LEASE);
     estate.rules = json!([{"call": "open", "error": "no lease left"}]);
     let output = estate.run(&["plan"]);
-    let told = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(1), "{told}");
-    assert!(told.contains("pass: no lease left"), "{told}");
+    let reported = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{reported}");
+    assert!(reported.contains("pass: no lease left"), "{reported}");
     assert!(estate.asked("plan").is_empty());
 }
 
@@ -157,16 +160,16 @@ fn a_function_is_called_when_its_arguments_are_known() {
     assert!(plan.contains("No changes."), "{plan}");
     assert!(plan.contains("2 functions called"), "{plan}");
     estate.rules = json!([{"call": "function", "name": "k", "error": "too short"}]);
-    let told = text(&estate.run(&["plan"]).stderr);
+    let reported = text(&estate.run(&["plan"]).stderr);
     assert!(
-        told.contains("Error: k: too short\n    ./main.cue:11:1"),
-        "{told}"
+        reported.contains("Error: k: too short\n    ./main.cue:11:1"),
+        "{reported}"
     );
     estate.rules = json!([{"call": "function", "name": "x-made-a", "error": "no such zone"}]);
-    let told = text(&estate.run(&["plan"]).stderr);
+    let reported = text(&estate.run(&["plan"]).stderr);
     assert!(
-        told.contains("Error: j.more[0]: no such zone\n    ./main.cue:10:"),
-        "{told}"
+        reported.contains("Error: j.more[0]: no such zone\n    ./main.cue:10:"),
+        "{reported}"
     );
 }
 

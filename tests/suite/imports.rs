@@ -25,7 +25,7 @@ fn an_object_is_asked_for_and_read_before_it_is_planned_and_never_upgraded() {
 
 #[test]
 fn an_answer_that_is_not_one_object_is_an_error_and_no_record() {
-    for (rule, told) in [
+    for (rule, reported) in [
         (json!({"call": "import", "count": 0}), "gave 0 objects"),
         (json!({"call": "import", "count": 2}), "gave 2 objects"),
         (json!({"call": "import", "state": "null"}), "gave no object"),
@@ -43,7 +43,7 @@ fn an_answer_that_is_not_one_object_is_an_error_and_no_record() {
         let output = estate.run(&["plan"]);
         let printed = text(&output.stderr);
         assert_eq!(output.status.code(), Some(1), "{printed}");
-        assert!(printed.contains(told), "{printed}");
+        assert!(printed.contains(reported), "{printed}");
         assert!(estate.record("a").is_none() && estate.asked("plan").is_empty());
     }
 }
@@ -54,9 +54,9 @@ fn an_object_that_can_not_be_planned_is_recorded_and_that_is_said() {
     estate.rules = json!([{"call": "plan", "error": "out of order"}]);
     let output = estate.run(&["import", "a", "x"]);
     assert!(text(&output.stdout).contains("Imported a."));
-    let told = text(&output.stderr);
-    assert!(told.contains("what the next apply does with it is not known"));
-    assert!(told.contains("out of order"), "{told}");
+    let reported = text(&output.stderr);
+    assert!(reported.contains("what the next apply does with it is not known"));
+    assert!(reported.contains("out of order"), "{reported}");
     assert!(estate.record("a").is_some());
 }
 
@@ -129,7 +129,7 @@ fn an_object_is_imported_by_its_identity() {
         );
         assert!(estate.plan().contains("imported as \"id=41\""));
     }
-    for (identity, told) in [
+    for (identity, reported) in [
         (
             "{ide: 41}",
             "ide is not known; the identity of a test_thing has id",
@@ -137,7 +137,7 @@ fn an_object_is_imported_by_its_identity() {
         ("{id: [41]}", "the identity"),
     ] {
         let estate = Estate::new("6", &text(identity));
-        crate::world::has(&estate.ends(1, "plan"), told);
+        crate::world::has(&estate.ends(1, "plan"), reported);
         assert!(estate.record("a").is_none());
     }
 }

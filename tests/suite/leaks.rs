@@ -186,10 +186,10 @@ fn derived_and_decoded_secrets_are_masked_in_plugin_logs_and_messages() {
     estate.rules = json!([{"call": "plan", "log": said, "error": said}]);
     let mut plan = estate.command(&["plan"]);
     plan.env("PASS", "hush-pass").env("PRAVO_LOG", "debug");
-    let told = text(&plan.output().unwrap().stderr);
+    let reported = text(&plan.output().unwrap().stderr);
     let masked = "saw (sensitive), (sensitive), (sensitive) and (sensitive) in a";
-    assert!(told.matches(masked).count() >= 2, "{told}");
-    assert!(!told.to_lowercase().contains("hush"), "{told}");
+    assert!(reported.matches(masked).count() >= 2, "{reported}");
+    assert!(!reported.to_lowercase().contains("hush"), "{reported}");
 }
 
 #[test]

@@ -104,14 +104,14 @@ fn no_mishap_makes_an_object_forgotten() {
         }
     }
     estate.rules = rules.into();
-    let told = estate.fail();
+    let reported = estate.fail();
     for (mishap, _, expected) in MISHAPS {
         for (change, expected) in CHANGES.iter().zip(expected) {
             let name = format!("{change}_{mishap}");
             assert_eq!(recorded(&estate, &name), expected, "{name}");
             let may_exist = format!("{name}: whether the object was created is not known");
             let unknown = expected == "nothing" && ["lost", "junk"].contains(&mishap);
-            assert_eq!(told.contains(&may_exist), unknown, "{name}: {told}");
+            assert_eq!(reported.contains(&may_exist), unknown, "{name}: {reported}");
         }
     }
     estate.rules = json!([]);
@@ -125,22 +125,28 @@ fn a_plugin_that_dies_says_why_and_leaves_an_object_that_may_exist() {
     estate.rules = json!([{"call": "apply", "die": "panic: no memory"}]);
     assert!(estate.fail().contains("panic: no memory"));
     estate.rules = json!([]);
-    let told = text(&estate.run(&["plan"]).stderr);
-    assert!(told.contains("a: an apply"), "{told}");
-    assert!(told.contains("look for an object nobody manages"), "{told}");
+    let reported = text(&estate.run(&["plan"]).stderr);
+    assert!(reported.contains("a: an apply"), "{reported}");
+    assert!(
+        reported.contains("look for an object nobody manages"),
+        "{reported}"
+    );
 }
 
 #[test]
 fn a_plugin_that_dies_in_a_plan_is_not_blamed_once_for_each_node() {
     let mut estate = crate::plans::fresh(&crate::plans::things(200, 1));
     estate.rules = json!([{"call": "plan", "die": "panic: no memory"}]);
-    let told = estate.ends(1, "plan");
+    let reported = estate.ends(1, "plan");
     assert!(
-        told.contains("t0: ") && told.contains("panic: no memory"),
-        "{told}"
+        reported.contains("t0: ") && reported.contains("panic: no memory"),
+        "{reported}"
     );
-    assert!(told.contains("further nodes were not planned: "), "{told}");
-    assert!(told.matches("Error: ").count() < 40, "{told}");
+    assert!(
+        reported.contains("further nodes were not planned: "),
+        "{reported}"
+    );
+    assert!(reported.matches("Error: ").count() < 40, "{reported}");
 }
 
 #[test]
@@ -213,17 +219,20 @@ fn whoever_insists_or_kills_leaves_no_plugin_behind() {
             estate.wait_for("stop");
             kill_process(pid, Signal::INT).unwrap();
         }
-        let told = text(&child.wait_with_output().unwrap().stderr);
+        let reported = text(&child.wait_with_output().unwrap().stderr);
         assert_eq!(
-            told.contains("the result of a is not known"),
+            reported.contains("the result of a is not known"),
             !kills,
-            "{told}"
+            "{reported}"
         );
         estate.world.wait_for_silence();
         let left = fs::read_dir(estate.world.dir.join("tmp")).unwrap();
         assert_eq!(left.count(), 0, "no socket is left");
         estate.rules = json!([]);
-        let told = text(&estate.run(&["plan"]).stderr);
-        assert!(told.contains("look for an object nobody manages"), "{told}");
+        let reported = text(&estate.run(&["plan"]).stderr);
+        assert!(
+            reported.contains("look for an object nobody manages"),
+            "{reported}"
+        );
     }
 }

@@ -173,7 +173,7 @@ fn what_has_no_certain_place_is_left_out_until_a_map_names_one() {
     has(&printed, "0 imported, 6 left out");
     assert_eq!(printed.matches("not unique").count(), 3, "{printed}");
     has(&printed, "own is not built from example.com/acme/test");
-    for (map, code, told) in [
+    for (map, code, reported) in [
         (
             r#""test_thing.typo": "once""#,
             1,
@@ -198,7 +198,10 @@ fn what_has_no_certain_place_is_left_out_until_a_map_names_one() {
         ),
     ] {
         estate.world.write("_map.cue", map);
-        has(&estate.ends(code, &format!("{IMPORT} -map _map.cue")), told);
+        has(
+            &estate.ends(code, &format!("{IMPORT} -map _map.cue")),
+            reported,
+        );
     }
     estate.world.write("map.cue", r#""test_thing.own": "own""#);
     has(
@@ -241,7 +244,7 @@ fn another_kind_of_file_is_refused_by_its_cause_and_makes_no_state() {
     let estate = declaring(&["a: #T"]);
     let file = |resources| json!({"version": 4, "resources": resources}).to_string();
     let odd_key = resource("", "a", &[object("i", json!({"index_key": 0.5}))]);
-    for (text, told) in [
+    for (text, reported) in [
         ("", "is empty"),
         (r#"{"version": 3, "modules": []}"#, "has format 3"),
         (r#"{"encrypted_data": "hush"}"#, "is encrypted"),
@@ -253,11 +256,11 @@ fn another_kind_of_file_is_refused_by_its_cause_and_makes_no_state() {
             "holds test_thing.a twice",
         ),
         (&file(json!([single("m[", "a")])), "wrong module path"),
-        (&file(json!([odd_key])), "no whole number"),
+        (&file(json!([odd_key])), "nor an integer"),
     ] {
         estate.world.write("tf.json", text);
         let printed = estate.ends(1, IMPORT);
-        has(&printed, told);
+        has(&printed, reported);
         assert!(!printed.contains("hush") && !estate.world.dir.join("pravo.state").exists());
     }
 }
@@ -324,9 +327,9 @@ fn a_record_of_a_newer_schema_is_refused_by_the_plan_that_reaches_it() {
     );
     estate.ends(0, IMPORT);
     let before = estate.record("a");
-    let told = estate.ends(1, "plan");
+    let reported = estate.ends(1, "plan");
     for part in ["Error: a", "version 3", "only 0", "acme/test"] {
-        has(&told, part);
+        has(&reported, part);
     }
     assert_eq!(estate.record("a"), before);
     estate.ends(0, "state show a");

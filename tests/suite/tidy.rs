@@ -1,4 +1,4 @@
-//! The house rules, as tests over the tree itself.
+//! Checks the project's conventions on the source tree.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -9,27 +9,8 @@ const FILE_LINES: usize = 700;
 /// Most characters of a line.
 const LINE_WIDTH: usize = 100;
 
-/// Where a house rule does not hold, and why. The list only gets shorter.
-const EXCEPTIONS: [(&str, &str); 2] = [
-    (
-        "src/cue/eval/expr.rs",
-        "one arm for each form of expression",
-    ),
-    (
-        "src/cue/eval/predeclared.rs",
-        "one function for each predeclared name",
-    ),
-];
-
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-}
-
-fn excepted(path: &Path) -> bool {
-    let relative = path.strip_prefix(root()).unwrap_or(path);
-    EXCEPTIONS
-        .iter()
-        .any(|(exception, _)| relative == Path::new(exception))
 }
 
 /// Every file of the project in these directories, without build output.
@@ -83,7 +64,7 @@ fn every_file_says_what_it_is_and_fits_a_sitting() {
             faults.push(format!("{}: no //! line at the top", path.display()));
         }
         let lines = text.lines().count();
-        if lines > FILE_LINES && !is_test(&path) && !excepted(&path) {
+        if lines > FILE_LINES && !is_test(&path) {
             faults.push(format!(
                 "{}: {lines} lines, want {FILE_LINES}",
                 path.display()
@@ -225,21 +206,21 @@ fn the_pages_name_only_paths_that_exist() {
 }
 
 #[test]
-fn the_map_names_every_room() {
+fn the_architecture_page_names_every_crate() {
     let map = text(&root().join("docs/architecture.md"));
-    let mut rooms: Vec<String> = fs::read_dir(root().join("src"))
+    let mut crates: Vec<String> = fs::read_dir(root().join("src"))
         .unwrap()
         .map(|entry| entry.unwrap().path())
         .filter(|path| path.is_dir())
         .map(|path| format!("src/{}", path.file_name().unwrap().to_string_lossy()))
         .collect();
-    rooms.extend(["actors".to_owned(), "proto".to_owned()]);
-    let missing = rooms
+    crates.extend(["actors".to_owned(), "proto".to_owned()]);
+    let missing = crates
         .into_iter()
-        .filter(|room| !map.contains(&format!("`{room}`")));
+        .filter(|name| !map.contains(&format!("`{name}`")));
     none(
         missing
-            .map(|room| format!("docs/architecture.md does not name {room}"))
+            .map(|name| format!("docs/architecture.md does not name {name}"))
             .collect(),
     );
 }
@@ -321,12 +302,12 @@ fn imports(module: &Module, text: &str) -> Vec<Module> {
     found
 }
 
-/// A module and its submodules may use each other. Sibling modules, each with all its submodules, may not.
-#[test]
-fn the_modules_of_the_actors_import_in_one_direction() {
+/// Returns the imports between the sibling modules of a crate, each taken with all its submodules.
+/// A module and its own submodules may use each other.
+fn sibling_imports(directory: &str) -> BTreeSet<(String, String)> {
     let module = |path: &Path| {
         let path = path
-            .strip_prefix(root().join("actors"))
+            .strip_prefix(root().join(directory))
             .ok()?
             .with_extension("");
         let module = Module::from_iter(path.iter().map(|part| part.to_string_lossy().into_owned()));
@@ -346,7 +327,32 @@ fn the_modules_of_the_actors_import_in_one_direction() {
             }
         }
     }
+    edges
+}
+
+#[test]
+fn the_modules_of_the_actors_import_in_one_direction() {
+    let edges = sibling_imports("actors");
     assert!(edges.contains(&("planner".to_owned(), "node".to_owned())));
+    no_cycle(edges);
+}
+
+#[test]
+fn the_directories_of_the_language_import_in_one_direction() {
+    let mut edges = sibling_imports("src/cue");
+    let is_directory = |module: &str| {
+        root()
+            .join("src/cue")
+            .join(module.replace("::", "/"))
+            .is_dir()
+    };
+    edges.retain(|(from, to)| is_directory(from) && is_directory(to));
+    assert!(edges.contains(&("eval::solve".to_owned(), "eval::model".to_owned())));
+    no_cycle(edges);
+}
+
+#[track_caller]
+fn no_cycle(mut edges: BTreeSet<(String, String)>) {
     // Removes the edges that lead to a module without imports. Only cycles keep edges alive.
     loop {
         let importers = BTreeSet::from_iter(edges.iter().map(|(from, _)| from.clone()));

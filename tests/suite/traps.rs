@@ -12,9 +12,12 @@ const ONE: &str = "a: $test.#Resource.test_thing & {name: \"a\"}";
 fn the_configuration_that_a_plugin_prepares_is_not_passed_on() {
     let estate = Estate::new("5", ONE);
     estate.plan();
-    let told = &estate.asked("configure")[0];
-    assert_eq!(told["config"], json!({"endpoint": "here", "token": "t"}));
-    let host = told["host"].as_str().unwrap();
+    let reported = &estate.asked("configure")[0];
+    assert_eq!(
+        reported["config"],
+        json!({"endpoint": "here", "token": "t"})
+    );
+    let host = reported["host"].as_str().unwrap();
     assert!(host.starts_with("1."), "plugins compare it: {host}");
 }
 
@@ -157,8 +160,8 @@ fn the_older_kit_may_answer_otherwise_but_not_anything() {
             rule["legacy"] = legacy.into();
             estate.rules = json!([rule]);
             let output = estate.run(&["apply", "-auto-approve"]);
-            let told = format!("{rule}: {}", text(&output.stderr));
-            assert_eq!(output.status.success(), tolerated && legacy, "{told}");
+            let reported = format!("{rule}: {}", text(&output.stderr));
+            assert_eq!(output.status.success(), tolerated && legacy, "{reported}");
         }
     }
 }
@@ -188,17 +191,17 @@ fn values_that_are_only_written_stay_nowhere() {
     let mut estate = Estate::new("6", &declared);
     let output = estate.run(&["apply", "-auto-approve"]);
     assert!(output.status.success(), "{}", text(&output.stderr));
-    let told = estate.asked("apply");
-    assert_eq!(told[0]["config"]["secret"], secret);
-    assert_eq!(told[0]["planned"]["secret"], Value::Null);
+    let reported = estate.asked("apply");
+    assert_eq!(reported[0]["config"]["secret"], secret);
+    assert_eq!(reported[0]["planned"]["secret"], Value::Null);
     // A plugin that answers the value all the same is told so, without it.
     estate.rules = json!([{"call": "apply", "set": {"secret": secret}}]);
     estate.declare(&declared.replace("name:", "note: \"n\", name:"));
-    let told = estate.fail();
-    assert!(told.contains("write-only"), "{told}");
+    let reported = estate.fail();
+    assert!(reported.contains("write-only"), "{reported}");
     estate.forget();
     estate.declare("");
-    let printed = text(&output.stdout) + &text(&output.stderr) + &told;
+    let printed = text(&output.stdout) + &text(&output.stderr) + &reported;
     assert!(!printed.contains(secret), "{printed}");
     let mut directories = vec![estate.world.dir.clone()];
     while let Some(directory) = directories.pop() {
@@ -262,14 +265,14 @@ fn digits_of_numbers_survive() {
     estate.rules = json!([{"call": "schema", "version": 1}]);
     estate.ok(&["init"]);
     assert!(estate.ok(&["plan", "-refresh=all"]).contains("No changes."));
-    let (told, read) = (estate.asked("apply"), estate.asked("read"));
+    let (reported, read) = (estate.asked("apply"), estate.asked("read"));
     for (at, (written, expected)) in numbers.iter().enumerate() {
         let name = format!("a{at}");
         let of = |all: &[Value], part: &str| {
             let one = all.iter().find(|one| one[part]["name"] == name.as_str());
             one.unwrap()[part]["size"].to_string()
         };
-        assert_eq!(of(&told, "config"), *expected, "{written}");
+        assert_eq!(of(&reported, "config"), *expected, "{written}");
         assert_eq!(of(&read, "state"), *expected, "{written}");
     }
 }
@@ -341,8 +344,8 @@ fn a_record_is_upgraded_by_the_plugin_that_knows_how() {
     estate.ok(&["init"]);
     estate.forget();
     let output = estate.run(&["plan", "-refresh=all"]);
-    let told = text(&output.stderr);
-    assert!(told.contains("schema version 1"), "{told}");
+    let reported = text(&output.stderr);
+    assert!(reported.contains("schema version 1"), "{reported}");
     assert!(estate.asked("upgrade").is_empty() && estate.asked("read").is_empty());
 }
 
@@ -366,7 +369,7 @@ fn an_identity_is_kept_and_given_back() {
 #[test]
 fn the_end_of_an_object_can_be_refused_or_have_come_already() {
     let can = json!({"call": "schema", "can": ["plan_destroy"]});
-    for (rule, told) in [
+    for (rule, reported) in [
         (
             json!({"call": "plan", "error": "it is in use"}),
             "it is in use",
@@ -384,10 +387,10 @@ fn the_end_of_an_object_can_be_refused_or_have_come_already() {
         estate.rules = json!([can, rule]);
         let output = estate.run(&["apply", "-refresh=all", "-auto-approve"]);
         let printed = text(&output.stderr);
-        assert_eq!(output.status.success(), told.is_empty(), "{printed}");
-        assert!(printed.contains(told), "{printed}");
+        assert_eq!(output.status.success(), reported.is_empty(), "{printed}");
+        assert!(printed.contains(reported), "{printed}");
         assert_eq!(estate.asked("apply").len(), 0, "{rule}");
-        assert_eq!(estate.record("a").is_some(), !told.is_empty(), "{rule}");
+        assert_eq!(estate.record("a").is_some(), !reported.is_empty(), "{rule}");
     }
 }
 
@@ -433,8 +436,8 @@ fn a_warning_of_a_replacement_is_told_once() {
     estate.apply();
     estate.declare("a: $test.#Resource.test_thing & {name: \"b\"}");
     estate.rules = json!([{"call": "plan", "warning": "careful"}]);
-    let told = text(&estate.run(&["plan"]).stderr);
-    assert_eq!(told.matches("careful").count(), 1, "{told}");
+    let reported = text(&estate.run(&["plan"]).stderr);
+    assert_eq!(reported.matches("careful").count(), 1, "{reported}");
 }
 
 #[test]
@@ -489,8 +492,8 @@ fn a_complaint_about_an_element_of_a_set_is_one_about_the_set() {
     ] {
         for call in ["validate", "plan"] {
             estate.rules = json!([{"call": call, "error": "bad", "at": at}]);
-            let told = text(&estate.run(&["plan"]).stderr);
-            assert!(told.contains(place), "{told}");
+            let reported = text(&estate.run(&["plan"]).stderr);
+            assert!(reported.contains(place), "{reported}");
         }
     }
 }

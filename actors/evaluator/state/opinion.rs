@@ -21,7 +21,7 @@ pub(crate) struct Claims {
     pub(crate) hashes: Vec<(usize, Option<String>)>,
     /// Outputs with their values.
     pub(crate) outputs: Vec<(Address, Data)>,
-    /// True if the claim is also that no node exists outside of the estate and its open containers.
+    /// True if the claim is also that no node exists outside of the graph and its open containers.
     pub(crate) has_all_nodes: bool,
 }
 

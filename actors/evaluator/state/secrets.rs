@@ -35,7 +35,7 @@ pub(super) struct SecretFlow {
 }
 
 impl SecretFlow {
-    /// Looks for sensitive variables and schemas in the estate of a round.
+    /// Looks for sensitive variables and schemas in the graph of a round.
     pub(super) fn add_sources(&mut self, graph: &ResourceGraph) {
         let mut providers = graph.instances.values();
         self.has_sources |= !graph.with_secrets.is_empty()

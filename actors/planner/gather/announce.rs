@@ -61,10 +61,10 @@ pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
 
 /// Returns the warnings that were collected, without duplicates.
 pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
-    let mut told = HashSet::new();
+    let mut reported = HashSet::new();
     let mut all: Vec<String> = Vec::new();
     let about_nodes = findings.warnings.values().flatten();
-    all.extend(about_nodes.filter(|text| told.insert(*text)).cloned());
+    all.extend(about_nodes.filter(|text| reported.insert(*text)).cloned());
     all.extend(unrecorded(findings));
     all
 }

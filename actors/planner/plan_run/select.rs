@@ -48,7 +48,7 @@ impl PlanRun<'_> {
                     .cloned()
                     .collect()
             };
-        // What an earlier round has planned stays in the plan.
+        // Changes that an earlier round has planned stay in the plan.
         let graph = &self.context.graph;
         left_out.retain(|node| graph.index(node).is_none_or(|index| !self.answered[index]));
         if let Some(address) = self

@@ -176,7 +176,7 @@ impl Field {
         }
     }
 
-    /// Deprecated, with what to use in its place.
+    /// Marks the field as deprecated, with advice on what to use instead.
     pub fn deprecated(self, advice: &'static str) -> Self {
         Self {
             deprecated: Some(advice),
@@ -299,7 +299,7 @@ impl Shape {
         Self { version, ..self }
     }
 
-    /// The same, deprecated, with what to use in its place.
+    /// Marks the type as deprecated, with advice on what to use instead.
     pub fn deprecated(self, advice: &'static str) -> Self {
         Self {
             deprecated: Some(advice),

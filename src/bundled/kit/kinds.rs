@@ -9,7 +9,7 @@ pub struct Draft<'a> {
     pub prior: Option<&'a Object>,
     /// The configuration.
     pub config: &'a Object,
-    /// What the object will be, as far as it is known.
+    /// The planned object, as far as it is known.
     pub planned: Object,
     /// The attributes that ask for a replacement.
     pub requires_replace: Vec<AttributePath>,

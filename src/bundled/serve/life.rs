@@ -48,7 +48,7 @@ impl Ending {
     /// Waits for the shutdown.
     pub(super) async fn wait(self) {
         // The sender lives as long as this does, so that it cannot fail.
-        let _ = self.0.subscribe().wait_for(|told| *told).await;
+        let _ = self.0.subscribe().wait_for(|reported| *reported).await;
     }
 }
 
@@ -93,7 +93,7 @@ impl Life {
 
     /// Waits for the end. After a shutdown request it gives open connections a moment to finish.
     pub(super) async fn end(&mut self, ending: &Ending) -> End {
-        let told = async {
+        let reported = async {
             ending.clone().wait().await;
             sleep(LEAVE).await;
         };
@@ -108,7 +108,7 @@ impl Life {
             std::future::pending::<()>().await;
         };
         tokio::select! {
-            () = told => End::Told,
+            () = reported => End::Told,
             () = orphaned(self.parent) => End::Abandoned,
             () = never_came => End::Abandoned,
             _ = self.terminate.recv() => End::Terminated,

@@ -50,7 +50,7 @@ fn one_unit(value: &Data, _config: &Object) -> Option<Fault> {
 }
 
 impl Sleep {
-    /// Waits that end when they are told to.
+    /// Creates the resource. A stop request ends its waits.
     pub(super) fn new(stop: Stop) -> Self {
         Self(stop)
     }

@@ -37,8 +37,8 @@ pub(super) struct Certificates(Proxy);
 
 /// The attributes.
 pub(super) fn shape() -> Shape {
-    let told = TOLD.map(|(name, kind)| (name.to_owned(), kind));
-    let list = Type::List(Box::new(Type::Object(told.into(), Vec::new())));
+    let reported = TOLD.map(|(name, kind)| (name.to_owned(), kind));
+    let list = Type::List(Box::new(Type::Object(reported.into(), Vec::new())));
     Shape::new(
         "The certificates in a text, or those that a server shows.",
         vec![

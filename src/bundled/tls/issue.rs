@@ -44,7 +44,7 @@ pub(super) enum KeyId {
     None,
     /// These bytes.
     Known(OctetString),
-    /// The same as of the key that it is for, which must be told then.
+    /// The ID is that of the subject's key, which the certificate must then include.
     Own,
 }
 
@@ -107,8 +107,8 @@ fn extensions(planned: &Object, to: &Holder, by: KeyId) -> Result<Vec<Extension>
         path_len_constraint: path_length(planned, authority)?,
     };
     all.push(extension(&constraints, true)?);
-    let told = authority || planned.flag("set_subject_key_id").unwrap_or(false);
-    let own = told.then(|| key_id(&to.key)).transpose()?;
+    let reported = authority || planned.flag("set_subject_key_id").unwrap_or(false);
+    let own = reported.then(|| key_id(&to.key)).transpose()?;
     if let Some(own) = &own {
         all.push(extension(&SubjectKeyIdentifier(own.clone()), false)?);
     }

@@ -42,11 +42,11 @@ impl Resource for SelfSigned {
             alternatives: alternative::configured(&planned)?,
             key: key.public()?,
         };
-        let told = planned.flag("set_authority_key_id").unwrap_or(false);
+        let reported = planned.flag("set_authority_key_id").unwrap_or(false);
         let issuer = Issuer {
             name,
             key: &key,
-            key_id: if told { KeyId::Own } else { KeyId::None },
+            key_id: if reported { KeyId::Own } else { KeyId::None },
         };
         let planned = planned.with("key_algorithm", key.algorithm());
         Ok(issue(planned, holder, issuer)?)

@@ -72,7 +72,7 @@ pub(crate) enum State {
     Mv {
         /// The address of the record, or the path that records lie below
         from: String,
-        /// The address or path that takes its place
+        /// The new address or path
         to: String,
     },
     /// Give records the new source of a provider that changed its namespace or registry
@@ -82,7 +82,7 @@ pub(crate) enum State {
     ReplaceProvider {
         /// The source in the records
         from: String,
-        /// The source that takes its place
+        /// The new provider source
         to: String,
         /// Accepted as in OpenTofu; nothing is asked
         #[arg(long, hide = true)]

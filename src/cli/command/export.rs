@@ -85,7 +85,7 @@ pub(super) fn print(context: &Context, format: Format, formatting: &Formatting, 
             markdown.text
         }
         Format::Html => {
-            // Without a review, the page has no other place for the verdicts.
+            // Without a review, the page has no other section for the policy results.
             if review.is_none() {
                 let needs = report.facts.iter().filter(|(label, _)| *label == "Needs");
                 let needs = needs.map(|(_, demand)| format!("This plan needs {demand}."));

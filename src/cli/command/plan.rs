@@ -42,9 +42,8 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     }
     warn(context, pending.plan());
     if context.ui.is_for_people() {
-        context
-            .ui
-            .result(&plan::plan(pending.plan(), context.ui.style()));
+        let text = plan::plan(pending.plan(), context.ui.style());
+        context.ui.result(&text);
     }
     pending.warn_of_overlaps();
     let formatting = &arguments.formatting;
@@ -86,9 +85,8 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
         } else {
             Shown::Planned
         };
-        context
-            .ui
-            .result(&as_json(plan, shown, formatting.redact, id.as_deref()));
+        let text = as_json(plan, shown, formatting.redact, id.as_deref());
+        context.ui.result(&text);
     }
     Ok(if changes { Code::Changes } else { Code::Done })
 }

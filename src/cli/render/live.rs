@@ -71,7 +71,7 @@ impl Live {
 
 /// Returns the escape sequences that draw lines below the cursor and move it back.
 pub(crate) fn below_cursor(lines: &[String]) -> String {
-    // Going down first scrolls where there is no room. Wrapping is off, for wide characters.
+    // Moving down first scrolls the terminal if needed. Wrapping is off, for wide characters.
     let (down, count) = ("\x1bD".repeat(lines.len()), lines.len());
     let text = lines.join("\x1b[K\r\n");
     format!("{down}\x1b[{count}A\x1b7\x1b[?7l\r\n{text}{ERASE}\x1b[?7h\x1b8")
@@ -89,9 +89,9 @@ fn cut(line: String, columns: usize) -> String {
     }
 }
 
-/// Shortens a text to `room` characters by cutting off its start.
-fn end_of(text: &str, room: usize) -> String {
-    match text.chars().count().saturating_sub(room) {
+/// Shortens a string to `width` characters by cutting off its start.
+fn end_of(text: &str, width: usize) -> String {
+    match text.chars().count().saturating_sub(width) {
         0 => text.to_owned(),
         over => ['…']
             .into_iter()

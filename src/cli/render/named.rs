@@ -62,7 +62,7 @@ fn with_flags(message: &str, flags: &Flags) -> String {
             // It stands for an earlier command line of the user, which had more flags than these.
             Some("plan") if part.starts_with("plan\" again:") => {}
             Some("cue") => out.push_str(&flags.root),
-            // What begins with a dash has its flags already, or asks for help.
+            // A command that begins with a dash has its flags already, or asks for help.
             Some(word) if word.starts_with(|c: char| c.is_ascii_lowercase()) => {
                 out.push_str(&flags.root);
                 out.push_str(&flags.tags);

@@ -1,4 +1,4 @@
-//! A call of the evaluator as a call of one of our functions, and its result as a value again.
+//! Adapts a call of the evaluator to a standard function, and its result back to a value.
 
 mod documents;
 mod faults;
@@ -11,13 +11,13 @@ use super::host::{
 };
 use super::kind::Kind;
 use super::library::FUNCTIONS;
-use crate::eval::context::Evaluator;
-use crate::eval::equal::REGULAR;
+use crate::eval::Evaluator;
 use crate::eval::error::{Arg, Bottom, ErrId};
 use crate::eval::kind::{ArcType, Code};
 use crate::eval::library::{self, R, Yield};
-use crate::eval::node::{Cond, Flags, Mode};
+use crate::eval::model::state::{Cond, Flags, Mode};
 use crate::eval::program::{self, Decl, Elem, Expr, StructLit, XId};
+use crate::eval::solve::expr::equal::REGULAR;
 use crate::eval::validate::Config;
 use crate::eval::value::{Data as Of, Val};
 use crate::eval::vertex::{CloseInfo, Conjunct, EnvId, Item, VId, Vertex};
@@ -72,9 +72,9 @@ pub(super) fn run(call: &mut library::Call<'_>) -> R<Val> {
             at,
         }) => {
             let mut args: Vec<Arg> = parts.into_iter().map(|p| host.part(p)).collect();
-            host.ev.settle(&mut args);
+            host.ev.reporter().snapshot_args(&mut args);
             let e = host.fault_of(Code::Eval, template, args, &at);
-            host.ev.place_error(e);
+            host.ev.reporter().set_error_path(e);
             Ok(Val::bare(Of::Err(e)))
         }
         Err(Failure::Fatal(text)) if function.result == Kind::BOTTOM => {
@@ -86,23 +86,23 @@ pub(super) fn run(call: &mut library::Call<'_>) -> R<Val> {
         Err(Failure::Error(e)) => Ok(Val::bare(Of::Err(ErrId(e.0 as u32)))),
         Err(Failure::Errors(list)) => {
             let joined = list.into_iter().fold(ErrId(0), |joined, e| {
-                host.ev.combine(joined, ErrId(e.0 as u32))
+                host.ev.reporter().combine(joined, ErrId(e.0 as u32))
             });
             Ok(Val::bare(Of::Err(joined)))
         }
     }
 }
 
-/// Evaluates the arguments that are schemas once more, where the value is checked: a schema that
-/// leads back to that value makes what is unified with it cyclic.
+/// Evaluates the schema arguments again at the value that is checked. A schema that refers back to
+/// that value then makes what is unified with it cyclic.
 fn schemas(call: &mut library::Call<'_>) -> R<()> {
     for i in 1..call.args.len() {
         let x = call.expr(i);
         if x.is_some() {
             let flags = Flags::new(Cond::SCALAR, Mode::Finalize);
-            let (v, info) = call.ctx.eval_info(x, flags)?;
+            let (v, info) = call.ctx.expressions().eval_info(x, flags)?;
             if let Of::Vertex(schema) = v.data {
-                call.ctx.finalize_early(schema)?;
+                call.ctx.unifier().finalize_early(schema)?;
             }
             call.args[i] = v;
             call.ctx.reg.info = info;
@@ -114,7 +114,7 @@ fn schemas(call: &mut library::Call<'_>) -> R<()> {
 struct EvaluatorHost<'a> {
     ev: &'a mut Evaluator,
     values: Vec<Val>,
-    /// Something was asked for that is not there yet: the call will run again.
+    /// True if a value was needed that is not known yet. The call will run again.
     stopped: bool,
 }
 
@@ -143,23 +143,23 @@ impl EvaluatorHost<'_> {
     }
 
     fn finalize(&mut self, v: VId) {
-        let r = self.ev.finalize_inner(v);
+        let r = self.ev.unifier().finalize_inner(v);
         self.or_stop(r, ());
     }
 
-    /// The value with its default taken, vertices looked through.
+    /// Returns a value with its default selected and its vertex unwrapped.
     fn plain(&self, h: Handle) -> Val {
-        let v = self.ev.plain_default(self.val(h));
+        let v = self.ev.view().plain_default(self.val(h));
         match v.data {
-            Of::Vertex(x) => match self.ev.vx(x).base.data {
+            Of::Vertex(x) => match self.ev.vertices[x].base.data {
                 Of::Struct | Of::List(_) | Of::Unset => v,
-                _ => self.ev.vx(x).base,
+                _ => self.ev.vertices[x].base,
             },
             _ => v,
         }
     }
 
-    /// The vertex of a struct or list, evaluated.
+    /// Returns the vertex of a struct or list, evaluated.
     fn composite(&mut self, h: Handle) -> Option<VId> {
         let Of::Vertex(x) = self.plain(h).data else {
             return None;
@@ -168,9 +168,8 @@ impl EvaluatorHost<'_> {
         Some(x)
     }
 
-    /// A value of data. Lists and structs become literals of the program: their members take
-    /// part in
-    /// closedness where the value goes, and fields have an order.
+    /// Converts data to a value. Lists and structs become literals, so that their members take part
+    /// in closedness and have an order.
     fn make(&mut self, data: Data) -> R<Val> {
         let pos = self.ev.reg.src;
         Ok(match data {
@@ -184,22 +183,22 @@ impl EvaluatorHost<'_> {
             composite => {
                 let x = self.expression(composite);
                 let (env, info) = (EnvId::NONE, self.ev.reg.info);
-                let v = self.ev.inline_vertex([Conjunct {
+                let v = self.ev.inserter().inline_vertex([Conjunct {
                     item: Item::Expr(x),
                     env,
                     info,
                 }]);
-                self.ev.finalize_inner(v)?;
+                self.ev.unifier().finalize_inner(v)?;
                 Val::bare(Of::Vertex(v))
             }
         })
     }
 
-    /// Data as an expression of the program.
+    /// Converts data to an expression of the program.
     fn expression(&mut self, data: Data) -> XId {
         let expr = match data {
             Data::List(items) => {
-                self.ev.charge(items.len() * size_of::<Elem>());
+                self.ev.meter().charge(items.len() * size_of::<Elem>());
                 let items: Vec<Elem> = items
                     .into_iter()
                     .map(|item| Elem::Expr(deeper(|| self.expression(item))))
@@ -231,7 +230,7 @@ impl EvaluatorHost<'_> {
                     len: decls.len() as u32,
                 };
                 program.decl_lists.extend(decls);
-                // its fields are shown where the call stands among others
+                // Its fields are printed at the position of the call.
                 let lit = StructLit::of_fields(run, self.ev.reg.src);
                 program.structs.push(lit);
                 Expr::Struct(program::SId(program.structs.len() as u32 - 1))
@@ -241,7 +240,7 @@ impl EvaluatorHost<'_> {
         self.ev.program.add_made(expr, Pos::NONE)
     }
 
-    /// A file that embeds an expression.
+    /// Returns a file that embeds an expression.
     fn as_file(&mut self, x: XId) -> XId {
         let pos = self.ev.program.pos(x);
         let program = &mut self.ev.program;
@@ -260,20 +259,25 @@ impl EvaluatorHost<'_> {
         program.add_made(file, Pos::NONE)
     }
 
-    /// The vertex of a document, which stands where the call stands.
+    /// Returns the vertex of a document, at the path of the call.
     fn document(&mut self, x: XId) -> VId {
         let (env, info) = (EnvId::NONE, self.ev.reg.info);
         let item = Item::Expr(x);
-        let v = self.ev.inline_vertex([Conjunct { item, env, info }]);
+        let v = self
+            .ev
+            .inserter()
+            .inline_vertex([Conjunct { item, env, info }]);
         let at = self.ev.reg.vertex;
         if at.is_some() {
-            let (parent, label) = (self.ev.vx(at).parent, self.ev.vx(at).label);
-            let made = self.ev.vm(v);
+            let (parent, label) = (self.ev.vertices[at].parent, self.ev.vertices[at].label);
+            let made = &mut self.ev.vertices[v];
             made.parent = parent;
             made.label = label;
-            // It is no field of that struct, so what closes the struct does not close it.
-            self.ev.bare_state(v);
-            self.ev.nm(v).drop_parent_reqs = true;
+            // It is not a field of that struct, so it does not inherit its closedness.
+            self.ev.scheduler().create_state(v);
+            self.ev
+                .vertices
+                .if_unfinished(v, |state| state.drop_parent_reqs = true);
         }
         v
     }
@@ -295,14 +299,14 @@ impl EvaluatorHost<'_> {
             incomplete: concrete,
             all: true,
         };
-        let r = self.ev.validate_inner(v, config);
+        let r = self.ev.validation().validate_inner(v, config);
         self.or_stop(r, ErrId(0))
     }
 }
 
 impl Host for EvaluatorHost<'_> {
     fn has_room(&mut self, bytes: usize) -> bool {
-        self.ev.would_fit(bytes)
+        self.ev.meter().would_fit(bytes)
     }
 
     fn kind(&mut self, value: Handle) -> Kind {
@@ -313,7 +317,7 @@ impl Host for EvaluatorHost<'_> {
         // An element that a slice copied may not have been looked at yet.
         if let Of::Vertex(x) = self.val(value).data {
             let x = self.ev.deref(x);
-            if self.ev.vx(x).base.is_unset() {
+            if self.ev.vertices[x].base.is_unset() {
                 self.finalize(x);
             }
         }
@@ -329,7 +333,7 @@ impl Host for EvaluatorHost<'_> {
     }
 
     fn error(&mut self, value: Handle) -> Option<ErrorHandle> {
-        match self.ev.unwrap(self.val(value)).data {
+        match self.ev.view().unwrap(self.val(value)).data {
             Of::Err(e) => Some(told(e)),
             _ => None,
         }
@@ -345,20 +349,20 @@ impl Host for EvaluatorHost<'_> {
         let args = vec![Arg::Text(text.into())];
         let at = at.map(Place::Parts);
         let fault = self.fault_of(code_of(incomplete), "{}", args, at.as_slice());
-        self.ev.place_error(fault);
+        self.ev.reporter().set_error_path(fault);
         told(fault)
     }
 
     fn is_incomplete(&mut self, error: ErrorHandle) -> bool {
-        self.ev.incomplete(ErrId(error.0 as u32))
+        self.ev.errors.incomplete(ErrId(error.0 as u32))
     }
 
     fn elements(&mut self, value: Handle) -> Result<Option<Elements>, ErrorHandle> {
         let Some(x) = self.composite(value) else {
             return Ok(None);
         };
-        let Of::List(open) = self.ev.vx(x).base.data else {
-            return match self.ev.vx(x).base.data {
+        let Of::List(open) = self.ev.vertices[x].base.data else {
+            return match self.ev.vertices[x].base.data {
                 Of::Err(e) => Err(told(e)),
                 _ => Ok(None),
             };
@@ -373,11 +377,11 @@ impl Host for EvaluatorHost<'_> {
 
     fn shape(&mut self, value: Handle) -> Option<StructShape> {
         let x = self.composite(value)?;
-        if self.ev.vx(x).base.data != Of::Struct {
+        if self.ev.vertices[x].base.data != Of::Struct {
             return None;
         }
-        let vertex = self.ev.vx(x);
-        let arcs = || vertex.arcs.iter().map(|a| self.ev.vx(*a));
+        let vertex = &self.ev.vertices[x];
+        let arcs = || vertex.arcs.iter().map(|a| &self.ev.vertices[*a]);
         let fields = arcs()
             .filter(|a| a.label.is_string())
             .filter(|a| !matches!(a.arc, ArcType::Optional | ArcType::Required))
@@ -385,7 +389,7 @@ impl Host for EvaluatorHost<'_> {
         let constraints = arcs()
             .filter(|a| a.label.is_regular() && a.arc != ArcType::Member)
             .count();
-        let open = self.ev.is_open_struct(x) || !vertex.patterns().is_empty();
+        let open = self.ev.vertices.is_open_struct(x) || !vertex.patterns().is_empty();
         Some(StructShape {
             fields,
             constraints,
@@ -395,12 +399,12 @@ impl Host for EvaluatorHost<'_> {
 
     fn fields(&mut self, value: Handle) -> Option<Vec<(String, Handle)>> {
         let x = self.composite(value)?;
-        if self.ev.vx(x).base.data != Of::Struct {
+        if self.ev.vertices[x].base.data != Of::Struct {
             return None;
         }
         let mut out = Vec::new();
         for a in self.ev.printed_arcs(x) {
-            let arc = self.ev.vx(a);
+            let arc = &self.ev.vertices[a];
             if arc.label.is_string() && arc.arc == ArcType::Member {
                 let name = self.ev.names.get(arc.label.name()).to_owned();
                 out.push((name, self.handle(Val::bare(Of::Vertex(a)))));
@@ -415,14 +419,14 @@ impl Host for EvaluatorHost<'_> {
 
     fn equal(&mut self, a: Handle, b: Handle) -> Equality {
         let (a, b) = (self.val(a), self.val(b));
-        let r = self.ev.equal(a, b, REGULAR);
+        let r = self.ev.expressions().equal(a, b, REGULAR);
         if !self.or_stop(r, false) {
             return Equality::Different;
         }
-        match self.ev.plain_default(b).data {
+        match self.ev.view().plain_default(b).data {
             Of::Vertex(x) if !self.is_final(x) => Equality::SoFar,
             Of::Vertex(_) => Equality::Final,
-            _ if self.ev.is_concrete(b) => Equality::Final,
+            _ if self.ev.vertices.is_concrete(b) => Equality::Final,
             _ => Equality::SoFar,
         }
     }
@@ -440,7 +444,7 @@ impl Host for EvaluatorHost<'_> {
             }
             Err(DataError::Error(e)) => Err(Failure::Error(told(e))),
             Err(DataError::NotData(e)) => {
-                let pos = self.ev.pos_of(e.value);
+                let pos = self.ev.vertices.pos_of(e.value);
                 Err(self.not_data(e.incomplete, e.text, pos))
             }
         }
@@ -454,7 +458,7 @@ impl Host for EvaluatorHost<'_> {
         let made = self.make(data.clone());
         let value = self.or_stop(made, Val::UNSET);
         let v = self.unified(self.val(schema), value);
-        !self.valid(v, Check::Partial).is_some() && !self.stopped && !self.ev.is_err(v)
+        !self.valid(v, Check::Partial).is_some() && !self.stopped && !self.ev.vertices.is_err(v)
     }
 
     fn matches(&mut self, schema: Handle, value: Handle) -> bool {
@@ -472,7 +476,7 @@ impl Host for EvaluatorHost<'_> {
         })?;
         let mut out = Vec::with_capacity(trees.len());
         for tree in trees {
-            let (x, faults) = self.ev.lower_document(tree);
+            let (x, faults) = self.ev.loader().lower_document(tree);
             if !faults.is_empty() {
                 return Err(Failure::Errors(
                     faults.into_iter().map(|m| self.error_of(m)).collect(),
@@ -481,7 +485,7 @@ impl Host for EvaluatorHost<'_> {
             let is_file = format == Format::JsonFile;
             let x = if is_file { self.as_file(x) } else { x };
             let v = self.document(x);
-            self.ev.vm(v).set_dynamic(!is_file);
+            self.ev.vertices[v].set_dynamic(!is_file);
             self.finalize(v);
             out.push(self.handle(Val::bare(Of::Vertex(v))));
         }
@@ -490,7 +494,7 @@ impl Host for EvaluatorHost<'_> {
 
     fn settle(&mut self, value: Handle) {
         if let Of::Vertex(v) = self.plain(value).data {
-            let r = self.ev.finalize_early(v);
+            let r = self.ev.unifier().finalize_early(v);
             self.or_stop(r, ());
         }
     }
@@ -520,7 +524,7 @@ impl Host for EvaluatorHost<'_> {
             if check == Check::Whole && error.code == Code::Incomplete {
                 error.code = Code::Eval;
             }
-            let e = self.ev.push_derived(error, e);
+            let e = self.ev.reporter().push_derived(error, e);
             Err(Failure::Error(told(e)))
         } else {
             Ok(())
@@ -532,10 +536,12 @@ impl Host for EvaluatorHost<'_> {
             return None;
         };
         let c = self.ev.deref(c);
-        if let Some(less) = self.ev.settled_less(c, self.val(x), self.val(y)) {
+        let expr = self.val(x);
+        let val = self.val(y);
+        if let Some(less) = self.ev.fast_paths().compare_finished(c, expr, val) {
             return Some(Ok(less));
         }
-        let c = self.ev.vx(c);
+        let c = &self.ev.vertices[c];
         let mut copy = Vertex::new(c.parent, c.label, ArcType::Member);
         copy.conjuncts = c.conjuncts.clone();
         let v = self.ev.new_vertex(copy);
@@ -544,20 +550,20 @@ impl Host for EvaluatorHost<'_> {
         if !less.is_some() {
             return None;
         }
-        let result = self.ev.unwrap(Val::bare(Of::Vertex(less)));
-        Some(match self.ev.plain_default(result).data {
+        let result = self.ev.view().unwrap(Val::bare(Of::Vertex(less)));
+        Some(match self.ev.view().plain_default(result).data {
             Of::Bool(b) => {
-                // a sort makes many comparisons, and each a struct of its own
-                self.ev.forget(v);
+                // A sort makes many comparisons, each with its own struct.
+                self.ev.editor().forget(v);
                 Ok(b)
             }
             Of::Err(e) => {
-                // what is missing in an element is missing for good
+                // A field that is missing in an element can't be added later.
                 let error = Bottom {
                     code: Code::Eval,
                     ..self.ev.error(e).clone()
                 };
-                let e = self.ev.push_derived(error, e);
+                let e = self.ev.reporter().push_derived(error, e);
                 Err(Failure::Error(told(e)))
             }
             _ => Ok(false),
@@ -573,7 +579,9 @@ impl Host for EvaluatorHost<'_> {
             scalar => {
                 let item = Item::Val(scalar);
                 let (env, info) = (EnvId::NONE, Default::default());
-                self.ev.inline_vertex([Conjunct { item, env, info }])
+                self.ev
+                    .inserter()
+                    .inline_vertex([Conjunct { item, env, info }])
             }
         };
         self.finalize(schema);
@@ -591,8 +599,8 @@ impl Host for EvaluatorHost<'_> {
     fn field(&mut self, value: Handle, name: &str) -> Option<Handle> {
         let x = self.composite(value)?;
         let label = self.ev.string_label(name);
-        let arc = self.ev.arc_raw(x, label)?;
-        if self.ev.vx(arc).arc != ArcType::Member {
+        let arc = self.ev.vertices.arc_raw(x, label)?;
+        if self.ev.vertices[arc].arc != ArcType::Member {
             return None;
         }
         Some(self.handle(Val::bare(Of::Vertex(arc))))
@@ -600,37 +608,44 @@ impl Host for EvaluatorHost<'_> {
 }
 
 impl EvaluatorHost<'_> {
-    /// `less` of a comparator, its `x` and `y` being the given values; none without such a field.
+    /// Returns the `less` field of a comparator with `x` and `y` filled in, or 0 if it has no such
+    /// field.
     fn compared(&mut self, comparator: VId, x: Handle, y: Handle) -> R<VId> {
-        self.ev.state(comparator)?;
+        self.ev.scheduler().start(comparator)?;
         for (name, value) in [("x", x), ("y", y)] {
             let label = self.ev.string_label(name);
-            let (arc, _) = self.ev.get_arc(comparator, label, ArcType::Member);
+            let (arc, _) = self
+                .ev
+                .inserter()
+                .get_arc(comparator, label, ArcType::Member);
             let conjunct = Conjunct {
                 item: Item::Val(self.val(value)),
                 env: EnvId::NONE,
                 info: CloseInfo::default(),
             };
-            self.ev.vm(arc).conjuncts.push(conjunct);
+            self.ev.vertices[arc].conjuncts.push(conjunct);
         }
         let label = self.ev.string_label("less");
-        let (less, _) = self.ev.get_arc(comparator, label, ArcType::Member);
-        self.ev.finalize_inner(less)?;
+        let (less, _) = self
+            .ev
+            .inserter()
+            .get_arc(comparator, label, ArcType::Member);
+        self.ev.unifier().finalize_inner(less)?;
         Ok(less)
     }
 
-    /// Whether nothing can be added to a value: scalars, and what is closed with all fields final.
-    /// Optional fields that fail do not count.
+    /// Returns true if nothing can be added to a value: it is a scalar, or is closed and all its
+    /// fields are final. Optional fields that fail do not count.
     fn is_final(&mut self, v: VId) -> bool {
         deeper(|| {
             let v = self.ev.deref(v);
-            let x = self.ev.vx(v);
+            let x = &self.ev.vertices[v];
             match x.base.data {
-                Of::Struct if !self.ev.is_closed_struct(v) => return false,
+                Of::Struct if !self.ev.vertices.is_closed_struct(v) => return false,
                 Of::List(true) => return false,
                 Of::Struct | Of::List(_) => {}
                 Of::Err(_) => return true,
-                _ => return self.ev.is_concrete(x.base),
+                _ => return self.ev.vertices.is_concrete(x.base),
             }
             let arcs = x.arcs.clone();
             arcs.into_iter().all(|a| self.is_final_field(a))
@@ -638,14 +653,14 @@ impl EvaluatorHost<'_> {
     }
 
     fn is_final_field(&mut self, a: VId) -> bool {
-        let x = self.ev.vx(a);
+        let x = &self.ev.vertices[a];
         let (label, arc) = (x.label, x.arc);
         if !label.is_regular() {
             return true;
         }
         if arc > ArcType::Member {
             self.finalize(a);
-            if !self.ev.is_err(a) {
+            if !self.ev.vertices.is_err(a) {
                 return false;
             }
         }

@@ -1,4 +1,4 @@
-//! One call: checked arguments, and their conversion to what the function works on.
+//! The arguments of a call, and their conversion to Rust values.
 
 use super::host::{Data, Elements, Failure, Handle, Host, Place, Purpose, Scalar};
 use super::kind::Kind;
@@ -17,19 +17,19 @@ pub struct Call<'a> {
     pub host: &'a mut dyn Host,
     /// The function.
     pub function: &'static Function,
-    /// All arguments, also those that the caller left out.
+    /// All arguments, including defaults for those that were left out.
     pub arguments: Vec<Handle>,
-    /// Whether the function is used as a validator, the checked value being the first argument.
+    /// True if the function is used as a validator. The checked value is then the first argument.
     pub validator: bool,
 }
 
 impl Call<'_> {
-    /// The argument as the evaluator has it.
+    /// Returns the argument as the evaluator has it.
     pub fn handle(&self, i: usize) -> Handle {
         self.arguments.get(i).copied().unwrap_or(Handle(u64::MAX))
     }
 
-    /// Fails if so many parts of a size are more than a result may have.
+    /// Fails if a result with `count` parts of this size would exceed the limit.
     pub fn room(&mut self, count: usize, size: usize) -> Converted<()> {
         let bytes = count.saturating_mul(size);
         if self.host.has_room(bytes) {
@@ -40,7 +40,7 @@ impl Call<'_> {
         )))
     }
 
-    /// The argument, which must be concrete.
+    /// Returns the argument, which must be concrete.
     pub fn concrete(&mut self, i: usize) -> Converted<Handle> {
         let handle = self.handle(i);
         if let Some(error) = self.host.error(handle) {
@@ -66,26 +66,26 @@ impl Call<'_> {
         }
     }
 
-    /// The argument as data, after all errors in it were looked for.
+    /// Validates an argument, and returns it as data.
     pub fn valid_data(&mut self, i: usize, purpose: Purpose) -> Converted<Data> {
         let handle = self.concrete(i)?;
         self.host.validate(handle)?;
         self.host.data(handle, purpose)
     }
 
-    /// A failure for good that names where a value was written.
+    /// Returns a permanent failure with the position of a value.
     pub fn unfit(&mut self, text: impl Into<String>, at: Handle) -> Failure {
         let error = self.host.fault(text.into(), Place::Value(at), false);
         Failure::Error(error)
     }
 
-    /// A failure that more information could remove, and the value that lacks it.
+    /// Returns an incomplete failure with the position of the value that is not concrete.
     pub fn lacking(&mut self, text: impl Into<String>, at: Handle) -> Failure {
         let error = self.host.fault(text.into(), Place::Value(at), true);
         Failure::Error(error)
     }
 
-    /// What is said of a value that is not of the kinds that are asked for.
+    /// Returns the failure for a value of the wrong kind.
     pub fn misfit(&mut self, value: Handle, kinds: Kind) -> Failure {
         let kind = self.host.kind(value);
         if kind.meets(kinds) {
@@ -126,7 +126,7 @@ impl Call<'_> {
         Err(self.wrong_type(i, wanted, Some(cause)))
     }
 
-    /// A string.
+    /// Returns an argument as a string.
     pub fn string(&mut self, i: usize) -> Converted<String> {
         match self.scalar(i, Kind::STRING, "string")? {
             Scalar::String(text) => Ok(text),
@@ -134,7 +134,7 @@ impl Call<'_> {
         }
     }
 
-    /// Bytes, or the bytes of a string.
+    /// Returns an argument as bytes. It may also be a string.
     pub fn bytes(&mut self, i: usize) -> Converted<Vec<u8>> {
         match self.scalar(i, Kind(Kind::STRING.0 | Kind::BYTES.0), "bytes")? {
             Scalar::String(text) => Ok(text.into_bytes()),
@@ -143,12 +143,12 @@ impl Call<'_> {
         }
     }
 
-    /// Bytes as a text, each run of invalid ones one replacement character.
+    /// Returns a bytes argument as a string, with a replacement character for each invalid run.
     pub fn text(&mut self, i: usize) -> Converted<String> {
         Ok(String::from_utf8_lossy(&self.bytes(i)?).into_owned())
     }
 
-    /// A bool.
+    /// Returns an argument as a bool.
     pub fn bool(&mut self, i: usize) -> Converted<bool> {
         match self.scalar(i, Kind::BOOL, "bool")? {
             Scalar::Bool(value) => Ok(value),
@@ -156,7 +156,7 @@ impl Call<'_> {
         }
     }
 
-    /// A number.
+    /// Returns an argument as a number.
     pub fn number(&mut self, i: usize) -> Converted<Number> {
         match self.scalar(i, Kind::NUMBER, "Decimal")? {
             Scalar::Number(number) => Ok(number),
@@ -164,12 +164,12 @@ impl Call<'_> {
         }
     }
 
-    /// The decimal of a number.
+    /// Returns an argument as a decimal.
     pub fn decimal(&mut self, i: usize) -> Converted<Decimal> {
         Ok(self.number(i)?.value)
     }
 
-    /// A number as a 64-bit float; one that is too large fails.
+    /// Returns an argument as a 64-bit float. Fails if it is too large.
     pub fn float(&mut self, i: usize) -> Converted<f64> {
         let number = match self.scalar(i, Kind::NUMBER, "float64")? {
             Scalar::Number(number) => number,
@@ -197,7 +197,7 @@ impl Call<'_> {
         }
     }
 
-    /// An integer of any size.
+    /// Returns an argument as an integer of any size.
     pub fn bigint(&mut self, i: usize) -> Converted<BigInt> {
         self.integer(i, "int")
     }
@@ -216,22 +216,22 @@ impl Call<'_> {
         Failure::Error(self.host.placed_fault(text, None, false))
     }
 
-    /// An integer of 64 bits.
+    /// Returns an argument as a 64-bit integer.
     pub fn int(&mut self, i: usize) -> Converted<i64> {
         self.sized(i, 64, "int64")
     }
 
-    /// An integer of 32 bits.
+    /// Returns an argument that fits a 32-bit integer.
     pub fn int32(&mut self, i: usize) -> Converted<i64> {
         self.sized(i, 32, "int32")
     }
 
-    /// A code point; any integer of 32 bits.
+    /// Returns an argument as a code point, which may be any 32-bit integer.
     pub fn rune(&mut self, i: usize) -> Converted<i64> {
         self.sized(i, 32, "rune")
     }
 
-    /// An integer that is not negative, of 64 bits.
+    /// Returns an argument as an unsigned 64-bit integer.
     pub fn uint(&mut self, i: usize) -> Converted<u64> {
         let value = self.integer(i, "uint64")?;
         if value.sign() == num_bigint::Sign::Minus {
@@ -243,7 +243,7 @@ impl Call<'_> {
         }
     }
 
-    /// A list with its openness.
+    /// Returns the elements of a list argument, and whether it is open.
     pub fn elements(&mut self, i: usize) -> Converted<Elements> {
         let handle = self.handle(i);
         if let Some(elements) = self.host.elements(handle).map_err(Failure::Error)? {
@@ -260,7 +260,7 @@ impl Call<'_> {
         Err(self.wrong_type(i, "list", None))
     }
 
-    /// The elements of a list.
+    /// Returns the elements of a list.
     pub fn list(&mut self, i: usize) -> Converted<Vec<Handle>> {
         let handle = self.handle(i);
         if self.host.error(handle).is_none()
@@ -313,7 +313,7 @@ impl Call<'_> {
         Ok(out)
     }
 
-    /// A list of strings.
+    /// Returns a list of strings.
     pub fn strings(&mut self, i: usize) -> Converted<Vec<String>> {
         self.typed_list(i, Kind::STRING, "string", |s| match s {
             Scalar::String(text) => Some(text),
@@ -321,7 +321,7 @@ impl Call<'_> {
         })
     }
 
-    /// A list of numbers.
+    /// Returns a list of numbers.
     pub fn decimals(&mut self, i: usize) -> Converted<Vec<Decimal>> {
         self.typed_list(i, Kind::NUMBER, "number", |s| match s {
             Scalar::Number(number) => Some(number.value),
@@ -329,14 +329,14 @@ impl Call<'_> {
         })
     }
 
-    /// The argument as data, everything in it concrete.
+    /// Returns an argument as data. It must be fully concrete.
     pub fn data(&mut self, i: usize) -> Converted<Data> {
         let handle = self.concrete(i)?;
         self.host.data(handle, Purpose::Json)
     }
 }
 
-/// The nearest integer of 64 bits to one that is beyond them.
+/// Clamps an integer to 64 bits.
 fn nearest(value: &BigInt) -> i64 {
     if value.sign() == num_bigint::Sign::Minus {
         i64::MIN

@@ -1,4 +1,4 @@
-//! Floats to text and back in the layouts of Go: `e`, `f`, `g`, `x`, `b`.
+//! Formats and parses floats in Go's formats: `e`, `f`, `g`, `x` and `b`.
 
 /// Digits of a float: `0.d1d2d3… · 10^point`, without trailing zeros where shortest.
 struct Digits {
@@ -30,8 +30,8 @@ fn scientific(value: f64, precision: Option<usize>, single: bool) -> Digits {
     }
 }
 
-/// The text of a float. `precision` below zero means the shortest digits that read back; an unknown
-/// format gives `%` and its letter. `None` if `bits` is neither 32 nor 64.
+/// Formats a float. A negative `precision` means the fewest digits that read back the same. An
+/// unknown format gives `%` and its letter. Returns `None` if `bits` is neither 32 nor 64.
 pub(crate) fn format_float(value: f64, format: u8, precision: i64, bits: i64) -> Option<String> {
     let single = match bits {
         32 => true,
@@ -115,7 +115,7 @@ fn general(value: f64, precision: Option<usize>, letter: u8, single: bool) -> St
             if letter == b'g' { b'e' } else { b'E' },
         );
     }
-    // plain digits
+    // Plain digits.
     let point = d.point;
     if point <= 0 {
         if d.digits.is_empty() {
@@ -134,7 +134,7 @@ fn general(value: f64, precision: Option<usize>, letter: u8, single: bool) -> St
     format!("{}.{}", &d.digits[..point], &d.digits[point..])
 }
 
-/// Mantissa and exponent: `mantissa · 2^exponent`.
+/// Splits a float into `mantissa · 2^exponent`.
 fn parts(value: f64, single: bool) -> (u64, i32) {
     let (bits, width, bias) = if single {
         (u64::from((value as f32).to_bits()), 23, -127)
@@ -165,7 +165,7 @@ fn hexadecimal(value: f64, precision: Option<usize>, letter: u8, single: bool) -
     if mantissa == 0 {
         exponent = 0;
     } else {
-        // the leading one to bit 60, so that fifteen hexadecimal digits follow it
+        // Move the leading one to bit 60, so that fifteen hexadecimal digits follow it.
         mantissa <<= 8;
         while mantissa & 1 << 60 == 0 {
             mantissa <<= 1;
@@ -203,7 +203,7 @@ fn hexadecimal(value: f64, precision: Option<usize>, letter: u8, single: bool) -
     if upper { text.to_uppercase() } else { text }
 }
 
-/// Whether the text is a spelling of infinity.
+/// Returns true if the text is a spelling of infinity.
 pub(crate) fn names_infinity(text: &str) -> bool {
     let text = text
         .strip_prefix(['+', '-'])
@@ -212,7 +212,8 @@ pub(crate) fn names_infinity(text: &str) -> bool {
     text == "inf" || text == "infinity"
 }
 
-/// Reads a float in Go's syntax; infinite when out of range. `None` on wrong syntax.
+/// Parses a float in Go's syntax. It is infinite if it is out of range, and `None` if it is
+/// invalid.
 pub(crate) fn parse_float(text: &str, bits: i64) -> Option<f64> {
     let (negative, body) = match text.as_bytes().first()? {
         b'-' => (true, &text[1..]),
@@ -317,7 +318,8 @@ fn parse_hexadecimal(text: &str, single: bool) -> Option<f64> {
     Some(round_binary(value, sticky, exponent, single))
 }
 
-/// `value · 2^exponent` rounded half to even; `sticky` says that lost digits were not all zero.
+/// Returns `value · 2^exponent`, rounded half to even. `sticky` is true if non-zero digits were
+/// lost.
 fn round_binary(value: u64, sticky: bool, exponent: i64, single: bool) -> f64 {
     let (width, smallest) = if single { (24, -149) } else { (53, -1074) };
     let length = i64::from(64 - value.leading_zeros());

@@ -1,13 +1,10 @@
-//! What a standard function sees of the evaluator: opaque values, and questions about them.
+//! The interface through which a standard function reads the evaluator's values.
 
 use super::kind::Kind;
-use crate::number::{Decimal, Number};
+use crate::number::Number;
 use crate::openapi::Request;
-use num_bigint::BigInt;
 
-/// A value of the evaluator. Only the [`Host`] that made it understands the number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Handle(pub u64);
+pub use crate::data::{Data, Handle};
 
 /// A concrete value without fields.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,105 +21,15 @@ pub enum Scalar {
     Bytes(Vec<u8>),
 }
 
-/// A concrete value, or a list or struct that holds some; what functions return and encoders take.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Data {
-    /// `null`.
-    Null,
-    /// A bool.
-    Bool(bool),
-    /// A number.
-    Number(Number),
-    /// A number that prints with the text of its literal (elements of list literals do).
-    Literal(Number, Box<str>),
-    /// A string.
-    String(String),
-    /// Bytes.
-    Bytes(Vec<u8>),
-    /// A closed list.
-    List(Vec<Data>),
-    /// A struct of regular fields, in order. Equal names unify.
-    Struct(Vec<(String, Data)>),
-    /// A value that the evaluator already has, such as an element of an argument.
-    Value(Handle),
-    /// A value with the tag that YAML writes before it.
-    Tagged(Box<str>, Box<Data>),
-}
-
-impl Data {
-    /// A list of strings.
-    pub fn strings<S: Into<String>>(items: impl IntoIterator<Item = S>) -> Self {
-        Self::List(items.into_iter().map(|s| Self::String(s.into())).collect())
-    }
-
-    /// A list of values that the evaluator has.
-    pub fn values(items: impl IntoIterator<Item = Handle>) -> Self {
-        Self::List(items.into_iter().map(Self::Value).collect())
-    }
-
-    /// A decimal as functions return it: an int if it is integral at 34 digits, else a float.
-    pub fn decimal(value: Decimal) -> Self {
-        Self::Number(Number::from_result(value))
-    }
-}
-
-impl From<bool> for Data {
-    fn from(value: bool) -> Self {
-        Self::Bool(value)
-    }
-}
-
-impl From<i64> for Data {
-    fn from(value: i64) -> Self {
-        Self::Number(Number::int(value))
-    }
-}
-
-impl From<usize> for Data {
-    fn from(value: usize) -> Self {
-        Self::Number(Number::from_int_decimal(Decimal::from_u64(value as u64)))
-    }
-}
-
-impl From<f64> for Data {
-    fn from(value: f64) -> Self {
-        Self::Number(Number::float(value))
-    }
-}
-
-impl From<BigInt> for Data {
-    fn from(value: BigInt) -> Self {
-        Self::Number(Number::from_int_decimal(Decimal::from_bigint(&value)))
-    }
-}
-
-impl From<String> for Data {
-    fn from(value: String) -> Self {
-        Self::String(value)
-    }
-}
-
-impl From<&str> for Data {
-    fn from(value: &str) -> Self {
-        Self::String(value.to_owned())
-    }
-}
-
-impl From<Vec<u8>> for Data {
-    fn from(value: Vec<u8>) -> Self {
-        Self::Bytes(value)
-    }
-}
-
-/// An error that the evaluator already has. Only the [`Host`] that made it understands the number.
+/// An opaque reference to an error of the evaluator. Only the [`Host`] that created it can use it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ErrorHandle(pub u64);
 
-/// Why a function has no result. The evaluator puts `error in call to ‹path.F›: ` or
+/// The reason why a function has no result. The evaluator puts `error in call to ‹path.F›: ` or
 /// `invalid value ‹v› (does not satisfy ‹path.F›(‹args›)): ` before the text.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Failure {
-    /// The function failed for good.
+    /// The function failed permanently.
     Fatal(String),
     /// More information may still let it succeed.
     Incomplete(String),
@@ -131,33 +38,33 @@ pub enum Failure {
     Invalid {
         /// The cause; empty when there is nothing to add.
         text: String,
-        /// What the text names.
+        /// The positions that the message refers to.
         at: Vec<Place>,
-        /// Whether more information may still make it valid.
+        /// True if more information may still make it valid.
         incomplete: bool,
     },
-    /// Like `Invalid`, with values that are written when somebody reads the text.
+    /// Like `Invalid`, with values that are only formatted when the message is printed.
     Unfit {
-        /// The text with a hole for each part.
+        /// The message, with `{}` for each part.
         template: &'static str,
-        /// What fills the holes.
+        /// The arguments of the template.
         parts: Vec<Part>,
-        /// What the text names.
+        /// The positions that the message refers to.
         at: Vec<Place>,
     },
-    /// An error of the evaluator, handed on as it is.
+    /// An error of the evaluator, which is passed on unchanged.
     Error(ErrorHandle),
     /// Several errors of the evaluator at once.
     Errors(Vec<ErrorHandle>),
 }
 
 impl Failure {
-    /// A fatal failure.
+    /// Returns a fatal failure.
     pub fn fatal<T>(text: impl Into<String>) -> Result<T, Self> {
         Err(Self::Fatal(text.into()))
     }
 
-    /// A failed validation that more information cannot repair.
+    /// Returns a failed validation that more information cannot repair.
     pub fn invalid<T>(text: impl Into<String>) -> Result<T, Self> {
         Err(Self::Invalid {
             text: text.into(),
@@ -167,10 +74,10 @@ impl Failure {
     }
 }
 
-/// What a function returns.
+/// The result of a function.
 pub type Outcome = Result<Data, Failure>;
 
-/// A part of a text that is made later.
+/// An argument of a message, which is formatted later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
     /// A value in compact form.
@@ -179,12 +86,12 @@ pub enum Part {
     Count(usize),
 }
 
-/// Where an error lies.
+/// The source of the positions of an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// Where a value was written.
+    /// The position at which a value was written.
     Value(Handle),
-    /// Where everything was written that a value is made of.
+    /// The positions of all conjuncts of a value.
     Parts(Handle),
 }
 
@@ -193,18 +100,18 @@ pub enum Place {
 pub struct Elements {
     /// The elements that are there.
     pub items: Vec<Handle>,
-    /// Whether more may follow.
+    /// True if more may follow.
     pub open: bool,
 }
 
-/// What validators ask of a struct.
+/// The counts that the validators of structs need.
 #[derive(Clone, Copy, Debug)]
 pub struct StructShape {
     /// Regular fields that are there.
     pub fields: usize,
     /// Optional and required fields that nothing provided.
     pub constraints: usize,
-    /// Whether fields of other names may still come.
+    /// True if fields of other names may still come.
     pub open: bool,
 }
 
@@ -225,10 +132,10 @@ pub enum Format {
     Toml,
 }
 
-/// How much a validated value must have.
+/// The completeness that a validation requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Check {
-    /// Everything concrete, and what is missing is missing for good.
+    /// Everything must be concrete, and a missing value is a permanent error.
     Whole,
     /// All required fields.
     Final,
@@ -236,10 +143,10 @@ pub enum Check {
     Partial,
 }
 
-/// What data is made for.
+/// The format that data is converted for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// JSON, and what is said in its words.
+    /// JSON. Error messages name it.
     Json,
     /// YAML: numbers of lists are written as their literals are.
     Yaml,
@@ -247,7 +154,7 @@ pub enum Purpose {
     Template,
 }
 
-/// How two values compare.
+/// The result of comparing two values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Equality {
     /// Different.
@@ -258,59 +165,60 @@ pub enum Equality {
     SoFar,
 }
 
-/// The evaluator as functions see it. Values are evaluated, defaults are taken where a scalar or an
-/// element is asked for.
+/// The evaluator as functions see it. Values are already evaluated, and defaults are selected when
+/// a scalar or an element is asked for.
 pub trait Host {
-    /// Whether a result of so many bytes may be made.
+    /// Returns true if a result of this many bytes is within the limit.
     fn has_room(&mut self, bytes: usize) -> bool;
-    /// The kinds the value can have; one kind does not mean that it is concrete.
+    /// Returns the kinds the value can have; one kind does not mean that it is concrete.
     fn kind(&mut self, value: Handle) -> Kind;
-    /// The scalar, if the value (or its default) is concrete and one.
+    /// Returns the scalar, if the value (or its default) is concrete and one.
     fn scalar(&mut self, value: Handle) -> Option<Scalar>;
-    /// The error that the value is, if it is one.
+    /// Returns the error of a value, if it has one.
     fn error(&mut self, value: Handle) -> Option<ErrorHandle>;
-    /// Whether that error may still go away.
+    /// Returns true if that error may still go away.
     fn is_incomplete(&mut self, error: ErrorHandle) -> bool;
-    /// The elements, if the value (or its default) is a list. The error if an element makes it one.
+    /// Returns the elements if the value or its default is a list. Fails if an element has an
+    /// error.
     fn elements(&mut self, value: Handle) -> Result<Option<Elements>, ErrorHandle>;
-    /// Counts of a struct; `None` if the value is none.
+    /// Returns the counts of a struct, or `None` for any other value.
     fn shape(&mut self, value: Handle) -> Option<StructShape>;
-    /// Regular fields in printed order, if the value is a struct.
+    /// Returns the regular fields of a struct in printed order.
     fn fields(&mut self, value: Handle) -> Option<Vec<(String, Handle)>>;
-    /// The compact text that messages use.
+    /// Returns the compact text that messages use.
     fn text(&mut self, value: Handle) -> String;
-    /// Deep equality of regular fields.
+    /// Compares the regular fields of two values, at any depth.
     fn equal(&mut self, a: Handle, b: Handle) -> Equality;
-    /// The value with all its fields as data; the error names what is not concrete.
+    /// Returns the value with all its fields as data; the error names what is not concrete.
     fn data(&mut self, value: Handle, purpose: Purpose) -> Result<Data, Failure>;
-    /// The text of a value in the syntax of the language.
+    /// Returns the text of a value in the syntax of CUE.
     fn syntax(&mut self, value: Handle) -> String;
-    /// Whether data unifies with a schema without error, everything concrete.
+    /// Returns true if data unifies with a schema without error, everything concrete.
     fn accepts(&mut self, schema: Handle, data: &Data) -> bool;
-    /// Whether a value unifies with a schema without error and has all required fields.
+    /// Returns true if a value unifies with a schema without error and has all required fields.
     fn matches(&mut self, schema: Handle, value: Handle) -> bool;
-    /// `less` of a comparator struct after `x` and `y` were filled in. `None` without such a field.
+    /// Returns `less` of a comparator with `x` and `y` filled in, or `None` if it has no such
+    /// field.
     fn less(&mut self, comparator: Handle, x: Handle, y: Handle) -> Option<Result<bool, Failure>>;
-    /// Reads the documents of a text of the given file name as values. Faults of values in it are
-    /// errors with their places.
+    /// Decodes the documents in a string. `file` is the name that their errors show.
     fn decode(&mut self, format: Format, file: &str, text: &str) -> Result<Vec<Handle>, Failure>;
-    /// Unifies a value, read from a text, with a schema. All errors, each on its own.
+    /// Unifies a decoded value with a schema, and returns each error separately.
     fn validate_value(
         &mut self,
         schema: Handle,
         value: Handle,
         check: Check,
     ) -> Result<(), Failure>;
-    /// Evaluates a value to the end, be it under evaluation.
+    /// Finishes the evaluation of a value, even if it is already being evaluated.
     fn settle(&mut self, value: Handle);
-    /// All errors of a value, one being that something in it is not concrete.
+    /// Fails with all errors of a value, including parts that are not concrete.
     fn validate(&mut self, value: Handle) -> Result<(), Failure>;
-    /// A new error of a value that names where it was written.
+    /// Creates an error with the position of a value.
     fn fault(&mut self, text: String, at: Place, incomplete: bool) -> ErrorHandle;
-    /// A new error that tells where the call is, and where a value and its parts were written.
+    /// Creates an error with the positions of the call, of a value and of its conjuncts.
     fn placed_fault(&mut self, text: String, at: Option<Handle>, incomplete: bool) -> ErrorHandle;
-    /// The document of OpenAPI that describes the definitions of a value.
+    /// Returns the OpenAPI document that describes the definitions of a value.
     fn openapi(&mut self, schema: Handle, request: Request) -> Result<Data, Failure>;
-    /// The value of a regular field of a struct.
+    /// Returns the value of a regular field of a struct.
     fn field(&mut self, value: Handle, name: &str) -> Option<Handle>;
 }

@@ -1,4 +1,8 @@
-//! The packages as the evaluator's library: its tables made from ours, its calls handed to ours.
+//! Implements the evaluator's `Library` with the standard packages.
+
+use std::sync::LazyLock;
+
+use rustc_hash::FxHashMap;
 
 use super::adapter::run;
 use super::kind::Kind;
@@ -6,18 +10,16 @@ use super::packages;
 use super::registry::{Function, Member, Parameter};
 use crate::eval::library::{Func, Item, Library, Matcher, Package, Param};
 use crate::regexp::Regexp;
-use rustc_hash::FxHashMap;
-use std::sync::LazyLock;
 
 /// The standard packages.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StandardLibrary;
 
-/// The evaluator's tables; they live as long as the program.
+/// The packages in the evaluator's form. They live as long as the process.
 static PACKAGES: LazyLock<Vec<Package>> =
     LazyLock::new(|| packages::ALL.iter().map(|p| convert(p)).collect());
 
-/// Our functions by package and name.
+/// The standard functions, by package and name.
 pub(super) static FUNCTIONS: LazyLock<FxHashMap<(&str, &str), &'static Function>> =
     LazyLock::new(|| {
         let all = packages::ALL
@@ -72,6 +74,10 @@ fn parameter(p: &Parameter) -> Param {
 impl Library for StandardLibrary {
     fn package(&self, path: &str) -> Option<&'static Package> {
         PACKAGES.iter().find(|p| p.path == path)
+    }
+
+    fn import_path(&self, name: &str) -> Option<&'static str> {
+        super::by_short_name(name).map(|package| package.path)
     }
 
     fn regexp(&self, pattern: &str) -> Result<Matcher, String> {

@@ -1,24 +1,23 @@
-//! The table of packages: functions with their signatures, constants, and definitions in the
-//! language.
+//! The table of packages: functions with their signatures, constants, and definitions in CUE.
 
 use super::call::Call;
 use super::host::Outcome;
 use super::kind::Kind;
 use super::packages;
 
-/// A restriction of a parameter, written in the language.
+/// A restriction of a parameter, written in CUE.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Constraint {
-    /// What an argument is unified with; messages print it.
+    /// The constraint that an argument is unified with. Messages print it.
     pub text: &'static str,
-    /// What stands for an argument that was left out, or nothing.
+    /// The default for an argument that is left out. It may be empty.
     pub default_text: &'static str,
 }
 
 /// One parameter.
 #[derive(Clone, Copy, Debug)]
 pub struct Parameter {
-    /// Kinds it takes.
+    /// The kinds that it accepts.
     pub kind: Kind,
     /// Further restriction.
     pub constraint: Option<&'static Constraint>,
@@ -31,15 +30,15 @@ pub struct Function {
     pub name: &'static str,
     /// Parameters in order.
     pub parameters: &'static [Parameter],
-    /// Kinds of the result; [`Kind::BOTTOM`] for functions that only fail or not.
+    /// The kinds of the result. It is [`Kind::BOTTOM`] for a function that only succeeds or fails.
     pub result: Kind,
-    /// Whether arguments are handed over unevaluated to defaults and may be incomplete.
+    /// If true, arguments are passed without selecting defaults, and may be incomplete.
     pub non_concrete: bool,
     /// The function itself.
     pub run: fn(&mut Call<'_>) -> Outcome,
 }
 
-/// A member of a package that is not written in the language.
+/// A member of a package that is not written in CUE.
 #[derive(Debug)]
 pub enum Member {
     /// A function.
@@ -55,17 +54,16 @@ pub struct Package {
     pub path: &'static str,
     /// Functions and constants, in the order in which the package shows them.
     pub members: &'static [Member],
-    /// Definitions in the language, or nothing: a struct literal that unifies with the other
-    /// members.
+    /// A CUE struct literal that is unified with the other members. It may be empty.
     pub source: &'static str,
 }
 
-/// The standard package of an import path.
+/// Returns the standard package of an import path.
 pub fn package(path: &str) -> Option<&'static Package> {
     packages::ALL.iter().copied().find(|p| p.path == path)
 }
 
-/// The standard package that the short name may mean: `json` is `encoding/json`.
+/// Returns the standard package that the short name may mean: `json` is `encoding/json`.
 pub fn by_short_name(short: &str) -> Option<&'static Package> {
     packages::ALL
         .iter()
@@ -73,7 +71,7 @@ pub fn by_short_name(short: &str) -> Option<&'static Package> {
         .find(|p| p.path.rsplit('/').next() == Some(short))
 }
 
-/// A parameter of a kind.
+/// Returns a parameter of a kind.
 pub(super) const fn takes(kind: Kind) -> Parameter {
     Parameter {
         kind,
@@ -93,7 +91,7 @@ pub(super) const STRUCT: Parameter = takes(Kind::STRUCT);
 /// Result kind of functions that return bytes.
 pub(super) const TO_BYTES: Kind = Kind(Kind::BYTES.0 | Kind::STRING.0);
 
-/// A function with ordinary arguments.
+/// Returns a function with ordinary arguments.
 pub(super) const fn function(
     name: &'static str,
     parameters: &'static [Parameter],
@@ -109,7 +107,7 @@ pub(super) const fn function(
     })
 }
 
-/// A function whose arguments may be incomplete.
+/// Returns a function whose arguments may be incomplete.
 pub(super) const fn schema_function(
     name: &'static str,
     parameters: &'static [Parameter],
@@ -125,7 +123,7 @@ pub(super) const fn schema_function(
     })
 }
 
-/// A constant.
+/// Returns a constant.
 pub(super) const fn constant(name: &'static str, literal: &'static str) -> Member {
     Member::Constant(name, literal)
 }

@@ -1,8 +1,8 @@
-//! Documents that describe data, JSON Schema and OpenAPI, as files of the language.
+//! Converts JSON Schema and OpenAPI documents to CUE files.
 //!
-//! A schema becomes an expression ([`schema`]) of what its keywords ask for ([`keywords`]). What
-//! others refer to becomes a definition of the file. The expressions stand at the places of the
-//! document that they were made from.
+//! Each schema becomes an expression (`schema`) from the constraints of its keywords (`keywords`).
+//! A schema that others refer to becomes a definition. The expressions keep the positions of the
+//! document.
 
 mod keywords;
 mod made;
@@ -20,7 +20,7 @@ use schema::Schema;
 use std::collections::{BTreeMap, BTreeSet};
 use value::{ANY, Data, Value, below};
 
-/// What a document is.
+/// The kind of a document.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
     /// A JSON Schema.
@@ -29,7 +29,7 @@ pub enum Kind {
     OpenApi,
 }
 
-/// What a file of data describes by its own words; nothing if it is plain data.
+/// Returns the kind that a data file declares itself to be, or `None` for plain data.
 pub fn kind_of(tree: &Tree, names: &Names) -> Option<Kind> {
     let document = Value::of_file(tree, names);
     let text = |path: &str| document.at(path).and_then(Value::text);
@@ -44,10 +44,10 @@ pub fn kind_of(tree: &Tree, names: &Names) -> Option<Kind> {
     is_schema.then_some(Kind::JsonSchema)
 }
 
-/// The file of the language that says what a document does.
+/// Converts a document to an equivalent CUE file.
 ///
 /// # Errors
-/// What the document says that schemas cannot.
+/// Fails if the document is not a valid schema.
 pub fn read(tree: &Tree, names: &mut Names, kind: Kind) -> Result<Tree, Vec<SyntaxError>> {
     let document = Value::of_file(tree, names);
     let mut decoder = Decoder {
@@ -84,7 +84,7 @@ pub fn read(tree: &Tree, names: &mut Names, kind: Kind) -> Result<Tree, Vec<Synt
 /// The address of a document that has none.
 const NOWHERE: &str = "https://cue.jsonschema.invalid";
 
-/// Where the schemas of OpenAPI lie.
+/// The location of the schemas in an OpenAPI document.
 const SCHEMAS: &str = "/components/schemas";
 
 struct Decoder<'a> {
@@ -108,8 +108,8 @@ impl<'a> Decoder<'a> {
         self.errors.push(SyntaxError { pos, text });
     }
 
-    /// Goes through the document until nothing new is referred to: what is referred to after it was
-    /// read needs to become a definition.
+    /// Reads the document repeatedly until no new reference appears. A schema that is referred to
+    /// after it was read must be read again as a definition.
     fn settle<T>(&mut self, mut read: impl FnMut(&mut Self) -> T) -> T {
         loop {
             let before = (self.wanted.len(), self.addresses.len());
@@ -141,7 +141,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// The version of schemas that do not name theirs.
+    /// Returns the version of schemas that do not name theirs.
     fn own_version(&self) -> Version {
         let version = self.root.get("openapi").and_then(Value::text);
         match version {
@@ -200,7 +200,7 @@ impl<'a> Decoder<'a> {
         members
     }
 
-    /// The information about a document of OpenAPI; its title and version can be others.
+    /// Returns the information about a document of OpenAPI; its title and version can be others.
     fn info(&self) -> Member {
         let fields = self.root.get("info").map_or(&[][..], Value::fields).iter();
         let members = fields.map(|(name, value)| {
@@ -215,7 +215,7 @@ impl<'a> Decoder<'a> {
         plain(Label::Name("info".to_owned()), info, String::new())
     }
 
-    /// The definitions as members of the file, sorted.
+    /// Returns the definitions as members of the file, sorted.
     fn sorted(&mut self) -> Vec<Member> {
         let defined = std::mem::take(&mut self.defined).into_iter().enumerate();
         let members = defined.map(|(i, (path, (made, doc)))| {
@@ -247,7 +247,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// The labels of the definition that a schema becomes.
+    /// Returns the labels of the definition that a schema becomes.
     fn place(&self, pointer: &str) -> Result<Vec<String>, String> {
         let parts: Vec<&str> = pointer.split('/').skip(1).collect();
         let (name, others) = match (self.kind, parts.as_slice()) {
@@ -269,7 +269,7 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    /// `$id`: the address that references inside are relative to.
+    /// Handles `$id`, the address that the references inside are relative to.
     fn id(&mut self, s: &mut Schema<'a>, value: &Value) {
         let Some(text) = value.text() else {
             return self.error(value.pos, "invalid string");
@@ -328,7 +328,8 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// A schema of another document: what a package with the name of its address defines.
+    /// Refers to a schema of another document, as a definition in a package named after its
+    /// address.
     fn elsewhere(&self, url: &str, fragment: &str) -> Made {
         let path = url.split_once("://").map_or(url, |(_, path)| path);
         let last = path.rsplit('/').next().unwrap_or(path);
@@ -350,7 +351,7 @@ impl<'a> Decoder<'a> {
     }
 }
 
-/// A regular field.
+/// Returns a regular field.
 fn plain(label: Label, value: Made, doc: String) -> Member {
     Member::Field(MadeField {
         pos: Pos::NONE,
@@ -380,7 +381,7 @@ fn data(value: &Value) -> Made {
     }
 }
 
-/// An address relative to another, without its fragment, and that fragment.
+/// Returns an address relative to another, without its fragment, and that fragment.
 fn resolve(base: &str, text: &str) -> (String, String) {
     let (path, fragment) = text.split_once('#').unwrap_or((text, ""));
     let url = if path.is_empty() {

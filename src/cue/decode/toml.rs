@@ -1,4 +1,4 @@
-//! TOML documents to trees, with the rules and words of the reference implementation's reader.
+//! Decodes TOML, with the same rules and messages as the reference implementation.
 
 mod parse;
 mod strings;
@@ -23,7 +23,7 @@ pub fn read(sources: &Sources, names: &mut Names, file: FileId) -> Result<Tree, 
     })
 }
 
-/// What is wrong, and the byte it is at.
+/// An error message and its byte offset.
 #[derive(Debug)]
 struct Bad {
     at: usize,
@@ -37,10 +37,10 @@ fn bad<T>(at: usize, text: impl Into<String>) -> Result<T, Bad> {
     })
 }
 
-/// A character as the reference shows it in messages.
+/// Returns a character as the reference implementation shows it in messages.
 fn shown(c: char) -> String {
     let code = format!("U+{:04X}", u32::from(c));
-    if crate::builtin::unicode::is_print(c) {
+    if crate::text::unicode::is_print(c) {
         format!("{code} '{c}'")
     } else {
         code

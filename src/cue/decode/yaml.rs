@@ -1,4 +1,4 @@
-//! YAML documents to trees, with the rules and words of the reference implementation's reader.
+//! Decodes YAML, with the same rules and messages as the reference implementation.
 
 mod build;
 mod node;
@@ -12,7 +12,7 @@ use crate::syntax::source::{FileId, Pos, Sources};
 use crate::syntax::tree::Tree;
 use build::Build;
 use node::Bad;
-use reader::Reader;
+use reader::DocumentReader;
 
 /// Reads all documents of a text. An empty text is one document: null by default. The documents
 /// before an error are read, too.
@@ -23,7 +23,7 @@ pub fn read(
 ) -> (Vec<Tree>, Option<DecodeError>) {
     let source = sources.get(file);
     let (name, text) = (source.name().to_owned(), source.text().clone());
-    let mut reader = Reader::new(&text);
+    let mut reader = DocumentReader::new(&text);
     let mut trees = Vec::new();
     let (mut failed, mut last) = (None, 0);
     loop {
@@ -52,12 +52,12 @@ pub fn read(
     (trees, failed.map(|e| error(&name, e)))
 }
 
-/// The tag of a scalar without quotes and tag.
+/// Returns the tag of a scalar without quotes and tag.
 pub(crate) fn implied_tag(text: &str) -> &'static str {
     scalar::resolve(text)
 }
 
-/// Whether a scalar without quotes and tag is a string.
+/// Returns true if a scalar without quotes and tag is a string.
 pub(crate) fn reads_as_string(text: &str) -> bool {
     scalar::resolve(text) == "!!str"
 }

@@ -1,39 +1,46 @@
-//! The door to the standard packages and predeclared functions.
+//! The interface through which the evaluator calls the standard packages and predeclared functions.
 
-use super::context::Evaluator;
-use super::kind::Kind;
-use super::program::XId;
-use super::value::Val;
+use rustc_hash::FxHashMap;
 
-/// Evaluation of the running task stops here and starts again when what it needs is known.
-/// Functions of the library only hand it on with `?`.
+use crate::eval::Evaluator;
+use crate::eval::model::kind::Kind;
+use crate::eval::model::program::XId;
+use crate::eval::model::value::{FuncId, Val};
+
+pub use crate::eval::model::value::Matcher;
+
+/// Suspends the running task, which starts again once the value that it needs is known. A library
+/// function only passes it on with `?`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Yield;
 
-/// A result of evaluation.
+/// The result of an evaluation that may be suspended.
 pub type R<T> = Result<T, Yield>;
 
-/// A running matcher of a regular expression.
-pub type Matcher = Box<dyn Fn(&[u8]) -> bool + Send + Sync>;
-
-/// The standard library. Implemented beside the evaluator.
+/// Provides the standard packages. [`StandardLibrary`](crate::builtin::StandardLibrary) implements
+/// it.
 pub trait Library: Send + Sync {
-    /// A standard package by its import path, or none.
+    /// Returns the standard package with this import path.
     fn package(&self, path: &str) -> Option<&'static Package>;
 
-    /// Compiles a regular expression in the syntax of RE2; the error is the text after
-    /// `invalid regexp: `.
+    /// Returns the import path of the package that an expression can name without importing it,
+    /// such as `encoding/json` for `json`.
+    fn import_path(&self, name: &str) -> Option<&'static str> {
+        self.package(name).map(|package| package.path)
+    }
+
+    /// Compiles a regular expression in RE2 syntax. An error is printed after `invalid regexp: `.
     fn regexp(&self, pattern: &str) -> Result<Matcher, String>;
 }
 
 /// A standard package.
 #[derive(Debug)]
 pub struct Package {
-    /// Import path, as `encoding/json`.
+    /// The import path, such as `encoding/json`.
     pub path: &'static str,
-    /// Functions and constants by name, in order.
+    /// The functions and constants with their names, in order.
     pub items: &'static [(&'static str, Item)],
-    /// A struct literal in the language with what is written in the language itself, or empty.
+    /// A CUE struct literal with the members that are written in CUE. It may be empty.
     pub source: &'static str,
 }
 
@@ -42,45 +49,46 @@ pub struct Package {
 pub enum Item {
     /// A function.
     Func(Func),
-    /// A constant, written in the language.
+    /// A constant, as CUE source.
     Const(&'static str),
 }
 
-/// A function. It serves as a validator if its result is bool (or bottom) and the last argument
-/// is missing.
+/// A function. If it returns a bool or bottom, it can be used as a validator by leaving out the
+/// first argument.
 #[derive(Debug)]
 pub struct Func {
-    /// The name without package.
+    /// The name, without the package.
     pub name: &'static str,
-    /// Import path of its package, empty for predeclared functions.
+    /// The import path of its package. It is empty for a predeclared function.
     pub package: &'static str,
     /// Its parameters.
     pub params: &'static [Param],
     /// The kind of its result; [`Kind::BOTTOM`] for `error`.
     pub result: Kind,
-    /// Whether arguments are passed as they are, without taking defaults and unresolved.
+    /// If true, arguments are passed as they are, without selecting defaults or requiring concrete
+    /// values.
     pub non_concrete: bool,
-    /// Whether arguments are not evaluated at all; the function looks at [`Call::expr`].
+    /// If true, arguments are not evaluated. The function reads them with [`Call::expr`].
     pub raw: bool,
-    /// Language version that brought it, as minor number, or 0.
+    /// The minor language version that added it, or 0.
     pub added: u16,
-    /// What it does. Returns [`Val::UNSET`] for no value.
+    /// The implementation. It returns [`Val::UNSET`] if it has no value.
     pub call: fn(&mut Call<'_>) -> R<Val>,
 }
 
 /// A parameter of a function.
 #[derive(Debug)]
 pub struct Param {
-    /// The kinds it takes.
+    /// The kinds that it accepts.
     pub kind: Kind,
-    /// A constraint written in the language, checked by unification, or empty.
+    /// A CUE constraint that the argument is unified with. It may be empty.
     pub constraint: &'static str,
-    /// The default, written in the language, or empty.
+    /// The default as CUE source. It may be empty.
     pub default: &'static str,
 }
 
 impl Param {
-    /// A parameter that takes certain kinds.
+    /// Creates a parameter that accepts these kinds.
     pub const fn of(kind: Kind) -> Param {
         Param {
             kind,
@@ -98,7 +106,7 @@ pub struct Call<'a> {
     pub args: Vec<Val>,
     /// The call expression; 0 for a bare validator.
     pub call: XId,
-    /// Whether the first argument is a value to validate and not written in the call.
+    /// True if the first argument is a value to validate and not written in the call.
     pub is_validator: bool,
     /// The function.
     pub func: &'static Func,
@@ -110,5 +118,27 @@ impl std::fmt::Debug for Call<'_> {
             .field("args", &self.args)
             .field("func", &self.func.name)
             .finish()
+    }
+}
+
+/// The functions that values refer to by their ID.
+#[derive(Default)]
+pub(crate) struct Functions {
+    list: Vec<&'static Func>,
+    ids: FxHashMap<(&'static str, &'static str), FuncId>,
+}
+
+impl Functions {
+    /// Returns the ID of a function, and adds the function if it is new.
+    pub(crate) fn id(&mut self, function: &'static Func) -> FuncId {
+        let key = (function.package, function.name);
+        *self.ids.entry(key).or_insert_with(|| {
+            self.list.push(function);
+            FuncId(self.list.len() as u32 - 1)
+        })
+    }
+
+    pub(crate) fn get(&self, id: FuncId) -> &'static Func {
+        self.list[id.0 as usize]
     }
 }

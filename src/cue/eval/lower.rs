@@ -1,9 +1,10 @@
-//! From syntax trees to the program: every name is resolved to a frame and a label here.
+//! Lowers syntax trees to a `Program`, and resolves every name to a frame and a label.
 
 mod clause;
 mod expr;
 mod member;
 mod names;
+pub mod package;
 mod scope;
 
 use std::sync::Arc;
@@ -11,26 +12,26 @@ use std::sync::Arc;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
-use super::context::Evaluator;
-use super::error::{Arg, Message, MsgId};
-use super::label::{self, Label};
-use super::program::{Expr, Run, SId, Source, StructLit, XId};
-use super::value::{Data, Val};
-use super::vertex::VId;
+use crate::eval::Evaluator;
+use crate::eval::model::error::{Arg, Message, MsgId};
+use crate::eval::model::label::{self, Label};
+use crate::eval::model::program::{Expr, Run, SId, Source, StructLit, XId};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::VId;
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{self, DeclId, ExprId, Tree};
 use scope::{Frame, Step};
 
-/// What the files of a package need to know of each other and of other packages.
+/// The context in which the files of a package are lowered.
 #[derive(Debug, Default)]
 pub(crate) struct Surroundings {
-    /// Id of the package, which hidden labels carry.
+    /// The ID of the package, which is part of its hidden labels.
     pub(crate) id: Arc<str>,
-    /// Import path as written to the index of the loaded package.
+    /// Maps an import path, as written, to the index of the loaded package.
     pub(crate) imports: FxHashMap<String, u32>,
-    /// Labels of top fields of all files.
+    /// The labels of the top-level fields of all files.
     pub(crate) fields: FxHashSet<Label>,
-    /// The value names are looked up in after all others, for single expressions.
+    /// The outermost scope of a single expression.
     pub(crate) scope: Option<VId>,
 }
 
@@ -47,9 +48,21 @@ pub(super) struct Lowerer<'a> {
     errors: Vec<MsgId>,
 }
 
+/// Lowers files and expressions, and loads the standard packages.
+pub(crate) struct Loader<'e> {
+    ev: &'e mut Evaluator,
+}
+
 impl Evaluator {
-    /// The labels of top fields of a file, as other files of the package see them.
-    pub(crate) fn top_labels(&mut self, tree: &Tree, package: &str, out: &mut FxHashSet<Label>) {
+    pub(crate) fn loader(&mut self) -> Loader<'_> {
+        Loader { ev: self }
+    }
+}
+
+impl Loader<'_> {
+    /// Adds to `out` the labels of the top-level fields of a file, which other files of the package
+    /// can refer to.
+    fn top_labels(&mut self, tree: &Tree, package: &str, out: &mut FxHashSet<Label>) {
         if tree.package().is_none() {
             return;
         }
@@ -62,19 +75,20 @@ impl Evaluator {
                 x => x,
             };
             if let tree::Expr::Ident(name) = label {
-                out.insert(label::identifier(&mut self.names, name, package));
+                out.insert(label::identifier(&mut self.ev.names, name, package));
             }
         }
     }
 
-    /// Lowers a file to a struct literal. The messages are the errors of names and literals.
-    pub(crate) fn lower_file(
+    /// Lowers a file to a struct literal. Also returns the messages for unresolved names and
+    /// invalid literals.
+    fn lower_file(
         &mut self,
         tree: Arc<Tree>,
         around: &Surroundings,
         inject: &FxHashMap<DeclId, Vec<Val>>,
     ) -> (XId, Vec<MsgId>) {
-        let mut l = Lowerer::new(self, tree.clone(), around, inject);
+        let mut l = Lowerer::new(self.ev, tree.clone(), around, inject);
         l.stack.push(Frame::new(0));
         l.declare_imports();
         let decls = tree.decl_list(tree.decls).to_vec();
@@ -86,22 +100,18 @@ impl Evaluator {
         (x, l.errors)
     }
 
-    /// Lowers a document of data, which no name of a program is seen from.
+    /// Lowers a data document, which can't refer to any names.
     pub(crate) fn lower_document(&mut self, tree: Arc<Tree>) -> (XId, Vec<MsgId>) {
         self.lower_expr(tree, &Surroundings::default())
     }
 
     /// Lowers a single expression.
-    pub(crate) fn lower_expr(
-        &mut self,
-        tree: Arc<Tree>,
-        around: &Surroundings,
-    ) -> (XId, Vec<MsgId>) {
+    fn lower_expr(&mut self, tree: Arc<Tree>, around: &Surroundings) -> (XId, Vec<MsgId>) {
         let Some(root) = tree.root else {
             return (XId::NONE, Vec::new());
         };
         let inject = FxHashMap::default();
-        let mut l = Lowerer::new(self, tree.clone(), around, &inject);
+        let mut l = Lowerer::new(self.ev, tree.clone(), around, &inject);
         if tree.imports().next().is_some() {
             l.stack.push(Frame::new(0));
             l.declare_imports();
@@ -153,7 +163,7 @@ impl<'a> Lowerer<'a> {
         self.add(Expr::Val(Val::new(data, pos)), pos, node)
     }
 
-    /// Records an error; the expression that stands for what could not be lowered.
+    /// Records an error, and returns an expression that stands in for the invalid one.
     fn fail(&mut self, pos: Pos, template: &'static str, args: Vec<Arg>) -> XId {
         let path = self.path();
         let m = Message {
@@ -165,9 +175,12 @@ impl<'a> Lowerer<'a> {
             no_path: false,
             cause: Vec::new(),
         };
-        let m = self.e.push_message(m);
+        let m = self.e.reporter().push_message(m);
         self.errors.push(m);
-        let e = self.e.error_at(super::kind::Code::Eval, m, VId::NONE);
+        let e = self
+            .e
+            .reporter()
+            .error_at(crate::eval::model::kind::Code::Eval, m, VId::NONE);
         let val = Val::new(Data::Err(e), pos);
         self.e.program.add_made(Expr::Val(val), pos)
     }

@@ -1,5 +1,4 @@
-//! Which paths the conjuncts of a value refer to, read from the program and the frames they are
-//! evaluated in.
+//! Finds the paths that a value refers to, from its conjuncts and their frames.
 
 mod guard;
 mod plain;
@@ -8,10 +7,10 @@ mod walk;
 
 use rustc_hash::FxHashSet;
 
-use super::context::Evaluator;
-use super::kind::ArcType;
-use super::label::Label;
-use super::vertex::{EnvId, VId};
+use crate::eval::Evaluator;
+use crate::eval::model::kind::ArcType;
+use crate::eval::model::label::Label;
+use crate::eval::model::vertex::{EnvId, VId};
 use crate::syntax::source::Pos;
 
 pub use guard::Guards;
@@ -23,17 +22,17 @@ pub use walk::Pathless;
 pub struct Reference {
     /// The path from the root of the package, as far as it is known without evaluating more.
     pub path: Vec<Label>,
-    /// Where it stands.
+    /// The position of the reference.
     pub pos: Pos,
-    /// Whether the value itself is the reference, or has it as conjunct, alternative or embedding;
-    /// false for references in its fields, arguments, operands and conditions.
+    /// True if the value is the reference, or has it as a conjunct, alternative or embedding. False
+    /// for references in its fields, arguments, operands and conditions.
     pub own: bool,
-    /// Whether only the names of its fields count, or how many elements it has, as in what a loop
-    /// ranges over.
+    /// True if only the field names or the length of the target matter, as for the source of a
+    /// loop.
     pub shape: bool,
 }
 
-/// How far below a vertex references are looked for.
+/// The depth to which references are searched below a vertex.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Extent {
     Own,
@@ -42,14 +41,25 @@ enum Extent {
     All,
 }
 
+/// Finds the references of a value, and records the parts that are undecided.
+pub(crate) struct Tracer<'e> {
+    ev: &'e mut Evaluator,
+}
+
 impl Evaluator {
-    /// What the value at a path refers to, in the order of discovery: in every conjunct and in
-    /// those of its regular fields and elements, in all branches, conditions and bodies. Loops and
-    /// conditions that a field stands in count as its own. A loop refers to what its rounds read,
-    /// and to the `shape` of what it ranges over. References into imported packages are left out. A
-    /// path that does not exist stands for the nearest one above it that does.
+    pub(crate) fn tracer(&mut self) -> Tracer<'_> {
+        Tracer { ev: self }
+    }
+
+    /// Returns the references of the value at a path, in the order in which they are found.
+    ///
+    /// It searches every conjunct, regular field and element, in all branches, conditions and
+    /// bodies. The loops and conditions around a field count as its own. A loop refers to what its
+    /// iterations read, and to the `shape` of its source. References into imported packages are
+    /// left out. If the path does not exist, its nearest existing ancestor is used.
     pub fn references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
-        self.walk_references(guards, root, path, Extent::Regular, true)
+        self.tracer()
+            .walk_references(guards, root, path, Extent::Regular, true)
     }
 
     /// As [`Evaluator::references`], but `len(x)` and `x != _|_` refer only to the shape of `x`.
@@ -59,65 +69,69 @@ impl Evaluator {
         root: VId,
         path: &[Label],
     ) -> Vec<Reference> {
-        let v = self.nearest(root, path);
+        let v = self.tracer().nearest(root, path);
         walk_by_round(guards, root, |walk| {
             walk.counts_are_shapes = true;
             walk.vertex(self, v, Extent::Regular);
         })
     }
 
-    /// As [`Evaluator::references`], but only what decides which fields or elements there are, and
-    /// what the value itself is.
+    /// Like [`Evaluator::references`], but only those that decide the value itself and its set of
+    /// fields or elements.
     pub fn shape_references(
         &mut self,
         guards: &Guards,
         root: VId,
         path: &[Label],
     ) -> Vec<Reference> {
-        self.walk_references(guards, root, path, Extent::Shape, true)
+        self.tracer()
+            .walk_references(guards, root, path, Extent::Shape, true)
     }
 
-    /// As [`Evaluator::references`], with those of definitions, hidden fields and lets below, and
-    /// with all that loops range over: what has to be evaluated again when something there changes.
+    /// Like [`Evaluator::references`], but also for definitions, hidden fields and `let` clauses,
+    /// and with the whole source of each loop. The value must be evaluated again when any of these
+    /// changes.
     pub fn all_references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
-        self.walk_references(guards, root, path, Extent::All, false)
+        self.tracer()
+            .walk_references(guards, root, path, Extent::All, false)
     }
 
     /// As [`Evaluator::all_references`], but without those of fields and elements that are vertices
     /// of their own.
     pub fn own_references(&mut self, guards: &Guards, root: VId, path: &[Label]) -> Vec<Reference> {
-        self.walk_references(guards, root, path, Extent::Own, false)
+        self.tracer()
+            .walk_references(guards, root, path, Extent::Own, false)
     }
 
-    /// Returns what the arguments of the calls refer to whose results the struct or list at a path
-    /// is built from. The parts of such a result have no references of their own.
+    /// Returns the references in the arguments of the calls that build the struct or list at a
+    /// path. The parts of a call's result have no references of their own.
     pub fn argument_references(
         &mut self,
         guards: &Guards,
         root: VId,
         path: &[Label],
     ) -> Vec<Reference> {
-        let v = self.nearest(root, path);
+        let v = self.tracer().nearest(root, path);
         walk_by_round(guards, root, |walk| walk.arguments(self, v))
     }
 
-    /// What the label of the value at a path is computed from; nothing where it is written out.
+    /// Returns the references from which the label at a path is computed. A fixed label has none.
     pub fn label_references(
         &mut self,
         guards: &Guards,
         root: VId,
         path: &[Label],
     ) -> Vec<Reference> {
-        let v = self.nearest(root, path);
+        let v = self.tracer().nearest(root, path);
         let mut walk = walk::Walk::new(root, guards);
         walk.by_round = true;
         walk.computed_labels(self, v);
         once(walk.out)
     }
 
-    /// Returns what the comprehensions around a path refer to that could write to it: their
-    /// conditions and, if they are not decided yet, what they would write there. It is empty for a
-    /// plain scalar, which they can't change, and unless answers are expected.
+    /// Returns the references of the comprehensions that could write to a path: those of their
+    /// conditions and, while they are undecided, of the values that they would write. It is empty
+    /// for a plain scalar, which they can't change, and unless answers are expected.
     pub fn clause_references(
         &mut self,
         guards: &Guards,
@@ -125,47 +139,50 @@ impl Evaluator {
         path: &[Label],
     ) -> Vec<Reference> {
         let target = self.vertex_at(root, path);
-        let is_there = |v: &VId| self.vx(*v).arc == ArcType::Member;
-        let base = target.filter(is_there).map(|v| self.vx(self.deref(v)).base);
-        if base.is_some_and(|base| self.is_plain_scalar(base)) {
+        let is_there = |v: &VId| self.vertices[*v].arc == ArcType::Member;
+        let base = target
+            .filter(is_there)
+            .map(|v| self.vertices[self.deref(v)].base);
+        if base.is_some_and(|base| self.vertices.is_plain_scalar(base)) {
             return Vec::new();
         }
         walk_by_round(guards, root, |walk| walk.clauses_around(self, path))
     }
 
-    /// Returns what chooses the value that the one at a path is built from: the indices of its
-    /// references, and the conditions in a list that one selects from.
+    /// Returns the references that select what the value at a path is built from: those in its
+    /// indices, and in the conditions of a list that it indexes.
     pub fn choosing_references(
         &mut self,
         guards: &Guards,
         root: VId,
         path: &[Label],
     ) -> Vec<Reference> {
-        let v = self.nearest(root, path);
+        let v = self.tracer().nearest(root, path);
         walk_by_round(guards, root, |walk| walk.choosing(self, v))
     }
 
-    /// Returns true if a definition declares a field, rather than only the place that uses it.
+    /// Returns true if a field is declared by a definition, and not only where the definition is
+    /// used.
     pub fn is_from_definition(&self, v: VId) -> bool {
-        self.vx(v).conjuncts.iter().any(|c| c.info.from_def)
+        self.vertices[v].conjuncts.iter().any(|c| c.info.from_def)
     }
 
     /// Returns true if a field is declared once, as a reference and nothing else.
     pub fn is_only_reference(&self, v: VId) -> bool {
-        let [conjunct] = &self.vx(v).conjuncts[..] else {
+        let [conjunct] = &self.vertices[v].conjuncts[..] else {
             return false;
         };
-        let x = self.conjunct_expr(conjunct);
-        x.is_some() && self.is_reference(x)
+        let x = self.program.conjunct_expr(conjunct);
+        x.is_some() && self.program.is_reference(x)
     }
 
     /// Returns the paths of the structs of a package in which the conjuncts of a vertex are
     /// written.
     pub fn written_in(&self, root: VId, v: VId) -> Vec<Vec<Label>> {
-        let outer = |env: &EnvId| Some(self.envs[env.i()].up).filter(|up| up.is_some());
-        let frames = self.vx(v).conjuncts.iter();
+        let outer = |env: &EnvId| Some(self.frames[*env].up).filter(|up| up.is_some());
+        let frames = self.vertices[v].conjuncts.iter();
         let frames = frames.flat_map(|c| std::iter::successors(Some(c.env), outer));
-        let structs = frames.map(|env| self.envs[env.i()].vertex);
+        let structs = frames.map(|env| self.frames[env].vertex);
         let is_in_package = |v: &VId| {
             let above = std::iter::successors(Some(*v), |v| self.parent(*v));
             above.last() == Some(root)
@@ -176,8 +193,8 @@ impl Evaluator {
             .collect()
     }
 
-    /// What decides an undecided part of a value, as far as it has a path: its conditions, the
-    /// sources of its loops, its label; a value as a whole.
+    /// Returns the references that decide an undecided part: those of its conditions, loop sources
+    /// and label, or all of them for a value.
     pub fn deciding(
         &mut self,
         guards: &Guards,
@@ -189,7 +206,8 @@ impl Evaluator {
         once(walk.out)
     }
 
-    /// What an undecided part is made of once it is decided, and what of that has no path.
+    /// Returns the references of the values that an undecided part will add, and the sources that
+    /// have no path.
     pub fn bringing(
         &mut self,
         guards: &Guards,
@@ -201,21 +219,23 @@ impl Evaluator {
         (once(walk.out), walk.pathless)
     }
 
-    /// What the value at a path and everything below it is built from, as `own` references, and
-    /// what of that has no path. References that only parts of expressions make are among them, not
-    /// as `own`.
+    /// Returns the references of the value at a path and its descendants, and the sources that have
+    /// no path. A reference is marked `own` if a value is built from it, and not if it is only an
+    /// operand.
     pub fn made_of(
         &mut self,
         guards: &Guards,
         root: VId,
         path: &[Label],
     ) -> (Vec<Reference>, Pathless) {
-        let v = self.nearest(root, path);
+        let v = self.tracer().nearest(root, path);
         let mut walk = walk::Walk::new(root, guards);
         walk.made_of(self, v);
         (once(walk.out), walk.pathless)
     }
+}
 
+impl Tracer<'_> {
     fn walk_references(
         &mut self,
         guards: &Guards,
@@ -227,15 +247,15 @@ impl Evaluator {
         let v = self.nearest(root, path);
         let mut walk = walk::Walk::new(root, guards);
         walk.by_round = by_round;
-        walk.vertex(self, v, extent);
+        walk.vertex(self.ev, v, extent);
         once(walk.out)
     }
 
-    /// The vertex at a path, or the deepest one on the way to it.
+    /// Returns the vertex at a path, or the deepest one on the way to it.
     fn nearest(&self, root: VId, path: &[Label]) -> VId {
         let mut v = root;
         for label in path {
-            match self.arc_raw(self.chosen(v), *label) {
+            match self.ev.vertices.arc_raw(self.ev.chosen(v), *label) {
                 Some(arc) => v = arc,
                 None => break,
             }
@@ -244,7 +264,7 @@ impl Evaluator {
     }
 }
 
-/// Returns the references that `steps` finds. A loop counts by what its rounds read.
+/// Returns the references that `steps` finds. A loop counts by what its iterations read.
 fn walk_by_round(
     guards: &Guards,
     root: VId,
@@ -256,7 +276,7 @@ fn walk_by_round(
     once(walk.out)
 }
 
-/// References in the order they were found, each once.
+/// Removes duplicates, and keeps the order.
 fn once(mut references: Vec<Reference>) -> Vec<Reference> {
     let mut seen = FxHashSet::default();
     references.retain(|r| seen.insert(r.clone()));

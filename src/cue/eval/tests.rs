@@ -13,11 +13,11 @@ mod unsettled;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::context::Evaluator;
 use super::library::{Library, Matcher, Package};
-use super::package::{PackageId, PackageSource};
-use super::validate::Config;
-use super::value::{Data, Val};
+use crate::eval::Evaluator;
+use crate::eval::lower::package::{PackageId, PackageSource};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::solve::validate::Config;
 use crate::syntax::parser::{Options, parse_file};
 
 /// No standard packages.
@@ -59,7 +59,7 @@ fn load_with(library: Arc<dyn Library>, files: &[&str]) -> (Evaluator, PackageId
     }
 }
 
-/// The whole value in compact form, or its errors, one a line.
+/// Returns the whole value in compact form, or its errors, one a line.
 fn eval(text: &str) -> String {
     let (mut e, p) = load(&[text]);
     e.eager_optional = true;

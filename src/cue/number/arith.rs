@@ -11,20 +11,20 @@ pub const PRECISION: u32 = 34;
 /// Largest and (negated) smallest exponent of a number's first digit.
 pub(super) const EXPONENT_LIMIT: i64 = 100_000;
 
-/// Why an operation has no result; the text is what follows `failed arithmetic: `.
+/// The reason why an operation has no result. It is printed after `failed arithmetic: `.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ArithmeticError {
     /// The result's first digit is beyond the limits.
     ExponentOutOfRange,
     /// The operands are too far apart to be aligned; names the operation.
     TooFarApart(&'static str),
-    /// A finite number by zero.
+    /// A finite number was divided by zero.
     DivisionByZero,
-    /// Zero by zero.
+    /// Zero was divided by zero.
     DivisionUndefined,
     /// The integer part of a quotient has too many digits.
     DivisionImpossible,
-    /// No number is the result, as in infinity minus infinity.
+    /// The result is not a number, as for infinity minus infinity.
     InvalidOperation,
     /// Too large for the type.
     Overflow,
@@ -92,7 +92,7 @@ impl Decimal {
         Ok(())
     }
 
-    /// Rounded half up to `precision` digits.
+    /// Rounds half up to `precision` digits.
     pub fn rounded(mut self, precision: u32) -> Result<Self> {
         if self.form != Form::Finite {
             return Ok(self);
@@ -120,12 +120,12 @@ impl Decimal {
         Ok(self)
     }
 
-    /// The sum at 34 digits.
+    /// Returns the sum at 34 digits.
     pub fn add(&self, other: &Self) -> Result<Self> {
         self.add_signed(other, other.negative, PRECISION)
     }
 
-    /// The difference at 34 digits.
+    /// Returns the difference at 34 digits.
     pub fn sub(&self, other: &Self) -> Result<Self> {
         self.add_signed(other, !other.negative, PRECISION)
     }
@@ -156,7 +156,7 @@ impl Decimal {
         sum.rounded(precision)
     }
 
-    /// The product at 34 digits.
+    /// Returns the product at 34 digits.
     pub fn mul(&self, other: &Self) -> Result<Self> {
         self.mul_at(other, PRECISION)
     }
@@ -177,7 +177,7 @@ impl Decimal {
         out.rounded(precision)
     }
 
-    /// The quotient at 34 digits with all of them written out (`2/1` has 33 zeros).
+    /// Returns the quotient at 34 digits with all of them written out (`2/1` has 33 zeros).
     pub fn quo(&self, other: &Self) -> Result<Self> {
         self.quo_at(other, PRECISION)
     }
@@ -193,7 +193,7 @@ impl Decimal {
             out.set_exponent(&[shift])?;
             return Ok(out);
         }
-        // scale so that the dividend is between one and ten times the divisor
+        // Scale so that the dividend is between one and ten times the divisor.
         let excess = self.digits() - other.digits();
         let (mut dividend, mut divisor) = (self.coefficient.clone(), other.coefficient.clone());
         if excess < 0 {
@@ -240,14 +240,13 @@ impl Decimal {
         })
     }
 
-    /// The quotient as `/` shows it: trailing zeros go into the exponent, and one zero comes back
-    /// where
-    /// that leaves no fraction digit.
+    /// Returns the quotient as `/` shows it: trailing zeros go into the exponent, and one zero
+    /// comes back where that leaves no fraction digit.
     pub fn quo_reduced(&self, other: &Self) -> Result<Self> {
         Ok(self.quo(other)?.reduced_keeping_point())
     }
 
-    /// Without trailing zeros; zero loses its exponent and sign.
+    /// Removes trailing zeros. Zero loses its exponent and sign.
     pub fn reduced(mut self) -> Self {
         if self.form != Form::Finite {
             return self;
@@ -279,7 +278,7 @@ impl Decimal {
     }
 }
 
-/// Whether `lost` is at least half of ten to the power of `digits`.
+/// Returns true if `lost` is at least half of ten to the power of `digits`.
 fn is_half_or_more(lost: &Coefficient, digits: u32) -> bool {
     if lost.is_zero() {
         return false;

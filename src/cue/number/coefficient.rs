@@ -34,7 +34,7 @@ impl Coefficient {
         }
     }
 
-    /// The value if it fits 128 bits.
+    /// Returns the value if it fits 128 bits.
     pub(super) fn to_u128(&self) -> Option<u128> {
         match self {
             Self::Small(v) => Some(u128::from(*v)),
@@ -42,12 +42,12 @@ impl Coefficient {
         }
     }
 
-    /// Whether it is zero.
+    /// Returns true if it is zero.
     pub fn is_zero(&self) -> bool {
         matches!(self, Self::Small(0))
     }
 
-    /// Number of decimal digits; zero has one.
+    /// Returns the number of decimal digits; zero has one.
     pub fn digits(&self) -> i64 {
         match self {
             Self::Small(0) => 1,
@@ -71,7 +71,7 @@ impl Coefficient {
         }
     }
 
-    /// The absolute difference.
+    /// Returns the absolute difference.
     pub(super) fn distance(&self, other: &Self) -> Self {
         match (self.to_u128(), other.to_u128()) {
             (Some(a), Some(b)) => Self::from_u128(a.abs_diff(b)),
@@ -125,7 +125,7 @@ impl Coefficient {
         (Self::from_big(quotient), Self::from_big(remainder))
     }
 
-    /// Numeric order.
+    /// Compares numerically.
     pub fn order(&self, other: &Self) -> Ordering {
         match (self, other) {
             (Self::Small(a), Self::Small(b)) => a.cmp(b),
@@ -136,7 +136,7 @@ impl Coefficient {
     }
 }
 
-/// Ten to the power of `n`.
+/// Returns ten to the power of `n`.
 pub(super) fn ten_to(n: u32) -> BigUint {
     BigUint::from(10u32).pow(n)
 }

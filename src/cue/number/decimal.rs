@@ -1,11 +1,11 @@
-//! The decimal: sign, digits, exponent; or one of the two special forms that library functions
-//! make.
+//! Decimals: a sign, digits and an exponent, or the infinity or NaN that library functions can
+//! return.
 
 use super::coefficient::Coefficient;
 use num_bigint::{BigInt, BigUint, Sign};
 use std::cmp::Ordering;
 
-/// What a decimal is.
+/// The form of a decimal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Form {
     /// A number.
@@ -59,17 +59,17 @@ impl Decimal {
         }
     }
 
-    /// An integer.
+    /// Converts an integer.
     pub fn from_i64(value: i64) -> Self {
         Self::new(value < 0, Coefficient::Small(value.unsigned_abs()), 0)
     }
 
-    /// An integer.
+    /// Converts an integer.
     pub fn from_u64(value: u64) -> Self {
         Self::new(false, Coefficient::Small(value), 0)
     }
 
-    /// An integer of any size.
+    /// Converts an integer of any size.
     pub fn from_bigint(value: &BigInt) -> Self {
         Self::new(
             value.sign() == Sign::Minus,
@@ -78,7 +78,7 @@ impl Decimal {
         )
     }
 
-    /// An integer of any size, not negative.
+    /// Converts an unsigned integer of any size.
     pub fn from_biguint(value: BigUint) -> Self {
         Self::new(false, Coefficient::from_big(value), 0)
     }
@@ -92,37 +92,37 @@ impl Decimal {
         )
     }
 
-    /// The form.
+    /// Returns the form.
     pub fn form(&self) -> Form {
         self.form
     }
 
-    /// Whether it is a number, not infinite and not NaN.
+    /// Returns true if it is a number, not infinite and not NaN.
     pub fn is_finite(&self) -> bool {
         self.form == Form::Finite
     }
 
-    /// Whether it is zero of any sign and exponent.
+    /// Returns true if it is zero of any sign and exponent.
     pub fn is_zero(&self) -> bool {
         self.is_finite() && self.coefficient.is_zero()
     }
 
-    /// Whether the sign is minus (also of a negative zero).
+    /// Returns true if the sign is minus (also of a negative zero).
     pub fn is_negative(&self) -> bool {
         self.negative
     }
 
-    /// The power of ten of the last digit.
+    /// Returns the power of ten of the last digit.
     pub fn exponent(&self) -> i32 {
         self.exponent
     }
 
-    /// The digits without sign.
+    /// Returns the digits without sign.
     pub fn coefficient(&self) -> &Coefficient {
         &self.coefficient
     }
 
-    /// Number of digits of the coefficient.
+    /// Returns the number of digits of the coefficient.
     pub fn digits(&self) -> i64 {
         self.coefficient.digits()
     }
@@ -138,29 +138,28 @@ impl Decimal {
         }
     }
 
-    /// With the other sign; zero stays positive.
+    /// Flips the sign. Zero stays positive.
     pub fn negated(&self) -> Self {
         let mut out = self.clone();
         out.negative = !self.is_zero() && !self.negative;
         out
     }
 
-    /// Without sign.
+    /// Returns the absolute value.
     pub fn abs(&self) -> Self {
         let mut out = self.clone();
         out.negative = false;
         out
     }
 
-    /// With the given sign.
+    /// Returns the value with the given sign.
     pub fn with_sign(&self, negative: bool) -> Self {
         let mut out = self.clone();
         out.negative = negative;
         out
     }
 
-    /// Numeric order: `1.0` equals `1`. NaN orders by its digits as a number would; the language
-    /// never
+    /// Numeric order: `1.0` equals `1`. NaN orders by its digits as a number would; CUE never
     /// compares one that it computed itself.
     pub fn order(&self, other: &Self) -> Ordering {
         let (a, b) = (self.sign(), other.sign());
@@ -189,7 +188,7 @@ impl Decimal {
         if a != b {
             return a.cmp(&b);
         }
-        // equal magnitudes: the exponents differ by less than the digits that are there
+        // Equal magnitudes: the exponents differ by less than the digits that are there.
         let shift = self.exponent.abs_diff(other.exponent);
         if self.exponent > other.exponent {
             self.coefficient.scaled(shift).order(&other.coefficient)

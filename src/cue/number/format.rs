@@ -1,4 +1,4 @@
-//! Decimal to text: the to-scientific-string of the General Decimal Arithmetic, and plain digits.
+//! Formats decimals, as plain digits or as the to-scientific-string of General Decimal Arithmetic.
 
 use super::decimal::{Decimal, Form};
 use std::fmt;
@@ -40,7 +40,7 @@ impl Decimal {
         out
     }
 
-    /// All digits without an exponent.
+    /// Returns all digits without an exponent.
     pub fn to_plain(&self) -> String {
         let mut out = String::new();
         if !self.push_sign_or_special(&mut out) {

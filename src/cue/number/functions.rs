@@ -42,7 +42,7 @@ fn ln10() -> Decimal {
     parse_decimal(LN10).unwrap_or(Decimal::ZERO)
 }
 
-/// Whether a term no longer changes a sum of about one.
+/// Returns true if a term no longer changes a sum of about one.
 fn is_negligible(term: &Decimal) -> bool {
     term.is_zero() || term.digits() + i64::from(term.exponent()) < -i64::from(WORK)
 }
@@ -85,7 +85,7 @@ impl Decimal {
         Ok(sum)
     }
 
-    /// The natural logarithm. Negative numbers have none; that of zero is minus infinity.
+    /// Returns the natural logarithm. Negative numbers have none; that of zero is minus infinity.
     pub fn ln(&self) -> Result<Self> {
         match self.log_special()? {
             Some(special) => Ok(special),
@@ -117,7 +117,7 @@ impl Decimal {
         if near {
             return ln_near_one(self);
         }
-        // to [0.1, 1), then to the neighbourhood of one by square roots of ten
+        // To [0.1, 1), then to the neighbourhood of one by square roots of ten.
         let shift = self.digits() + i64::from(self.exponent);
         let mut reduced = self.clone();
         reduced.set_exponent(&[i64::from(self.exponent), -shift])?;
@@ -128,7 +128,7 @@ impl Decimal {
         add(&log, &mul(&int(shift), &ln10())?)
     }
 
-    /// The logarithm to the base of ten.
+    /// Returns the logarithm to the base of ten.
     pub fn log10(&self) -> Result<Self> {
         match self.log_special()? {
             Some(special) => Ok(special),
@@ -136,13 +136,13 @@ impl Decimal {
         }
     }
 
-    /// The logarithm to the base of two: a quotient, without trailing zeros.
+    /// Returns the logarithm to the base of two: a quotient, without trailing zeros.
     pub fn log2(&self) -> Result<Self> {
         let two = int(2).ln()?;
         self.ln()?.quo_reduced(&two)
     }
 
-    /// The value to the power of another.
+    /// Returns the value to the power of another.
     pub fn pow(&self, y: &Self) -> Result<Self> {
         if self.form == Form::NaN || y.form == Form::NaN {
             return Ok(Self::NAN);
@@ -194,7 +194,7 @@ impl Decimal {
         Ok(None)
     }
 
-    /// By squaring; a negative power is a division with all its digits.
+    /// Raises to an integer power by squaring. A negative power is a division with all its digits.
     fn integer_power(&self, exponent: &BigInt, precision: u32) -> Result<Self> {
         let mut left: BigUint = exponent.magnitude().clone();
         let (mut out, mut square) = (int(1), self.clone());
@@ -214,7 +214,7 @@ impl Decimal {
         }
     }
 
-    /// The cube root.
+    /// Returns the cube root.
     pub fn cbrt(&self) -> Result<Self> {
         if self.form != Form::Finite {
             return Ok(self.clone());
@@ -225,13 +225,13 @@ impl Decimal {
             return Ok(zero);
         }
         let x = self.abs();
-        // to [1, 1000) by powers of a thousand
+        // To [1, 1000) by powers of a thousand.
         let shift = (x.digits() + i64::from(x.exponent) - 1).div_euclid(3);
         let mut reduced = x;
         reduced.set_exponent(&[i64::from(reduced.exponent), -3 * shift])?;
         let mut z = Self::from_f64(reduced.to_f64().cbrt());
         for _ in 0..6 {
-            // z = (2z + x/z²) / 3
+            // Z = (2z + x/z²) / 3.
             let step = quo(&reduced, &mul(&z, &z)?)?;
             z = quo(&add(&add(&z, &z)?, &step)?, &int(3))?;
         }

@@ -7,7 +7,7 @@ use num_bigint::{BigInt, Sign};
 use std::cmp::Ordering;
 
 impl Decimal {
-    /// Whether the value has no fraction (`1.0` and `1e3` have none).
+    /// Returns true if the value has no fraction (`1.0` and `1e3` have none).
     pub fn is_integral(&self) -> bool {
         if !self.is_finite() {
             return false;
@@ -15,7 +15,7 @@ impl Decimal {
         self.exponent >= 0 || self.fraction_part().is_zero()
     }
 
-    /// The digits behind the point, as a coefficient at the same exponent.
+    /// Returns the digits after the point, as a coefficient at the same exponent.
     fn fraction_part(&self) -> Coefficient {
         if self.exponent >= 0 {
             return Coefficient::ZERO;
@@ -26,7 +26,8 @@ impl Decimal {
         self.coefficient.split(self.exponent.unsigned_abs()).1
     }
 
-    /// The integer part with its sign, at exponent 0 or above, and whether something was cut off.
+    /// Returns the integer part with its sign, at exponent 0 or above, and whether something was
+    /// cut off.
     fn integer_part(&self) -> (Coefficient, bool) {
         if self.exponent >= 0 {
             return (self.coefficient.scaled(self.exponent.unsigned_abs()), false);
@@ -53,7 +54,7 @@ impl Decimal {
         Some(out)
     }
 
-    /// How the cut-off fraction compares with one half.
+    /// Compares the fraction with one half.
     pub(crate) fn fraction_order_half(&self) -> Ordering {
         let half = Self::from_parts(5, -1);
         let fraction = Self::new(false, self.fraction_part(), self.exponent);
@@ -68,7 +69,8 @@ impl Decimal {
         Some(Self::new(self.negative, self.integer_part().0, 0))
     }
 
-    /// The integer if the value is one. `None` otherwise and for exponents beyond the limits.
+    /// Returns the integer if the value is one. `None` otherwise and for exponents beyond the
+    /// limits.
     pub fn to_bigint(&self) -> Option<BigInt> {
         if !self.is_integral() || i64::from(self.exponent).abs() > EXPONENT_LIMIT {
             return None;
@@ -82,12 +84,12 @@ impl Decimal {
         Some(BigInt::from_biguint(sign, whole.to_big()))
     }
 
-    /// The integer if the value is one that fits. `None` otherwise.
+    /// Returns the integer if the value is one that fits. `None` otherwise.
     pub fn to_i64(&self) -> Option<i64> {
         if !self.is_integral() {
             return None;
         }
-        // a value that fits has at most 19 digits before the point
+        // A value that fits has at most 19 digits before the point.
         if self.digits() + i64::from(self.exponent) > 19 && !self.is_zero() {
             return None;
         }

@@ -1,13 +1,15 @@
 //! Number literals: separators, prefixes, multipliers, exponents; and plain decimal text.
 
+use std::fmt;
+
+use num_bigint::BigUint;
+
 use super::arith::PRECISION;
 use super::coefficient::{Coefficient, ten_to};
 use super::decimal::Decimal;
 use super::{Number, NumberKind};
-use num_bigint::BigUint;
-use std::fmt;
 
-/// Why a text is no number literal; the text of the error is what the reference says of it.
+/// The reason why a number literal is invalid, in the words of the reference implementation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LiteralError {
     /// A NUL byte.
@@ -27,13 +29,15 @@ impl fmt::Display for LiteralError {
         match self {
             Self::Nul => f.write_str("illegal character NUL"),
             Self::Separator => f.write_str("illegal '_' in number"),
-            Self::Illegal(what, source) => write!(f, "{what} {}", crate::builtin::quote_go(source)),
+            Self::Illegal(what, source) => {
+                write!(f, "{what} {}", crate::text::quote::quote_go(source))
+            }
             Self::NotAnInt => f.write_str("number cannot be represented as int"),
             Self::ExponentOutOfRange(source) => {
                 write!(
                     f,
                     "exponent out of range in number {}",
-                    crate::builtin::quote_go(source)
+                    crate::text::quote::quote_go(source)
                 )
             }
         }
@@ -47,7 +51,7 @@ impl std::error::Error for LiteralError {}
 pub struct Multiplier {
     /// 1 for K up to 5 for P.
     pub power: u32,
-    /// Whether the base is 1024.
+    /// True if the base is 1024.
     pub binary: bool,
 }
 
@@ -222,7 +226,7 @@ impl Scan<'_> {
         }
     }
 
-    /// Collects digits of the base; whether there was one.
+    /// Collects digits of the base. Returns true if there was one.
     fn mantissa(&mut self, base: u32) -> Result<bool, LiteralError> {
         let mut any = false;
         let mut last = 0;

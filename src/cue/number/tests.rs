@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 
 fn number(text: &str) -> Number {
     let literal = |text| parse_literal(text).unwrap_or_else(|e| panic!("{text}: {e}"));
-    // in the language a minus is an operator before a literal
+    // In CUE a minus is an operator before a literal.
     text.strip_prefix('-')
         .map_or_else(|| literal(text), |positive| literal(positive).neg())
 }

@@ -1,22 +1,23 @@
-//! Values to schemas: references, conjunctions, disjunctions.
+//! Converts references, conjunctions and disjunctions to schemas.
+
+use std::collections::HashSet;
 
 use super::schema::Map;
 use super::split::{Made, split};
 use super::view::{self, Step};
 use super::{BId, Done, External, Generator, Stop, format, subsume};
-use crate::builtin::Data;
+use crate::data::Data;
 use crate::eval::kind::Kind;
 use crate::eval::label::Label;
 use crate::eval::vertex::VId;
 use crate::print::deeper;
 use crate::syntax::source::Pos;
-use std::collections::HashSet;
 
-/// Deeper schemas than this contain themselves.
+/// A schema that is deeper than this must contain itself.
 const DEEPEST: usize = 500;
 
 impl Generator<'_> {
-    /// Whether a definition is not described.
+    /// Returns true if a definition is not described.
     pub(super) fn is_internal(&self, label: Label) -> bool {
         label.is_definition() && self.ev.names.get(label.name()).ends_with("_value")
     }
@@ -30,7 +31,7 @@ impl Generator<'_> {
         Err(Stop::Text(text, Pos::NONE))
     }
 
-    /// Ends with the complaint that a value leads back to one that its schema is a part of.
+    /// Fails because a value refers back to one whose schema contains it.
     pub(super) fn cyclic<T>(&mut self, v: VId) -> Done<T> {
         let mut path = Vec::new();
         let mut at = v;
@@ -49,7 +50,7 @@ impl Generator<'_> {
         Err(Stop::Text(text, Pos::NONE))
     }
 
-    /// The schema of a value at a step below the current path.
+    /// Returns the schema of a value at a step below the current path.
     pub(super) fn schema(&mut self, core: Option<BId>, step: Step, v: VId) -> Done<Map> {
         if self.path.len() > DEEPEST {
             return self.cyclic(v);
@@ -73,10 +74,10 @@ impl Generator<'_> {
     }
 
     pub(super) fn describe(&mut self, b: BId, v: VId) {
-        if self.ev.vx(v).is_disjunct() {
+        if self.ev.vertices[v].is_disjunct() {
             return;
         }
-        let docs = self.ev.doc_texts(v);
+        let docs = self.ev.origins().doc_texts(v);
         if !docs.is_empty() {
             let text = docs.join("\n\n").trim().to_owned();
             self.set_single(b, "description", Data::String(text));
@@ -121,8 +122,8 @@ impl Generator<'_> {
         Ok(schema)
     }
 
-    /// Adds what a value demands; whether it is just a reference. The length of a list is a value
-    /// too.
+    /// Adds the constraints of a value, or of the length of a list. Returns true if it is only a
+    /// reference.
     pub(super) fn value(&mut self, b: BId, v: VId, length: bool) -> Done<bool> {
         if self.nodes.len() > DEEPEST {
             return self.cyclic(v);
@@ -205,7 +206,7 @@ impl Generator<'_> {
         if !is_default || !view::is_concrete(self.ev, d) || self.is_part(b) {
             return Ok(());
         }
-        if self.ev.is_list(d) && self.ev.elements(d).next().is_none() {
+        if self.ev.vertices.is_list(d) && self.ev.elements(d).next().is_none() {
             return Ok(());
         }
         let value = view::data(self.ev, d)?;
@@ -213,7 +214,7 @@ impl Generator<'_> {
         Ok(())
     }
 
-    /// The parts of a value that are joined in one way, each once.
+    /// Returns the parts of a value that are joined in one way, each once.
     pub(super) fn parts(&mut self, way: Made, v: VId) -> Done<Vec<VId>> {
         let mut out = Vec::new();
         self.push_parts(way, v, &mut out)?;
@@ -320,7 +321,7 @@ impl Generator<'_> {
     }
 }
 
-/// A schema that holds none of what others hold.
+/// Returns a schema that holds none of what others hold.
 fn excluding(schema: Map, others: Vec<Data>) -> Map {
     if others.is_empty() {
         return schema;
@@ -334,7 +335,7 @@ fn excluding(schema: Map, others: Vec<Data>) -> Map {
     Map::one("allOf", Data::List(both))
 }
 
-/// The name of a type in a schema.
+/// Returns the name of a type in a schema.
 fn type_name(kind: Kind) -> &'static str {
     match kind {
         Kind::BOOL => "boolean",

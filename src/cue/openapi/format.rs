@@ -1,17 +1,18 @@
 //! Formats of numbers and strings that stand for well-known types.
 
+use std::cmp::Ordering;
+
 use super::schema::Map;
 use super::split::{Made, split};
 use super::view;
-use crate::builtin::Data;
-use crate::eval::context::Evaluator;
+use crate::data::Data;
+use crate::eval::Evaluator;
 use crate::eval::kind::Kind;
 use crate::eval::library::R;
 use crate::eval::vertex::VId;
 use crate::number::parse_decimal;
-use std::cmp::Ordering;
 
-/// The format of a value; nothing if it has none.
+/// Returns the format of a value; nothing if it has none.
 pub(super) fn of(ev: &mut Evaluator, v: VId) -> R<String> {
     let wanted = Kind(Kind::NUMBER.0 | Kind::STRING.0 | Kind::BYTES.0);
     if !view::kind(ev, v).meets(wanted) {

@@ -1,10 +1,10 @@
-//! Structs, lists, numbers and strings to the keywords that describe them.
+//! Converts structs, lists, numbers and strings to keywords.
 
 use super::schema::Map;
 use super::split::{Made, split};
 use super::view::{self, Step};
 use super::{BId, Done, Generator};
-use crate::builtin::Data;
+use crate::data::Data;
 use crate::eval::kind::Kind;
 use crate::eval::program::{Expr, Op};
 use crate::eval::value::Data as Of;
@@ -60,7 +60,7 @@ impl Generator<'_> {
         self.fail(v, format!("unsupported op {op} for {what}"))
     }
 
-    /// A keyword whose value is the argument of a validator.
+    /// Returns a keyword whose value is the argument of a validator.
     fn counted(&mut self, b: BId, key: &str, parts: &[VId]) -> Done<()> {
         match parts {
             [_, one] => {
@@ -154,7 +154,7 @@ impl Generator<'_> {
                 .core_of(b)
                 .and_then(|c| c.properties.get(&name))
                 .copied();
-            self.ev.finalize_inner(a)?;
+            self.ev.unifier().finalize_inner(a)?;
             let schema = self.schema(core, step, a)?;
             if label.is_definition() {
                 let mut path = self.path.clone();
@@ -193,7 +193,7 @@ impl Generator<'_> {
         let elements: Vec<VId> = self.ev.elements(elements_of).collect();
         let mut items = Vec::with_capacity(elements.len());
         for a in elements {
-            self.ev.finalize_inner(a)?;
+            self.ev.unifier().finalize_inner(a)?;
             let step = Step::Label(self.ev.label(a));
             items.push(Data::Struct(self.schema(None, step, a)?.0));
         }
@@ -221,7 +221,7 @@ impl Generator<'_> {
         Ok(())
     }
 
-    /// The length of a list.
+    /// Returns the length of a list.
     fn length(&mut self, b: BId, v: VId) -> Done<()> {
         let (made, parts) = split(self.ev, v)?;
         let (key, offset) = match made {
@@ -272,7 +272,7 @@ impl Generator<'_> {
         Ok(())
     }
 
-    /// A string or bytes.
+    /// Returns a string or bytes.
     fn text(&mut self, b: BId, v: VId, what: &str) -> Done<()> {
         let (made, parts) = split(self.ev, v)?;
         match made {
@@ -299,14 +299,14 @@ impl Generator<'_> {
         }
     }
 
-    /// Whether what a value refers to is none of those whose schemas are being built. Only asked
-    /// where schemas stand in the place of references.
+    /// Returns true if what a value refers to is none of those whose schemas are being built. Only
+    /// asked where schemas stand in the position of references.
     pub(super) fn is_acyclic(&mut self, v: VId) -> Done<bool> {
         if !self.expand {
             return Ok(true);
         }
-        for c in self.ev.vx(v).conjuncts.clone() {
-            let x = self.ev.conjunct_expr(&c);
+        for c in self.ev.vertices[v].conjuncts.clone() {
+            let x = self.ev.program.conjunct_expr(&c);
             if x.is_some() && self.leads_back(v, c.env, x)? {
                 return self.cyclic(v);
             }
@@ -315,7 +315,7 @@ impl Generator<'_> {
     }
 
     fn leads_back(&mut self, base: VId, env: EnvId, x: crate::eval::program::XId) -> Done<bool> {
-        if self.ev.is_reference(x) {
+        if self.ev.program.is_reference(x) {
             let item = crate::eval::vertex::Item::Expr(x);
             let reference = view::remake(self.ev, base, env, item)?;
             let target = view::dereference(self.ev, reference)?;

@@ -1,11 +1,12 @@
 //! A schema while it is being built.
 
+use rustc_hash::FxHashMap;
+
 use super::view::Step;
 use super::{BId, Generator};
-use crate::builtin::Data;
+use crate::data::Data;
 use crate::eval::kind::Kind;
 use crate::eval::vertex::VId;
-use rustc_hash::FxHashMap;
 
 /// Keywords or names with their values, in order.
 #[derive(Clone, Debug, Default)]
@@ -36,7 +37,7 @@ impl Map {
         self.0.is_empty()
     }
 
-    /// The order in which keywords are written: well-known ones first, then by name.
+    /// Sorts the keywords: well-known ones first, and the rest by name.
     pub(super) fn sort(&mut self) {
         const FIRST: [&str; 18] = [
             "description",
@@ -83,7 +84,7 @@ pub(super) struct Builder {
     pub(super) core: Option<BId>,
     /// The finished schema.
     pub(super) filled: Option<Map>,
-    /// What was collected for a structural schema.
+    /// The kind that was collected for a structural schema.
     pub(super) kind: Kind,
     pub(super) values: Vec<VId>,
     pub(super) keys: Vec<String>,
@@ -104,7 +105,7 @@ impl Generator<'_> {
         BId(self.builders.len() - 1)
     }
 
-    /// A builder of a part of a schema, such as an alternative.
+    /// Returns a builder of a part of a schema, such as an alternative.
     pub(super) fn part_of(&mut self, parent: BId) -> BId {
         let p = &self.builders[parent.0];
         let part = Builder {
@@ -158,7 +159,7 @@ impl Generator<'_> {
         self.at(b).all_of.push(not);
     }
 
-    /// The schema as it is now.
+    /// Returns the schema as it is now.
     pub(super) fn finish(&mut self, b: BId) -> Map {
         if let Some(filled) = &self.at(b).filled {
             return filled.clone();
@@ -204,7 +205,7 @@ impl Generator<'_> {
         }
     }
 
-    /// The name of the schema at a path.
+    /// Returns the name of the schema at a path.
     pub(super) fn name_of(&self, path: &[Step]) -> String {
         let names: Vec<String> = path.iter().map(|s| self.step_name(*s)).collect();
         names.join(".")

@@ -1,8 +1,8 @@
-//! Values taken apart into what they were made of.
+//! Splits values into the expressions that they were built from.
 
 use super::subsume::simplifies;
 use super::view::{allowed, alone, default, is_bare, is_concrete, kind, remake};
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::eval::kind::{ArcType, Kind};
 use crate::eval::library::R;
 use crate::eval::program::{self, Decl, Expr, StructLit, XId};
@@ -10,10 +10,10 @@ use crate::eval::value::{Data, Val};
 use crate::eval::vertex::{EnvId, Item, VId, Vertex};
 use crate::syntax::source::Pos;
 
-/// How a value is made of its parts.
+/// The operation that combines the parts of a value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Made {
-    /// It has no parts but itself.
+    /// The value has no parts.
     Whole,
     /// A conjunction.
     And,
@@ -29,23 +29,23 @@ pub(super) enum Made {
     Other,
 }
 
-/// What a value was made of.
+/// Returns the operation and the operands that a value was built from.
 pub(super) fn split(ev: &mut Evaluator, v: VId) -> R<(Made, Vec<VId>)> {
     if is_bare(ev, v) {
         let value = ev.value(v);
         return split_value(ev, v, value);
     }
-    let conjuncts = ev.vx(v).conjuncts.clone();
+    let conjuncts = ev.vertices[v].conjuncts.clone();
     let c = match &conjuncts[..] {
         [one] => *one,
         many => {
             let mut parts = Vec::with_capacity(many.len());
             for c in many {
-                let (parent, label) = (ev.vx(v).parent, ev.vx(v).label);
+                let (parent, label) = (ev.vertices[v].parent, ev.vertices[v].label);
                 let mut x = Vertex::new(parent, label, ArcType::Member);
                 x.conjuncts.push(*c);
                 let part = ev.new_vertex(x);
-                ev.finalize_inner(part)?;
+                ev.unifier().finalize_inner(part)?;
                 parts.push(part);
             }
             return Ok((Made::And, parts));
@@ -58,7 +58,7 @@ pub(super) fn split(ev: &mut Evaluator, v: VId) -> R<(Made, Vec<VId>)> {
         }) => split(ev, w),
         Item::Val(value) => split_value(ev, v, value),
         _ => {
-            let x = ev.conjunct_expr(&c);
+            let x = ev.program.conjunct_expr(&c);
             split_expr(ev, v, c.env, x)
         }
     }
@@ -103,7 +103,7 @@ fn split_value(ev: &mut Evaluator, v: VId, value: Val) -> R<(Made, Vec<VId>)> {
     Ok((made, parts))
 }
 
-/// Whether one of some values holds all that another does.
+/// Returns true if one of `others` subsumes `x`.
 fn covered(ev: &mut Evaluator, x: Val, others: &[Val]) -> R<bool> {
     for n in others {
         if simplifies(ev, *n, x)? {
@@ -136,7 +136,7 @@ fn split_expr(ev: &mut Evaluator, v: VId, env: EnvId, x: XId) -> R<(Made, Vec<VI
     Ok((made, parts))
 }
 
-/// The alternatives of a disjunction, without those marked ones that another one covers.
+/// Returns the alternatives of a disjunction, without those marked ones that another one covers.
 fn alternatives(ev: &mut Evaluator, v: VId, env: EnvId, run: program::Run) -> R<(Made, Vec<VId>)> {
     let list = ev.program.disjunct_list(run).to_vec();
     let mut parts = Vec::new();
@@ -203,7 +203,7 @@ fn split_call(
     Ok((Made::Call, parts))
 }
 
-/// A struct literal with embedded values: these, and the literal without them.
+/// Returns a struct literal with embedded values: these, and the literal without them.
 fn split_struct(ev: &mut Evaluator, v: VId, env: EnvId, s: program::SId) -> R<(Made, Vec<VId>)> {
     let decls = ev.program.struct_decls(s).to_vec();
     let embedded = |ev: &Evaluator, d| match ev.program.decl(d) {
@@ -227,7 +227,7 @@ fn split_struct(ev: &mut Evaluator, v: VId, env: EnvId, s: program::SId) -> R<(M
     for d in embeds {
         let Some(x) = embedded(ev, d) else { continue };
         let part = alone(ev, v, inner, Item::Expr(x))?;
-        ev.vm(part).parent = ev.vx(v).parent;
+        ev.vertices[part].parent = ev.vertices[v].parent;
         parts.push(part);
     }
     parts.extend(rest);
@@ -261,6 +261,6 @@ fn without_embeds(
     let s = program::SId(ev.program.structs.len() as u32 - 1);
     let x = ev.program.add_made(Expr::Struct(s), lit.pos);
     let rest = alone(ev, v, env, Item::Expr(x))?;
-    ev.vm(rest).parent = ev.vx(v).parent;
+    ev.vertices[rest].parent = ev.vertices[v].parent;
     Ok(rest)
 }

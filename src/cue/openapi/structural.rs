@@ -1,10 +1,10 @@
-//! Structural schemas: what all alternatives of a value have in common is written once, above them.
+//! Builds structural schemas, in which what all alternatives share is written once, above them.
 
 use super::schema::Map;
 use super::split::{Made, split};
 use super::view::{self, Step};
 use super::{BId, Done, Generator, format};
-use crate::builtin::Data;
+use crate::data::Data;
 use crate::eval::kind::Kind;
 use crate::eval::value::{Data as Of, Val};
 use crate::eval::vertex::VId;
@@ -49,7 +49,7 @@ impl Generator<'_> {
         }
         for known in self.at(b).values.clone() {
             let (a, b) = (Val::bare(Of::Vertex(known)), Val::bare(Of::Vertex(v)));
-            if self.ev.equal(a, b, 0)? {
+            if self.ev.expressions().equal(a, b, 0)? {
                 return Ok(());
             }
         }
@@ -75,13 +75,13 @@ impl Generator<'_> {
                     below
                 }
             };
-            self.ev.finalize_inner(a)?;
+            self.ev.unifier().finalize_inner(a)?;
             self.collect(below, a)?;
         }
         Ok(())
     }
 
-    /// The schema of what was collected.
+    /// Returns the schema of what was collected.
     pub(super) fn core_schema(&mut self, b: BId) -> Done<Map> {
         let items = self.at(b).items;
         match self.at(b).kind {

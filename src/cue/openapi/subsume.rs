@@ -1,6 +1,6 @@
-//! Whether one value holds everything another one does.
+//! Decides whether one value subsumes another.
 
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::eval::kind::{ArcType, Kind};
 use crate::eval::label::{Label, MAX_INDEX};
 use crate::eval::library::R;
@@ -10,25 +10,25 @@ use crate::eval::vertex::{CloseInfo, Conjunct, EnvId, VId, Vertex};
 use crate::print::deeper;
 use crate::syntax::source::Pos;
 
-/// How strictly values are compared.
+/// The options for comparing values.
 #[derive(Clone, Copy, Default)]
 struct Profile {
-    /// The default stands for the smaller value.
+    /// If true, the default stands for the subsumed value.
     defaults: bool,
-    /// The default stands for the larger value.
+    /// If true, the default stands for the subsuming value.
     left_default: bool,
-    /// Closed structs count as open ones.
+    /// If true, closed structs count as open.
     open: bool,
 }
 
 struct Comparison<'a> {
     ev: &'a mut Evaluator,
     profile: Profile,
-    /// The answer no may be wrong.
+    /// True if a negative answer may be wrong.
     inexact: bool,
 }
 
-/// Whether a disjunct covers a default.
+/// Returns true if a disjunct covers a default.
 pub(super) fn simplifies(ev: &mut Evaluator, a: Val, b: Val) -> R<bool> {
     let profile = Profile {
         left_default: true,
@@ -37,13 +37,13 @@ pub(super) fn simplifies(ev: &mut Evaluator, a: Val, b: Val) -> R<bool> {
     compare(ev, a, b, profile).map(|(yes, _)| yes)
 }
 
-/// Whether two values hold the same.
+/// Returns true if two values subsume each other.
 pub(super) fn equivalent(ev: &mut Evaluator, a: VId, b: VId) -> R<bool> {
     let (a, b) = (Val::bare(Data::Vertex(a)), Val::bare(Data::Vertex(b)));
     Ok(compare(ev, a, b, Profile::default())?.0 && compare(ev, b, a, Profile::default())?.0)
 }
 
-/// Whether a schema may hold what another one does.
+/// Returns true if a schema may subsume another.
 pub(super) fn may_hold(ev: &mut Evaluator, a: VId, b: VId) -> R<bool> {
     let profile = Profile {
         defaults: true,
@@ -77,7 +77,7 @@ impl Comparison<'_> {
             b = self.default(b);
         }
         match (a.data, b.data) {
-            (_, Data::Err(e)) => return Ok(!self.ev.incomplete(e)),
+            (_, Data::Err(e)) => return Ok(!self.ev.errors.incomplete(e)),
             (Data::Vertex(x), Data::Vertex(y)) => return self.vertices(x, y),
             (_, Data::Vertex(y)) => {
                 let base = self.ev.base(y);
@@ -121,17 +121,17 @@ impl Comparison<'_> {
                     env: EnvId::NONE,
                     info: CloseInfo::default(),
                 };
-                let saved = self.ev.take_err();
-                let failed = self.ev.validate_check(a, c, b)?;
-                let recorded = self.ev.take_err();
+                let saved = self.ev.reporter().take_err();
+                let failed = self.ev.unifier().validate_check(a, c, b)?;
+                let recorded = self.ev.reporter().take_err();
                 self.ev.reg.errs = saved;
                 !failed.is_some() && !recorded.is_some()
             }
             Data::Null => self.ev.kind(b) == Kind::NULL,
             Data::Bool(_) | Data::Int(_) | Data::Num(_) | Data::Str(_) | Data::Bytes(_) => {
                 self.ev.kind(a) == self.ev.kind(b)
-                    && self.ev.is_concrete(b)
-                    && self.ev.scalar_op(Op::Equal, a, b) == Some(true)
+                    && self.ev.vertices.is_concrete(b)
+                    && self.ev.view().scalar_op(Op::Equal, a, b) == Some(true)
             }
             Data::Vertex(x) => {
                 let base = self.ev.base(x);
@@ -199,13 +199,13 @@ impl Comparison<'_> {
     fn default(&mut self, v: Val) -> Val {
         match v.data {
             Data::Vertex(x) => Val::new(Data::Vertex(self.ev.default_vertex(x)), v.pos),
-            _ => self.ev.plain_default(v),
+            _ => self.ev.view().plain_default(v),
         }
     }
 
     fn holds(&mut self, op: Op, a: Val, b: Val) -> R<bool> {
-        let saved = self.ev.take_err();
-        let r = self.ev.binary_values(Pos::NONE, op, a, b)?;
+        let saved = self.ev.reporter().take_err();
+        let r = self.ev.expressions().binary_values(Pos::NONE, op, a, b)?;
         self.ev.reg.errs = saved;
         Ok(r.data == Data::Bool(true))
     }
@@ -218,8 +218,8 @@ impl Comparison<'_> {
             }
             _ => return Ok(false),
         };
-        let (kx, ky) = (self.ev.bound_kind(x), self.ev.bound_kind(y));
-        if !self.ev.is_concrete(y.value) || !(kx & ky).within(kx) {
+        let (kx, ky) = (self.ev.view().bound_kind(x), self.ev.view().bound_kind(y));
+        if !self.ev.vertices.is_concrete(y.value) || !(kx & ky).within(kx) {
             return Ok(false);
         }
         let op = match (x.op, y.op) {
@@ -248,15 +248,15 @@ impl Comparison<'_> {
         if self.profile.defaults {
             y = self.ev.default_vertex(y);
         }
-        let e = self.ev.bottom(y);
+        let e = self.ev.vertices.bottom(y);
         if e.is_some() {
-            return Ok(!self.ev.incomplete(e));
+            return Ok(!self.ev.errors.incomplete(e));
         }
         let is_final = super::view::is_bare(self.ev, y);
         match self.ev.base(x).data {
             Data::Err(_) | Data::Unset => return Ok(false),
             Data::List(_) => {
-                return Ok(self.ev.is_list(y) && self.lists(x, y)?);
+                return Ok(self.ev.vertices.is_list(y) && self.lists(x, y)?);
             }
             Data::Struct if self.ev.base(y).data != Data::Struct => return Ok(false),
             Data::Struct => {}
@@ -274,13 +274,16 @@ impl Comparison<'_> {
     }
 
     fn structs(&mut self, x: VId, y: VId, is_final: bool) -> R<bool> {
-        let closed = self.ev.is_closed_struct(x) && !self.profile.open;
+        let closed = self.ev.vertices.is_closed_struct(x) && !self.profile.open;
         let other_closed =
-            self.profile.defaults || self.ev.is_closed_struct(y) && !self.profile.open;
+            self.profile.defaults || self.ev.vertices.is_closed_struct(y) && !self.profile.open;
         if closed && !other_closed {
             return Ok(false);
         }
-        let (own, other) = (self.ev.vx(x).arcs.clone(), self.ev.vx(y).arcs.clone());
+        let (own, other) = (
+            self.ev.vertices[x].arcs.clone(),
+            self.ev.vertices[y].arcs.clone(),
+        );
         for a in own {
             if !self.field(a, y)? {
                 return Ok(false);
@@ -288,10 +291,10 @@ impl Comparison<'_> {
         }
         for b in other {
             let label = self.ev.label(b);
-            if self.ev.arc_raw(x, label).is_some() {
+            if self.ev.vertices.arc_raw(x, label).is_some() {
                 continue;
             }
-            if !self.ev.accepts(x, label)? {
+            if !self.ev.resolver().accepts(x, label)? {
                 if self.profile.open {
                     continue;
                 }
@@ -306,18 +309,18 @@ impl Comparison<'_> {
         self.patterns(x, y, is_final)
     }
 
-    /// Whether a field of one struct holds what the other struct has there.
+    /// Returns true if a field of one struct subsumes that of the other.
     fn field(&mut self, a: VId, y: VId) -> R<bool> {
         let label = self.ev.label(a);
         let constraint = self.ev.arc_type(a) != ArcType::Member;
-        if constraint && self.ev.vertex_kind(a) == Kind::TOP {
+        if constraint && self.ev.view().vertex_kind(a) == Kind::TOP {
             return Ok(true);
         }
-        let b = match self.ev.arc_raw(y, label) {
+        let b = match self.ev.vertices.arc_raw(y, label) {
             Some(b) => self.ev.deref(b),
             None if !constraint => return Ok(false),
             None => {
-                if !self.ev.accepts(y, label)? || super::view::is_bare(self.ev, y) {
+                if !self.ev.resolver().accepts(y, label)? || super::view::is_bare(self.ev, y) {
                     return Ok(true);
                 }
                 match self.constrained(y, label)? {
@@ -333,16 +336,16 @@ impl Comparison<'_> {
         let v = self
             .ev
             .new_vertex(Vertex::new(VId::NONE, label, ArcType::Member));
-        self.ev.finalize_inner(v)?;
+        self.ev.unifier().finalize_inner(v)?;
         Ok(v)
     }
 
-    /// What the patterns of a struct or list demand of a label.
+    /// Returns the constraint that the patterns of a struct or list put on a label.
     fn constrained(&mut self, v: VId, label: Label) -> R<Option<VId>> {
         let mut x = Vertex::new(VId::NONE, label, ArcType::Member);
-        for p in self.ev.vx(v).patterns().to_vec() {
-            if self.ev.matches_pattern(p.pattern, label)? {
-                let conjuncts = &self.ev.vx(p.constraint).conjuncts;
+        for p in self.ev.vertices[v].patterns().to_vec() {
+            if self.ev.inserter().matches_pattern(p.pattern, label)? {
+                let conjuncts = &self.ev.vertices[p.constraint].conjuncts;
                 x.conjuncts.extend(conjuncts.iter().copied());
             }
         }
@@ -350,20 +353,22 @@ impl Comparison<'_> {
             return Ok(None);
         }
         let v = self.ev.new_vertex(x);
-        self.ev.finalize_inner(v)?;
+        self.ev.unifier().finalize_inner(v)?;
         Ok(Some(v))
     }
 
     fn patterns(&mut self, x: VId, y: VId, is_final: bool) -> R<bool> {
         let (own, others) = (
-            self.ev.vx(x).patterns().to_vec(),
-            self.ev.vx(y).patterns().to_vec(),
+            self.ev.vertices[x].patterns().to_vec(),
+            self.ev.vertices[y].patterns().to_vec(),
         );
         if own.is_empty() {
             return Ok(true);
         }
         if others.is_empty() {
-            return Ok(self.ev.is_closed_struct(y) || self.ev.is_closed_list(y) || is_final);
+            return Ok(self.ev.vertices.is_closed_struct(y)
+                || self.ev.vertices.is_closed_list(y)
+                || is_final);
         }
         if own.len() > others.len() {
             self.inexact = true;
@@ -372,11 +377,11 @@ impl Comparison<'_> {
         for p in &own {
             let mut found = false;
             for q in &others {
-                if !self.ev.equal(p.pattern, q.pattern, 0)? {
+                if !self.ev.expressions().equal(p.pattern, q.pattern, 0)? {
                     continue;
                 }
-                self.ev.finalize_inner(p.constraint)?;
-                self.ev.finalize_inner(q.constraint)?;
+                self.ev.unifier().finalize_inner(p.constraint)?;
+                self.ev.unifier().finalize_inner(q.constraint)?;
                 let (a, b) = (Data::Vertex(p.constraint), Data::Vertex(q.constraint));
                 if !self.values(Val::bare(a), Val::bare(b))? {
                     return Ok(false);
@@ -393,8 +398,8 @@ impl Comparison<'_> {
     }
 
     fn lists(&mut self, x: VId, y: VId) -> R<bool> {
-        let closed = self.ev.is_closed_list(x);
-        if !super::view::is_bare(self.ev, y) && closed && !self.ev.is_closed_list(y) {
+        let closed = self.ev.vertices.is_closed_list(x);
+        if !super::view::is_bare(self.ev, y) && closed && !self.ev.vertices.is_closed_list(y) {
             return Ok(false);
         }
         let own: Vec<VId> = self.ev.elements(x).collect();

@@ -1,14 +1,13 @@
-//! Values taken apart: what a value was made of, and where it was taken from.
+//! Inspects values: their conjuncts, fields and references.
 
 use super::{Done, Stop};
-use crate::builtin::Data as Plain;
-
-use crate::eval::context::Evaluator;
+use crate::data::Data as Plain;
+use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::kind::{ArcType, Kind};
 use crate::eval::label::{Label, MAX_INDEX};
 use crate::eval::library::R;
-use crate::eval::node::{Cond, Flags, Mode, ReqKind};
+use crate::eval::model::state::{Cond, Flags, Mode, ReqKind};
 use crate::eval::program::{Decl, Expr, XId};
 use crate::eval::value::{Data, Val};
 use crate::eval::vertex::{CloseInfo, Conjunct, EnvId, Item, Status, VId, Vertex};
@@ -26,38 +25,39 @@ pub(super) enum Step {
 }
 
 pub(super) fn kind(ev: &Evaluator, v: VId) -> Kind {
-    ev.vertex_kind(v)
+    ev.view().vertex_kind(v)
 }
 
-/// The error of a value.
+/// Returns the error of a value.
 pub(super) fn error(ev: &Evaluator, v: VId) -> ErrId {
-    ev.bottom(v)
+    ev.vertices.bottom(v)
 }
 
-/// Whether a value is concrete; an error is, if nothing can remove it.
+/// Returns true if a value is concrete; an error is, if nothing can remove it.
 pub(super) fn is_concrete(ev: &Evaluator, v: VId) -> bool {
-    let e = ev.bottom(v);
+    let e = ev.vertices.bottom(v);
     if e.is_some() {
-        return !ev.incomplete(e);
+        return !ev.errors.incomplete(e);
     }
-    ev.is_concrete(Val::bare(Data::Vertex(ev.deref(v))))
+    ev.vertices
+        .is_concrete(Val::bare(Data::Vertex(ev.deref(v))))
 }
 
-/// Whether a value is concrete and neither struct nor list.
+/// Returns true if a value is concrete and neither struct nor list.
 pub(super) fn is_scalar(ev: &Evaluator, v: VId) -> bool {
     is_concrete(ev, v) && !matches!(kind(ev, v), Kind::STRUCT | Kind::LIST)
 }
 
-/// The default, and whether it is another value.
+/// Returns the default, and whether it is another value.
 pub(super) fn default(ev: &mut Evaluator, v: VId) -> (VId, bool) {
     let d = ev.default_vertex(v);
     (d, d != ev.deref(v))
 }
 
-/// A value without what it was made of.
+/// Returns a value without its conjuncts.
 pub(super) fn eval(ev: &mut Evaluator, v: VId) -> VId {
     let v = ev.deref(v);
-    let mut copy = ev.vx(v).clone();
+    let mut copy = ev.vertices[v].clone();
     copy.set_is_data(true);
     copy.state = crate::eval::vertex::NId::NONE;
     copy.status = Status::Finalized;
@@ -74,7 +74,7 @@ pub(super) fn data(ev: &mut Evaluator, v: VId) -> Done<Plain> {
     })
 }
 
-/// The text of a value.
+/// Returns the text of a value.
 pub(super) fn text(ev: &mut Evaluator, v: VId) -> String {
     let value = ev.value(ev.deref(v));
     let function = match value.data {
@@ -96,7 +96,7 @@ pub(super) fn text(ev: &mut Evaluator, v: VId) -> String {
     text.trim_end().to_owned()
 }
 
-/// The name of a function with its package.
+/// Returns the name of a function with its package.
 pub(super) fn function(ev: &Evaluator, v: VId) -> String {
     let f = match ev.value(ev.deref(v)).data {
         Data::Func(f) => f,
@@ -128,20 +128,20 @@ pub(super) fn all_fields(ev: &mut Evaluator, v: VId, definitions: bool) -> Vec<V
         .collect()
 }
 
-/// Whether it is not known what a value was made of, as it is not of alternatives.
+/// Returns true if the conjuncts of a value are not known, as for an alternative.
 pub(super) fn is_bare(ev: &Evaluator, v: VId) -> bool {
-    ev.is_data(v) || ev.vx(v).is_disjunct()
+    ev.vertices.is_data(v) || ev.vertices[v].is_disjunct()
 }
 
-/// The conjunct of a value, if it has just one.
+/// Returns the conjunct of a value, if it has just one.
 fn single(ev: &Evaluator, v: VId) -> Option<Conjunct> {
-    match &ev.vx(v).conjuncts[..] {
+    match &ev.vertices[v].conjuncts[..] {
         [one] => Some(*one),
         _ => None,
     }
 }
 
-/// A value in the place of another one: made of one part of it.
+/// Evaluates one conjunct of a value at the same path.
 pub(super) fn remake(ev: &mut Evaluator, base: VId, env: EnvId, item: Item) -> R<VId> {
     let val = match item {
         Item::Val(v) => Some(v),
@@ -155,29 +155,29 @@ pub(super) fn remake(ev: &mut Evaluator, base: VId, env: EnvId, item: Item) -> R
         data: Data::Vertex(w),
         ..
     }) = val
-        && ev.vx(w).status != Status::Unprocessed
+        && ev.vertices[w].status != Status::Unprocessed
     {
         return Ok(w);
     }
     let v = alone(ev, base, env, item)?;
-    ev.vm(v).parent = ev.vx(base).parent;
+    ev.vertices[v].parent = ev.vertices[base].parent;
     Ok(v)
 }
 
-/// A value with one conjunct and the label of another, that stands nowhere.
+/// Evaluates one conjunct under the label of another value, without a parent.
 pub(super) fn alone(ev: &mut Evaluator, base: VId, env: EnvId, item: Item) -> R<VId> {
-    let mut x = Vertex::new(VId::NONE, ev.vx(base).label, ArcType::Member);
+    let mut x = Vertex::new(VId::NONE, ev.vertices[base].label, ArcType::Member);
     x.conjuncts.push(Conjunct {
         item,
         env,
         info: CloseInfo::default(),
     });
     let v = ev.new_vertex(x);
-    ev.finalize_inner(v)?;
+    ev.unifier().finalize_inner(v)?;
     Ok(v)
 }
 
-/// The root and path that a value is taken from, if it is a reference.
+/// Returns the root and path that a value is taken from, if it is a reference.
 pub(super) fn reference(ev: &mut Evaluator, v: VId) -> R<Option<(VId, Vec<Step>)>> {
     if is_bare(ev, v) {
         return Ok(None);
@@ -185,7 +185,7 @@ pub(super) fn reference(ev: &mut Evaluator, v: VId) -> R<Option<(VId, Vec<Step>)
     let Some(c) = single(ev, v) else {
         return Ok(None);
     };
-    let mut x = ev.conjunct_expr(&c);
+    let mut x = ev.program.conjunct_expr(&c);
     if let Expr::Struct(s) = ev.program.expr(x)
         && ev.program.struct_lit(s).is_file
         && let [d] = ev.program.struct_decls(s)
@@ -196,36 +196,38 @@ pub(super) fn reference(ev: &mut Evaluator, v: VId) -> R<Option<(VId, Vec<Step>)
     let Some((root, path)) = reference_of(ev, c.env, x)? else {
         return Ok(None);
     };
-    ev.finalize_inner(root)?;
+    ev.unifier().finalize_inner(root)?;
     Ok((!path.is_empty()).then_some((root, path)))
 }
 
 fn path_to(ev: &Evaluator, v: VId) -> (VId, Vec<Step>) {
     let mut path = Vec::new();
     let mut root = v;
-    while ev.vx(root).parent.is_some() {
-        path.push(Step::Label(ev.vx(root).label));
-        root = ev.vx(root).parent;
+    while ev.vertices[root].parent.is_some() {
+        path.push(Step::Label(ev.vertices[root].label));
+        root = ev.vertices[root].parent;
     }
     path.reverse();
     (root, path)
 }
 
 fn reference_of(ev: &mut Evaluator, env: EnvId, x: XId) -> R<Option<(VId, Vec<Step>)>> {
-    let up_vertex = |ev: &Evaluator, up| ev.envs[ev.env_up(env, up).i()].vertex;
+    let up_vertex = |ev: &Evaluator, up| ev.frames[ev.frames.outer(env, up)].vertex;
     let (mut at, step) = match ev.program.expr(x) {
         Expr::Field { up, label, .. } => (path_to(ev, up_vertex(ev, up)), Some(label)),
         Expr::LabelRef { up, .. } => (path_to(ev, up_vertex(ev, up)), None),
         Expr::DynamicRef { up, label, .. } => {
-            let outer = ev.env_up(env, up);
-            let name = remake(ev, ev.envs[outer.i()].vertex, outer, Item::Expr(label))?;
+            let outer = ev.frames.outer(env, up);
+            let name = remake(ev, ev.frames[outer].vertex, outer, Item::Expr(label))?;
             let label = label_of(ev, name);
             (path_to(ev, up_vertex(ev, up)), label)
         }
         Expr::Import(..) => {
             let saved = ev.reg;
             ev.reg.env = env;
-            let root = ev.resolve(x, Flags::new(Cond::NEED_FIELD_SET, Mode::Finalize));
+            let root = ev
+                .resolver()
+                .resolve(x, Flags::new(Cond::NEED_FIELD_SET, Mode::Finalize));
             ev.reg = saved;
             let root = root?;
             return Ok(root.is_some().then(|| (root, Vec::new())));
@@ -257,74 +259,78 @@ fn label_of(ev: &mut Evaluator, v: VId) -> Option<Label> {
     }
 }
 
-/// The value a reference leads to; the value itself if it is none.
+/// Returns the value a reference leads to; the value itself if it is none.
 pub(super) fn dereference(ev: &mut Evaluator, v: VId) -> Done<VId> {
     let Some(c) = single(ev, v) else {
         return Ok(v);
     };
-    let x = ev.conjunct_expr(&c);
-    if !x.is_some() || !ev.is_reference(x) {
+    let x = ev.program.conjunct_expr(&c);
+    if !x.is_some() || !ev.program.is_reference(x) {
         return Ok(v);
     }
     let saved = ev.reg;
     ev.reg.env = c.env;
     ev.reg.vertex = v;
     ev.reg.errs = ErrId::NONE;
-    let found = ev.resolve(x, Flags::new(Cond::NEED_FIELD_SET, Mode::Finalize));
+    let found = ev
+        .resolver()
+        .resolve(x, Flags::new(Cond::NEED_FIELD_SET, Mode::Finalize));
     let errs = ev.reg.errs;
     ev.reg = saved;
     let found = found?;
     if !found.is_some() {
         return Err(Stop::Error(errs));
     }
-    ev.finalize_inner(found)?;
+    ev.unifier().finalize_inner(found)?;
     Ok(found)
 }
 
-/// Whether a closed value allows all fields of another.
+/// Returns true if a closed value allows all fields of another.
 pub(super) fn allowed(ev: &mut Evaluator, parent: VId, v: VId) -> R<bool> {
-    if !ev.is_closed_list(parent) && ev.is_open_struct(parent) {
+    if !ev.vertices.is_closed_list(parent) && ev.vertices.is_open_struct(parent) {
         return Ok(true);
     }
     for a in ev.arcs(v).to_vec() {
         let label = ev.label(a);
-        if !ev.accepts(parent, label)? {
+        if !ev.resolver().accepts(parent, label)? {
             return Ok(false);
         }
     }
     Ok(true)
 }
 
-/// Two values as one, of which a third one has to allow all fields.
+/// Unifies two values, and checks that `accept` allows all fields.
 pub(super) fn unify_accept(ev: &mut Evaluator, a: VId, b: VId, accept: VId) -> Done<VId> {
     let v = ev.new_vertex(Vertex::new(VId::NONE, Label::NONE, ArcType::Member));
-    ev.bare_state(v);
+    ev.scheduler().create_state(v);
     for part in [a, b] {
         let info = CloseInfo::default();
-        let info = ev.new_requirement(v, Pos::NONE, info, ReqKind::Embedding);
+        let info = ev
+            .closedness()
+            .new_requirement(v, Pos::NONE, info, ReqKind::Embedding);
         let item = Item::Val(Val::bare(Data::Vertex(part)));
         let env = EnvId::NONE;
-        ev.vm(v).conjuncts.push(Conjunct { item, env, info });
+        ev.vertices[v].conjuncts.push(Conjunct { item, env, info });
     }
-    ev.finalize_inner(v)?;
-    ev.vm(v).parent = ev.vx(a).parent;
-    ev.vm(v).label = ev.vx(a).label;
-    if !ev.is_err(v) && !allowed(ev, accept, v)? {
+    ev.unifier().finalize_inner(v)?;
+    ev.vertices[v].parent = ev.vertices[a].parent;
+    ev.vertices[v].label = ev.vertices[a].label;
+    if !ev.vertices.is_err(v) && !allowed(ev, accept, v)? {
         return Err(Stop::Text("field not allowed".to_owned(), Pos::NONE));
     }
     Ok(v)
 }
 
-/// Whether a pattern holds for a field of any name, or for an element of any index.
+/// Returns true if a pattern holds for a field of any name, or for an element of any index.
 fn matches_any(ev: &mut Evaluator, pattern: Val, element: bool) -> R<bool> {
     if element {
         let label = Label::index_of(MAX_INDEX as usize + 1);
-        return ev.matches_pattern(pattern, label);
+        return ev.inserter().matches_pattern(pattern, label);
     }
     if let Data::Vertex(p) = pattern.data {
-        ev.finalize_inner(p)?;
+        ev.unifier().finalize_inner(p)?;
     }
-    Ok(match ev.unwrap(pattern).data {
+    Ok(match ev.view().unwrap(pattern).data {
         Data::Kind(k) => Kind::STRING.within(k),
         Data::Disj(d) => {
             let values = ev.disjunction(d).values.clone();
@@ -338,7 +344,7 @@ fn matches_any(ev: &mut Evaluator, pattern: Val, element: bool) -> R<bool> {
     })
 }
 
-/// The constraint of fields of any name, or of elements of any index, if there is one.
+/// Returns the constraint of fields of any name, or of elements of any index, if there is one.
 pub(super) fn any(ev: &mut Evaluator, v: VId, element: bool) -> R<Option<VId>> {
     let holder = ev.deref(v);
     let wanted = if element { Kind::LIST } else { Kind::STRUCT };
@@ -346,9 +352,9 @@ pub(super) fn any(ev: &mut Evaluator, v: VId, element: bool) -> R<Option<VId>> {
         return Ok(None);
     }
     let mut conjuncts = Vec::new();
-    for p in ev.vx(holder).patterns().to_vec() {
+    for p in ev.vertices[holder].patterns().to_vec() {
         if matches_any(ev, p.pattern, element)? {
-            conjuncts.extend(ev.vx(p.constraint).conjuncts.iter().copied());
+            conjuncts.extend(ev.vertices[p.constraint].conjuncts.iter().copied());
         }
     }
     if conjuncts.is_empty() {
@@ -364,6 +370,6 @@ pub(super) fn any(ev: &mut Evaluator, v: VId, element: bool) -> R<Option<VId>> {
     let mut x = Vertex::new(v, Label::NONE, ArcType::Member);
     x.conjuncts = conjuncts.into_iter().collect();
     let v = ev.new_vertex(x);
-    ev.finalize_inner(v)?;
+    ev.unifier().finalize_inner(v)?;
     Ok(Some(v))
 }

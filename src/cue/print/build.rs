@@ -1,4 +1,4 @@
-//! Made-up syntax trees: nodes without place, children before parents.
+//! Builds syntax trees for output. Their nodes have no positions, and children are added first.
 
 use crate::syntax::literal::push_quoted;
 use crate::syntax::names::Names;
@@ -81,7 +81,7 @@ impl Build {
         })
     }
 
-    /// An attribute as a member; `rel` is the white space before it.
+    /// Adds an attribute declaration. `rel` is the white space before it.
     pub(super) fn attribute(&mut self, text: &str, rel: Rel) -> (DeclId, AttrId) {
         let attrs = self.attrs(&[text.to_owned()]);
         let id = AttrId(attrs.0.start);
@@ -99,7 +99,7 @@ impl Build {
         self.expr(Expr::Literal(kind, text))
     }
 
-    /// A string on one line.
+    /// Returns a string on one line.
     pub(super) fn string(&mut self, content: &str) -> ExprId {
         let from = self.tree.own.len();
         push_quoted(&mut self.tree.own, content);
@@ -114,8 +114,8 @@ impl Build {
         self.expr(Expr::Unary(op, x))
     }
 
-    /// A chain of one operator, the left operand innermost; parentheses where an operand needs
-    /// them.
+    /// Joins operands with one operator, nested to the left, with parentheses where they are
+    /// needed.
     pub(super) fn chain(&mut self, op: Op, operands: &[ExprId]) -> Option<ExprId> {
         let (first, rest) = operands.split_first()?;
         let mut left = *first;
@@ -126,7 +126,7 @@ impl Build {
     }
 
     pub(super) fn binary(&mut self, op: Op, a: ExprId, b: ExprId) -> ExprId {
-        // A struct lies where its first member does: a comprehension keeps its line.
+        // A struct has the position of its first member, so that a comprehension keeps its line.
         let mut first = b;
         while let Expr::Struct { decls, .. } = self.tree.expr(first)
             && let Some(member) = self.tree.decl_list(decls).first()
@@ -259,7 +259,7 @@ impl Build {
         NonZeroU32::new(self.tree.elses.len() as u32)
     }
 
-    /// An import declaration of paths, each with a name or none; a block where there are several.
+    /// Adds an import declaration for paths with optional names. Several imports become a block.
     pub(super) fn imports(
         &mut self,
         names: &mut Names,
@@ -321,7 +321,7 @@ impl Build {
     }
 }
 
-/// A group of comments that stands above its node.
+/// Returns a group of comments that stands above its node.
 pub(super) fn doc_group() -> CommentGroup {
     CommentGroup {
         doc: true,
@@ -331,7 +331,7 @@ pub(super) fn doc_group() -> CommentGroup {
     }
 }
 
-/// A group of comments on the line of its node.
+/// Returns a group of comments on the line of its node.
 pub(super) fn line_group() -> CommentGroup {
     CommentGroup {
         doc: false,

@@ -1,9 +1,10 @@
-//! Evaluated values to data for the encoders: concrete, defaults taken, fields in printed order.
+//! Converts evaluated values to concrete data for the encoders, with defaults selected and fields
+//! in printed order.
 
 use super::deeper;
 use super::order::{Around, Orders};
-use crate::builtin::{Data, quote_go};
-use crate::eval::context::Evaluator;
+use crate::data::Data;
+use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::kind::ArcType;
 use crate::eval::limit::PART_BYTES;
@@ -11,77 +12,80 @@ use crate::eval::value::{Data as Of, Val};
 use crate::eval::vertex::VId;
 use crate::number::Number;
 use crate::syntax::literal::unquote_string;
+use crate::text::quote::quote_go;
 
-/// What the data is for.
+/// The options for converting a value to data.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct DataStyle {
-    /// Whether it is YAML: numbers that are list elements keep the text of their literal, fields
-    /// have the tags of their attributes, and those of a chosen alternative are in its own order.
+    /// True for YAML. Numbers in lists then keep the text of their literal, fields get the tags of
+    /// their attributes, and a chosen alternative keeps its own order of fields.
     pub literals: bool,
 }
 
-/// Why a value is no data.
+/// The reason why a value can't be converted to data.
 #[derive(Clone, Debug, PartialEq)]
 pub enum DataError {
-    /// It, or something in it, is an error.
+    /// The value is or contains an error.
     Error(ErrId),
-    /// It, or something in it, is not concrete.
+    /// The value or a part of it is not concrete.
     NotData(NotData),
 }
 
-/// A value that is no data.
+/// A value that can't be converted to data.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NotData {
-    /// What is wrong with it.
+    /// The description of the problem.
     pub text: String,
     /// The value.
     pub value: Val,
     /// The vertex that holds it, or none.
     pub vertex: VId,
-    /// Whether it may become data.
+    /// True if more information could make it concrete.
     pub incomplete: bool,
 }
 
-/// The data of a value that was evaluated.
+/// Converts an evaluated value to data.
 ///
-/// Values that are shared are written out where they are: what becomes too large is no data.
+/// # Errors
+/// Fails if the value has an error or is not concrete. Shared values are copied, so it also fails
+/// if the result is too large.
 pub fn to_data(ev: &Evaluator, v: Val, style: DataStyle) -> Result<Data, DataError> {
-    let reader = &mut Reader {
+    let reader = &mut Converter {
         ev,
         style,
         orders: Orders::default(),
         depth: 0,
-        left: ev.most_parts(),
+        left: ev.view().most_parts(),
     };
     reader.data(v)
 }
 
-struct Reader<'a> {
+struct Converter<'a> {
     ev: &'a Evaluator,
     style: DataStyle,
     orders: Orders,
     depth: usize,
-    /// How many more parts the data may have.
+    /// The number of parts that may still be added.
     left: usize,
 }
 
-impl Reader<'_> {
+impl Converter<'_> {
     fn data(&mut self, v: Val) -> Result<Data, DataError> {
         let ev = self.ev;
         self.take(v, 1 + self.depth / PART_BYTES as usize)?;
         if let Of::Vertex(x) = v.data
             && let Some(unknown) = ev.noted_unknown(x)
-            && !ev.is_plain_scalar(ev.base(ev.deref(x)))
+            && !ev.vertices.is_plain_scalar(ev.base(ev.deref(x)))
         {
             return Err(DataError::Error(unknown));
         }
         deeper(|| {
-            let plain = ev.plain_default(v);
+            let plain = ev.view().plain_default(v);
             match (plain.data, v.data) {
                 (Of::Vertex(x), Of::Vertex(owner)) => {
-                    // a disjunct knows its literals, but not how they were joined
-                    let owner = ev.deref_non_disjunct(owner);
-                    let chosen = matches!(ev.vx(owner).base.data, Of::Disj(_));
+                    // A disjunct has its own literals, but its owner knows how they were joined.
+                    let owner = ev.vertices.deref_non_disjunct(owner);
+                    let chosen = matches!(ev.vertices[owner].base.data, Of::Disj(_));
                     let joins = (!chosen || !self.style.literals).then_some(owner);
                     self.vertex(x, Around { literals: x, joins })
                 }
@@ -92,7 +96,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Takes so many parts of those that are left.
+    /// Counts parts against the limit.
     fn take(&mut self, v: Val, parts: usize) -> Result<(), DataError> {
         let Some(left) = self.left.checked_sub(parts) else {
             let vertex = match v.data {
@@ -100,7 +104,7 @@ impl Reader<'_> {
                 _ => VId::NONE,
             };
             return Err(DataError::NotData(NotData {
-                text: format!("value of more than {} parts", self.ev.most_parts()),
+                text: format!("value of more than {} parts", self.ev.view().most_parts()),
                 value: v,
                 vertex,
                 incomplete: false,
@@ -131,12 +135,12 @@ impl Reader<'_> {
     fn members(&mut self, v: VId, around: Around) -> Result<Data, DataError> {
         let ev = self.ev;
         let v = ev.deref(v);
-        let x = ev.vx(v);
+        let x = &ev.vertices[v];
         match x.base.data {
             Of::Struct => {
                 let mut fields = Vec::with_capacity(x.arcs.len());
                 for a in self.orders.printed_arcs(ev, v, around) {
-                    let arc = ev.vx(a);
+                    let arc = &ev.vertices[a];
                     if arc.label.is_string() && arc.arc == ArcType::Member {
                         let name = ev.names.get(arc.label.name()).to_owned();
                         let mut value = self.data(Val::bare(Of::Vertex(a)))?;
@@ -154,7 +158,7 @@ impl Reader<'_> {
                 let mut items = Vec::with_capacity(x.arcs.len());
                 for a in ev.elements(v) {
                     let item = self.data(Val::bare(Of::Vertex(a)))?;
-                    items.push(match (item, ev.basic_literal(a)) {
+                    items.push(match (item, ev.origins().basic_literal(a)) {
                         (Data::Number(n), Some((_, text))) if self.style.literals => {
                             Data::Literal(n, text.into())
                         }
@@ -163,12 +167,12 @@ impl Reader<'_> {
                 }
                 Ok(Data::List(items))
             }
-            _ => self.scalar(ev.plain_default(x.base), v),
+            _ => self.scalar(ev.view().plain_default(x.base), v),
         }
     }
 }
 
-/// The tag that an attribute gives a field: `@yaml(,tag="!x")`.
+/// Returns the tag that an attribute gives a field: `@yaml(,tag="!x")`.
 fn yaml_tag(ev: &Evaluator, v: VId) -> Option<String> {
     let attributes = ev.attributes(v);
     let yaml = attributes.iter().find(|a| a.name() == "yaml")?;

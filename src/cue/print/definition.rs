@@ -1,4 +1,5 @@
-//! Definition mode: a value as a file that means the same, with its package clause and comments.
+//! Prints a value as an equivalent source file, with its package clause and comments, as `cue def`
+//! does.
 
 use super::printer::Printer;
 use crate::eval::kind::Kind;
@@ -10,7 +11,7 @@ use crate::syntax::tree::{
     self, CommentGroup, Constraint, Decl, DeclId, ExprId, Ident, NodeId, Tree,
 };
 
-/// A comment group on its way from a source to the printed file.
+/// A comment group that is copied from a source to the output.
 struct Group {
     doc: bool,
     group: CommentGroup,
@@ -18,10 +19,10 @@ struct Group {
 }
 
 impl Printer<'_> {
-    /// A value in definition mode, not yet a file.
+    /// Returns the expression for a value in definition mode.
     pub(super) fn definition(&mut self, v: VId) -> ExprId {
         self.start(v);
-        let closed = self.ev.vx(v).closed_recursive();
+        let closed = self.ev.vertices[v].closed_recursive();
         if !closed {
             return self.merged_vertex(v);
         }
@@ -31,7 +32,7 @@ impl Printer<'_> {
         if self.embeds_definition(x) || !self.is_struct(v) {
             return x;
         }
-        // the value is one of a definition, which only a definition can say
+        // The value is closed, which only a definition can express.
         let name = self.ident("_#def");
         let embedded = self.out.embed(name);
         let label = self.ident("_#def");
@@ -42,7 +43,7 @@ impl Printer<'_> {
 
     fn is_struct(&self, v: VId) -> bool {
         let v = self.ev.deref(v);
-        match self.ev.vx(v).base.data {
+        match self.ev.vertices[v].base.data {
             Data::Struct => true,
             Data::Kind(k) => k == Kind::STRUCT,
             _ => false,
@@ -59,14 +60,14 @@ impl Printer<'_> {
         })
     }
 
-    /// The package clause of the files a value was made of, and their comments.
+    /// Returns the package clause of the files a value was made of, and their comments.
     pub(super) fn head(&mut self, v: VId) -> Option<DeclId> {
         let mut name = None;
         let mut of_clause: Vec<Group> = Vec::new();
         let mut of_file: Vec<Group> = Vec::new();
-        for c in &self.ev.vx(v).conjuncts {
+        for c in &self.ev.vertices[v].conjuncts {
             let Item::Expr(x) = c.item else { continue };
-            let Some(tree) = self.ev.file_of_literal(x) else {
+            let Some(tree) = self.ev.origins().file_of_literal(x) else {
                 continue;
             };
             let package = tree.package().map(|p| p.name);
@@ -80,7 +81,7 @@ impl Printer<'_> {
             Some(self.ev.names.intern(clause))
         }) else {
             of_file.extend(of_clause);
-            // without a clause the documentation is the file's
+            // Without a package clause, the doc comments belong to the file.
             self.comments(NodeId::File, merged(of_file));
             return None;
         };
@@ -108,7 +109,7 @@ impl Printer<'_> {
     }
 }
 
-/// Comments of the package clause, which begin a section, and those of the file.
+/// Returns the comments of the package clause, which begin a section, and those of the file.
 fn file_comments(tree: &Tree) -> (Vec<Group>, Vec<Group>) {
     let take = |node: NodeId| -> Vec<Group> {
         let groups = tree.comments(node).iter();
@@ -150,7 +151,7 @@ fn file_comments(tree: &Tree) -> (Vec<Group>, Vec<Group>) {
     (docs, rest)
 }
 
-/// Documentation of several files as one group, in front of the other comments.
+/// Merges the doc comments of several files into one group, before the other comments.
 fn merged(groups: Vec<Group>) -> Vec<Group> {
     if groups.len() <= 1 || !groups.iter().any(|g| g.doc) {
         return groups;
@@ -170,7 +171,7 @@ fn merged(groups: Vec<Group>) -> Vec<Group> {
     doc.into_iter().chain(rest).collect()
 }
 
-/// Whether an expression is a reference through or to a definition.
+/// Returns true if an expression is a reference through or to a definition.
 fn names_definition(tree: &Tree, names: &Names, x: ExprId) -> bool {
     let is = |x: ExprId| match tree.expr(x) {
         tree::Expr::Ident(name) => {

@@ -1,10 +1,10 @@
-//! Imports in the order in which a file first uses them.
+//! Sorts imports in the order of their first use.
 
 use super::names::walk::each_name;
 use crate::syntax::names::Names;
 use crate::syntax::tree::{DeclId, Tree};
 
-/// An import: a name, if it is not the one the path implies, and the path.
+/// An import path, with its name if that differs from the implied one.
 pub(super) type Entry = (Option<String>, String);
 
 /// Puts imports into the order in which the declarations of a file use them.

@@ -1,6 +1,9 @@
-//! Definition mode: literals of one place pooled into one struct, everything else left as it is.
+//! Merges the struct literals of a vertex into one, for definition mode. Everything else is printed
+//! as written.
 
-use super::order_of_conjuncts::Part;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::order_of_conjuncts::Operand;
 use super::origin::{Attribute, add_new};
 use super::printer::{Member, Printer};
 use super::source::constraint;
@@ -11,10 +14,9 @@ use crate::eval::value::{Data, Val};
 use crate::eval::vertex::{Conjunct, EnvId, Item, VId};
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{self, Decl as TreeDecl, DeclId, ExprId, NodeId};
-use rustc_hash::{FxHashMap, FxHashSet};
 
-/// A conjunct and how many literals lie between it and the frame.
-type Placed = (Part, u32);
+/// A conjunct, and the number of literals between it and the frame.
+type Placed = (Operand, u32);
 
 /// A label of the pooled struct.
 #[derive(Default)]
@@ -24,7 +26,7 @@ struct Pooled {
     conjuncts: Vec<Placed>,
 }
 
-/// What the conjuncts of one vertex come to.
+/// The merged conjuncts of one vertex.
 #[derive(Default)]
 struct Pool {
     values: Vec<Conjunct>,
@@ -40,47 +42,45 @@ struct Pool {
 }
 
 impl Printer<'_> {
-    /// A vertex in definition mode.
+    /// Returns a vertex in definition mode.
     pub(super) fn merged_vertex(&mut self, v: VId) -> ExprId {
-        if self.ev.is_data(v) {
+        if self.ev.vertices.is_data(v) {
             return self.vertex(v);
         }
-        let parts: Vec<Placed> = self
-            .ev
-            .vx(v)
+        let parts: Vec<Placed> = self.ev.vertices[v]
             .conjuncts
             .iter()
-            .map(|c| (Part::of_conjunct(self.ev, c), 0))
+            .map(|c| (Operand::of_conjunct(self.ev, c), 0))
             .collect();
         self.nested(|p| p.merge(v, &parts))
     }
 
-    /// A struct literal in definition mode.
+    /// Returns a struct literal in definition mode.
     pub(super) fn merged_literal(&mut self, env: EnvId, x: XId) -> ExprId {
-        self.merge(VId::default(), &[(Part::Expr(x, env, None), 0)])
+        self.merge(VId::default(), &[(Operand::Expr(x, env, None), 0)])
     }
 
-    /// A struct literal that is the value of a field of the vertex being printed.
+    /// Returns a struct literal that is the value of a field of the vertex being printed.
     pub(super) fn merged_field(&mut self, env: EnvId, x: XId, label: Label) -> ExprId {
         let node = self.node();
         let v = if super::source::is_nothing(node) {
             None
         } else {
-            self.ev.arc_raw(node, label)
+            self.ev.vertices.arc_raw(node, label)
         };
-        self.merge(v.unwrap_or_default(), &[(Part::Expr(x, env, None), 0)])
+        self.merge(v.unwrap_or_default(), &[(Operand::Expr(x, env, None), 0)])
     }
 
     fn merge(&mut self, v: VId, parts: &[Placed]) -> ExprId {
         self.push(v, 0);
         let mut pool = Pool::default();
         for (part, _) in parts {
-            if let Part::Expr(x, ..) = part {
+            if let Operand::Expr(x, ..) = part {
                 self.mark_lets(*x);
             }
         }
         let has_lets = self.stack.last().is_some_and(|f| !f.members.is_empty());
-        let mut seen: Vec<Part> = Vec::new();
+        let mut seen: Vec<Operand> = Vec::new();
         for (part, up) in parts {
             self.set_up(*up);
             if !seen.iter().any(|p| p.same_node(part)) {
@@ -89,8 +89,8 @@ impl Printer<'_> {
             }
         }
         if !super::source::is_nothing(v) {
-            for a in self.ev.vx(v).arcs.clone() {
-                let arc = self.ev.vx(a);
+            for a in self.ev.vertices[v].arcs.clone() {
+                let arc = &self.ev.vertices[a];
                 if let Some(pooled) = pool.fields.get_mut(&arc.label) {
                     pooled.vertex = a;
                     pooled.arc = Some(arc.arc);
@@ -112,10 +112,10 @@ impl Printer<'_> {
         }
     }
 
-    fn pool(&mut self, pool: &mut Pool, src: VId, part: &Part, embedded: bool) {
+    fn pool(&mut self, pool: &mut Pool, src: VId, part: &Operand, embedded: bool) {
         self.nested(|p| match *part {
-            Part::Value(v) => p.pool_value(pool, src, v),
-            Part::Expr(x, env, _) => p.pool_expr(pool, src, env, x, embedded),
+            Operand::Value(v) => p.pool_value(pool, src, v),
+            Operand::Expr(x, env, _) => p.pool_expr(pool, src, env, x, embedded),
         });
     }
 
@@ -126,22 +126,22 @@ impl Printer<'_> {
             }
             return;
         };
-        if let Some(e) = self.ev.vx(w).base.err()
+        if let Some(e) = self.ev.vertices[w].base.err()
             && (!self.ev.error(e).code.is_incomplete() || self.profile.is_final)
         {
             let item = Item::Val(Val::bare(Data::Err(e)));
             self.pool_scalar(pool, item, EnvId::default());
             return;
         }
-        if !self.ev.is_data(w) {
-            for c in self.ev.vx(w).conjuncts.clone() {
-                let part = Part::of_conjunct(self.ev, &c);
+        if !self.ev.vertices.is_data(w) {
+            for c in self.ev.vertices[w].conjuncts.clone() {
+                let part = Operand::of_conjunct(self.ev, &c);
                 self.pool(pool, w, &part, false);
             }
             return;
         }
         pool.data = true;
-        let base = self.ev.vx(w).base;
+        let base = self.ev.vertices[w].base;
         if !matches!(
             base.data,
             Data::Struct | Data::List(_) | Data::Unset | Data::Vertex(_)
@@ -149,7 +149,7 @@ impl Printer<'_> {
         {
             self.pool_scalar(pool, Item::Val(base), EnvId::default());
         }
-        for info in self.ev.vx(w).structs.clone() {
+        for info in self.ev.vertices[w].structs.clone() {
             let front: Vec<Label> = (self.ev.program.struct_decls(info.lit).iter())
                 .filter_map(|d| match self.ev.program.decl(*d) {
                     Decl::Field { label, .. } => Some(label),
@@ -161,17 +161,17 @@ impl Printer<'_> {
             }
         }
         let up = self.stack.last().map_or(0, |f| f.up);
-        for a in self.ev.vx(w).arcs.clone() {
-            let (label, arc) = (self.ev.vx(a).label, self.ev.vx(a).arc);
-            let value = Part::Value(Val::bare(Data::Vertex(a)));
+        for a in self.ev.vertices[w].arcs.clone() {
+            let (label, arc) = (self.ev.vertices[a].label, self.ev.vertices[a].arc);
+            let value = Operand::Value(Val::bare(Data::Vertex(a)));
             pool_field(pool, label, arc, (value, up));
         }
     }
 
-    /// Whether a value is `_` beside something that says more.
+    /// Returns true if a value is `_` and another conjunct is more specific.
     fn drops_top(&self, src: VId, v: Val) -> bool {
         let top = Data::Kind(Kind::TOP);
-        v.data == top && !super::source::is_nothing(src) && self.ev.vx(src).base.data != top
+        v.data == top && !super::source::is_nothing(src) && self.ev.vertices[src].base.data != top
     }
 
     fn pool_scalar(&mut self, pool: &mut Pool, item: Item, env: EnvId) {
@@ -184,14 +184,14 @@ impl Printer<'_> {
             Expr::Struct(s) => self.pool_literal(pool, src, env, x, s),
             Expr::Val(v) if matches!(v.data, Data::Vertex(_)) => self.pool_value(pool, src, v),
             Expr::Val(v) => {
-                // the expression knows how it was written
+                // The expression has the original form.
                 if !self.drops_top(src, v) {
                     self.pool_scalar(pool, Item::Expr(x), env);
                 }
             }
             Expr::Binary(Op::And, a, b) if !embedded => {
-                self.pool(pool, src, &Part::Expr(a, env, None), false);
-                self.pool(pool, src, &Part::Expr(b, env, None), false);
+                self.pool(pool, src, &Operand::Expr(a, env, None), false);
+                self.pool(pool, src, &Operand::Expr(b, env, None), false);
             }
             _ if self.is_self_contained(x) => {
                 self.pool_scalar(pool, Item::Expr(x), env);
@@ -210,7 +210,10 @@ impl Printer<'_> {
     fn pool_literal(&mut self, pool: &mut Pool, src: VId, env: EnvId, x: XId, s: SId) {
         self.raise(1);
         if self.profile.attributes {
-            add_new(&mut pool.attributes, self.ev.attributes_of_struct(x));
+            add_new(
+                &mut pool.attributes,
+                self.ev.origins().attributes_of_struct(x),
+            );
         }
         if self.is_complex(s) {
             self.push(src, 0);
@@ -237,11 +240,11 @@ impl Printer<'_> {
                 Decl::Field { label, arc, value } => {
                     front.push(label);
                     let up = self.stack.last().map_or(0, |f| f.up);
-                    pool_field(pool, label, arc, (Part::Expr(value, env, Some(d)), up));
+                    pool_field(pool, label, arc, (Operand::Expr(value, env, Some(d)), up));
                 }
                 Decl::Ellipsis => pool.ellipsis = true,
                 Decl::Embed(x) => {
-                    self.pool(pool, VId::default(), &Part::Expr(x, env, None), true);
+                    self.pool(pool, VId::default(), &Operand::Expr(x, env, None), true);
                 }
                 Decl::Let { .. }
                 | Decl::Pattern { .. }
@@ -267,7 +270,7 @@ impl Printer<'_> {
         self.out.structure(&decls)
     }
 
-    /// Whether a literal has members that cannot be pooled.
+    /// Returns true if a literal has members that cannot be pooled.
     fn is_complex(&self, s: SId) -> bool {
         self.ev
             .program
@@ -275,7 +278,7 @@ impl Printer<'_> {
             .iter()
             .any(|d| match self.ev.program.decl(*d) {
                 Decl::Pattern { .. } | Decl::Dynamic { .. } | Decl::Comprehension(_) => true,
-                Decl::Field { .. } => self.ev.label_alias(*d).is_some(),
+                Decl::Field { .. } => self.ev.origins().label_alias(*d).is_some(),
                 Decl::Let { .. } | Decl::Ellipsis | Decl::Embed(_) => false,
             })
     }
@@ -293,17 +296,19 @@ impl Printer<'_> {
         true
     }
 
-    /// The pooled values, unified.
+    /// Joins the pooled values with `&`.
     fn unified(&mut self, values: Vec<Conjunct>) -> ExprId {
         if let [one] = values.as_slice()
             && let Item::Val(v) = one.item
         {
             return self.value(v, None);
         }
-        let text = values.iter().find_map(|c| self.ev.literal_of(&c.item));
-        let v = self.ev.inline_vertex(values);
+        let text = values
+            .iter()
+            .find_map(|c| self.ev.origins().literal_of(&c.item));
+        let v = self.ev.inserter().inline_vertex(values);
         self.ev.finalize(v);
-        let base = self.ev.vx(v).base;
+        let base = self.ev.vertices[v].base;
         match (base.data, text) {
             (Data::Struct | Data::List(_) | Data::Unset, _) => self.vertex(v),
             (Data::Err(e), _) if self.ev.error(e).code.is_incomplete() => self.vertex(v),
@@ -380,12 +385,12 @@ impl Printer<'_> {
         self.out.chain(Op::And, &pool.conjuncts).unwrap_or(whole)
     }
 
-    /// The members of the frame as a struct, in `close()` where that is what the value is.
+    /// Returns the members of the frame as a struct, wrapped in `close()` if the value is closed.
     fn finish(&mut self, v: VId, ellipsis: bool) -> ExprId {
         let members = self.pop();
         let decls = self.members(members);
         let x = self.out.structure(&decls);
-        let closed = !super::source::is_nothing(v) && self.ev.vx(v).closed_here();
+        let closed = !super::source::is_nothing(v) && self.ev.vertices[v].closed_here();
         if closed && !ellipsis {
             let close = self.ident("close");
             return self.out.call(close, &[x]);
@@ -400,7 +405,7 @@ impl Printer<'_> {
         }
         let aliases: Vec<String> = (pooled.conjuncts.iter())
             .filter_map(|(part, _)| match part {
-                Part::Expr(_, _, Some(d)) => self.ev.value_alias(*d),
+                Operand::Expr(_, _, Some(d)) => self.ev.origins().value_alias(*d),
                 _ => None,
             })
             .collect();
@@ -423,14 +428,14 @@ impl Printer<'_> {
             .conjuncts
             .iter()
             .filter_map(|(part, _)| match part {
-                Part::Expr(_, _, d) => *d,
-                Part::Value(_) => None,
+                Operand::Expr(_, _, d) => *d,
+                Operand::Value(_) => None,
             })
             .collect();
         let mut attributes = Vec::new();
         if self.profile.attributes {
             for d in &decls {
-                for text in self.ev.attributes_of_decl(*d) {
+                for text in self.ev.origins().attributes_of_decl(*d) {
                     if !attributes.contains(&text) {
                         attributes.push(text);
                     }
@@ -456,7 +461,8 @@ fn pool_field(pool: &mut Pool, label: Label, arc: ArcType, conjunct: Placed) {
     pooled.conjuncts.push(conjunct);
 }
 
-/// The pooled fields in order: heads of the literals' lists first that nothing else waits for.
+/// Sorts the pooled fields. The next one is the first label of some literal that no other label
+/// must precede.
 fn sorted_fields(pool: &mut Pool) -> Vec<(Label, Pooled)> {
     let mut fronts: Vec<std::collections::VecDeque<Label>> =
         pool.fronts.drain(..).map(Into::into).collect();
@@ -477,14 +483,14 @@ fn sorted_fields(pool: &mut Pool) -> Vec<(Label, Pooled)> {
             .iter()
             .position(|f| waiting.get(&f[0]).is_none_or(|n| *n == 0));
         let Some(i) = ready else {
-            // a circle: the first list goes on
+            // There is a cycle, so continue with the first list.
             waiting.insert(fronts[0][0], 0);
             continue;
         };
         let Some(label) = fronts[i].pop_front() else {
             continue;
         };
-        // the last label of a list waits until nothing else can go on
+        // The last label of a list waits until no other label is ready.
         if fronts[i].len() > 1
             && let Some(n) = waiting.get_mut(&fronts[i][0])
         {

@@ -1,10 +1,12 @@
-//! The names that a value mentions, which made-up names keep away from.
+//! Chooses names for the output that do not collide with those that the value uses.
 
 pub(super) mod links;
 mod lots;
 pub(super) mod walk;
 
-use self::lots::Lots;
+use rustc_hash::FxHashSet;
+
+use self::lots::NameGenerator;
 use super::printer::Printer;
 use crate::eval::label::{self, Label, LabelKind};
 use crate::eval::program::{CId, Clause, DId, Decl, Elem, Expr, XId};
@@ -13,16 +15,15 @@ use crate::eval::vertex::{EnvId, Item, VId};
 use crate::syntax::literal::unquote_string;
 use crate::syntax::names::Names as Interned;
 use crate::syntax::tree::{self, ExprId, LitKind, Tree};
-use rustc_hash::FxHashSet;
 
 /// Names that are taken.
 #[derive(Debug, Default)]
 pub(super) struct Names {
-    /// Where they are looked for, the first time that one is asked for.
+    /// The vertex in which used names are collected, on first use.
     pub(super) root: Option<VId>,
     taken: FxHashSet<String>,
-    lots: Lots,
-    /// Lets that are referred to, and those that are declared beside the references.
+    lots: NameGenerator,
+    /// The `let` clauses that are referred to, and those that are declared beside the references.
     referred: FxHashSet<Label>,
     declared: FxHashSet<Label>,
     /// Aliases of values that are being printed: as written and as printed.
@@ -37,20 +38,20 @@ enum Work {
 }
 
 impl Printer<'_> {
-    /// A name that nothing else has: the wished one if it is free.
+    /// Returns an unused name, which is `name` if that is free.
     pub(super) fn unique(&mut self, name: &str) -> String {
         self.note_root();
         let Names { taken, lots, .. } = &mut self.names;
         lots.first(name, |name| taken.insert(name.to_owned()))
     }
 
-    /// Takes a name, if it is free.
+    /// Reserves a name. Returns false if it is taken.
     pub(super) fn take_name(&mut self, name: &str) -> bool {
         self.note_root();
         self.names.taken.insert(name.to_owned())
     }
 
-    /// The name of a let that is about to be declared. One that stands outside of what is printed
+    /// Returns the name for a `let` that is about to be declared. One outside the printed value
     /// keeps its name.
     pub(super) fn unique_let(&mut self, label: Label) -> String {
         self.note_root();
@@ -59,16 +60,16 @@ impl Printer<'_> {
         if outside { name } else { self.unique(&name) }
     }
 
-    /// The name that the alias of a value is printed with.
+    /// Returns the name that the alias of a value is printed with.
     pub(super) fn printed_alias(&self, name: String) -> String {
         let known = self.names.aliases.iter().rev().find(|(n, _)| *n == name);
         known.map_or(name, |(_, printed)| printed.clone())
     }
 
-    /// The name of a label of a pattern, or the label where it is known.
+    /// Returns the alias of a pattern's label, or the label itself if it is known.
     pub(super) fn label_reference(&mut self, env: EnvId, up: u32, name: Label) -> ExprId {
-        let frame = self.ev.env_up(env, up);
-        let found = self.ev.envs[frame.i()].label;
+        let frame = self.ev.frames.outer(env, up);
+        let found = self.ev.frames[frame].label;
         if found != Label::NONE {
             let v = self.ev.label_value(found);
             return self.value(v, None);
@@ -86,15 +87,15 @@ impl Printer<'_> {
         }
     }
 
-    /// Notes the names below a vertex as they are written.
+    /// Collects the names that are written in a vertex and its descendants.
     pub(super) fn note_names(&mut self, v: VId) {
         let mut work = vec![Work::Vertex(v)];
         let mut seen = FxHashSet::default();
         while let Some(next) = work.pop() {
             match next {
-                Work::Vertex(v) if self.ev.is_data(v) || !seen.insert(v) => {}
+                Work::Vertex(v) if self.ev.vertices.is_data(v) || !seen.insert(v) => {}
                 Work::Vertex(v) => {
-                    for c in &self.ev.vx(v).conjuncts {
+                    for c in &self.ev.vertices[v].conjuncts {
                         match c.item {
                             Item::Val(v) => value(v, &mut work),
                             Item::Expr(x) => work.push(Work::Expr(x)),
@@ -206,7 +207,7 @@ fn value(v: Val, work: &mut Vec<Work>) {
     }
 }
 
-/// The names that a declaration gives: of its label and aliases.
+/// Returns the names that a declaration gives: of its label and aliases.
 pub(super) fn declared(tree: &Tree, names: &Interned, d: tree::Decl) -> Vec<String> {
     let mut out = Vec::new();
     match d {

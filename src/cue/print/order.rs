@@ -1,24 +1,28 @@
-//! The order in which the fields of a struct are printed: a graph of labels that must follow each
-//! other, made from the literals that contributed, sorted with the smallest name first where it
-//! leaves a choice.
+//! Decides the order in which the fields of a struct are printed.
+//!
+//! The contributing literals form a graph of labels that must follow each other. It is sorted
+//! topologically, and ties are broken by name.
 
 mod evident;
 mod graph;
 mod short;
 
-use self::graph::Graph;
-use self::short::Short;
-use crate::eval::context::Evaluator;
-use crate::eval::label::{Label, LabelKind};
-use crate::eval::program::{DId, Decl, Expr, Op, SId, XId};
-use crate::eval::vertex::{Item, RefId, StructInfo, VId};
-use crate::syntax::source::{FileId, Pos};
-use rustc_hash::FxHashMap;
-use smallvec::SmallVec;
 use std::cmp::Ordering;
 use std::collections::VecDeque;
 
-/// What literals can be joined by `&` through.
+use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
+
+use self::graph::Graph;
+use self::short::Short;
+use crate::eval::Evaluator;
+use crate::eval::label::{Label, LabelKind};
+use crate::eval::program::{DId, Decl, Expr, Op, SId, XId};
+use crate::eval::vertex::{Item, RefId, StructInfo, VId};
+use crate::print::origin::Origins;
+use crate::syntax::source::{FileId, Pos};
+
+/// An expression or vertex through which literals can be joined with `&`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Node {
     Literal(SId),
@@ -28,8 +32,8 @@ enum Node {
 /// The literals that something came from: almost always one.
 type Owners = SmallVec<[u32; 2]>;
 
-/// A contribution of a literal: one literal can come again with each run of a comprehension.
-struct Source {
+/// One contribution of a literal. A literal contributes again in each run of a comprehension.
+struct Contribution {
     info: StructInfo,
     /// Its literal, in [`Order::literals`].
     literal: u32,
@@ -39,23 +43,23 @@ struct Source {
 struct Literal {
     pos: Pos,
     file: Option<FileId>,
-    /// Came through an explicit `&`.
+    /// True if it came through an explicit `&`.
     explicit: bool,
-    /// Has a computed label that became a field.
+    /// True if it has a computed label that became a field.
     dynamic: bool,
 }
 
-/// Where the order of fields is looked up.
+/// The vertices that decide the order of fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Around {
     /// The vertex whose literals count.
     pub literals: VId,
-    /// The vertex whose expressions tell which literals were joined by `&`, if any does.
+    /// The vertex whose expressions show which literals were joined with `&`, if any.
     pub joins: Option<VId>,
 }
 
 impl Around {
-    /// The vertex itself.
+    /// Uses the vertex itself for both.
     pub fn own(v: VId) -> Self {
         Self {
             literals: v,
@@ -64,91 +68,98 @@ impl Around {
     }
 }
 
-/// Orders that were found before. Many structs are made from the same literals in the same way;
-/// their fields are in the same order.
+/// A cache of field orders. Many structs are built from the same literals in the same way.
 #[derive(Default, Debug)]
 pub(super) struct Orders {
     known: FxHashMap<Box<[u32]>, Box<[u32]>>,
     key: Vec<u32>,
-    /// How often an order was known.
+    /// The number of cache hits.
     hits: usize,
 }
 
-/// Structs of more fields or literals are too rarely alike.
+/// A struct with more fields or literals than this is not cached, because such structs are rarely
+/// alike.
 const ALIKE: usize = 24;
 
-/// After so many orders, most of which were used but once, no more are remembered.
+/// The cache stops growing at this size if most entries were used only once.
 const TRIED: usize = 256;
 
 /// The fields of a struct.
 pub(super) type Arcs = SmallVec<[VId; 8]>;
 
 impl Orders {
-    /// Like [`Evaluator::printed_arcs`], for what may be a disjunct. Only one evaluator may be
-    /// asked about, and only as long as it reads no more sources.
+    /// Like [`Evaluator::printed_arcs`], but cached, and also for a disjunct. Use it with only one
+    /// evaluator, and only while that loads no more sources.
     pub(super) fn printed_arcs(&mut self, ev: &Evaluator, v: VId, around: Around) -> Arcs {
-        if let Some(out) = ev.evident_order(v, around) {
+        if let Some(out) = ev.origins().evident_order(v, around) {
             return out;
         }
-        let arcs = &ev.v[v.i()].arcs;
-        let few = ev.v[around.literals.i()].structs.len() <= ALIKE && arcs.len() <= ALIKE;
+        let arcs = &ev.vertices[v].arcs;
+        let few = ev.vertices[around.literals].structs.len() <= ALIKE && arcs.len() <= ALIKE;
         let remember = few && (self.known.len() < TRIED || self.hits > self.known.len());
         if !remember {
-            return ev.found_order(v, around).1;
+            return ev.origins().found_order(v, around).1;
         }
         self.note_key(ev, v, around);
         if let Some(order) = self.known.get(self.key.as_slice()) {
             self.hits += 1;
             return order.iter().map(|at| arcs[*at as usize]).collect();
         }
-        let (order, out) = ev.found_order(v, around);
+        let (order, out) = ev.origins().found_order(v, around);
         let key = self.key.as_slice().into();
         self.known.insert(key, order.as_slice().into());
         out
     }
 
-    /// Everything an order follows from: literals with their comprehension runs, fields with what
-    /// declares them and how it came, and the expressions that join literals.
+    /// Builds the cache key: the literals with their comprehension runs, the fields with their
+    /// declarations and history, and the expressions that join literals.
     fn note_key(&mut self, ev: &Evaluator, v: VId, around: Around) {
         let key = &mut self.key;
         key.clear();
-        let structs = ev.v[around.literals.i()].structs.as_slice();
+        let structs = ev.vertices[around.literals].structs.as_slice();
         for (i, info) in structs.iter().enumerate() {
-            // runs are alike if the same literals share one
+            // Two runs are alike if the same literals share them.
             let first = structs.iter().position(|s| s.run == info.run).unwrap_or(i);
             let run = if info.run == 0 { 0 } else { first as u32 + 1 };
             key.extend([info.lit.0, info.repeats, run]);
         }
-        for a in &ev.v[v.i()].arcs {
-            let arc = &ev.v[a.i()];
+        for a in &ev.vertices[v].arcs {
+            let arc = &ev.vertices[*a];
             key.extend([u32::MAX, arc.label.bits()]);
             for c in &arc.conjuncts {
                 if let Item::Decl(d) = c.item {
-                    let reference = ev.outermost(c.info.refs).unwrap_or(XId::NONE);
+                    let reference = ev.origins().outermost(c.info.refs).unwrap_or(XId::NONE);
                     key.extend([d.0, reference.0]);
                 }
             }
         }
         key.push(u32::MAX);
         if let Some(joins) = around.joins {
-            key.extend(ev.conjuncts(joins).iter().map(|c| ev.conjunct_expr(c).0));
+            key.extend(
+                ev.conjuncts(joins)
+                    .iter()
+                    .map(|c| ev.program.conjunct_expr(c).0),
+            );
         }
     }
 }
 
 impl Evaluator {
-    /// The fields of a vertex that was evaluated, in printed order; elements of lists come first.
+    /// Returns the fields of a vertex that was evaluated, in printed order; elements of lists come
+    /// first.
     pub fn printed_arcs(&self, v: VId) -> Vec<VId> {
         let around = Around::own(v);
-        let arcs = self.evident_order(v, around);
-        arcs.unwrap_or_else(|| self.found_order(v, around).1)
+        let arcs = self.origins().evident_order(v, around);
+        arcs.unwrap_or_else(|| self.origins().found_order(v, around).1)
             .into_vec()
     }
+}
 
-    /// The order where there is no question: of a single field, of one literal that declares all,
-    /// or of one that comes before another.
+impl Origins<'_> {
+    /// Returns the order in the simple cases: a single field, one literal that declares all fields,
+    /// or one that precedes another.
     fn evident_order(&self, v: VId, around: Around) -> Option<Arcs> {
-        let arcs = &self.v[v.i()].arcs;
+        let arcs = &self.ev.vertices[v].arcs;
         if arcs.len() < 2 {
             return Some(Arcs::from_slice(arcs));
         }
@@ -168,19 +179,19 @@ impl Evaluator {
         led
     }
 
-    /// The order that the literals lead to: places among the fields, and the fields.
+    /// Sorts the fields with the graph. Returns their order as indices, and the fields.
     fn found_order(&self, v: VId, around: Around) -> (Sorted, Arcs) {
-        let arcs = &self.v[v.i()].arcs;
-        let mut order = Order::new(self, v, around).sorted();
+        let arcs = &self.ev.vertices[v].arcs;
+        let mut order = Order::new(self.ev, v, around).sorted();
         order.retain(|at| (*at as usize) < arcs.len());
         let out = order.iter().map(|at| arcs[*at as usize]).collect();
         (order, out)
     }
 
-    /// The outermost reference of the history of a conjunct.
+    /// Returns the outermost reference of the history of a conjunct.
     fn outermost(&self, history: RefId) -> Option<XId> {
-        let mut reference = self.reference(history)?;
-        while let Some(next) = self.reference(reference.next) {
+        let mut reference = self.ev.reference(history)?;
+        while let Some(next) = self.ev.reference(reference.next) {
             reference = next;
         }
         Some(reference.expr)
@@ -191,9 +202,9 @@ struct Order<'a> {
     ev: &'a Evaluator,
     v: VId,
     around: Around,
-    sources: SmallVec<[Source; 4]>,
+    sources: SmallVec<[Contribution; 4]>,
     literals: Short<SId, Literal>,
-    /// Literals behind references and embedded expressions.
+    /// Literals after references and embedded expressions.
     owners: Short<Node, Owners>,
     /// Labels that computed labels became, in order.
     produced: FxHashMap<DId, VecDeque<Label>>,
@@ -202,11 +213,11 @@ struct Order<'a> {
 
 impl<'a> Order<'a> {
     fn new(ev: &'a Evaluator, v: VId, around: Around) -> Self {
-        let structs = &ev.v[around.literals.i()].structs;
+        let structs = &ev.vertices[around.literals].structs;
         let mut literals = Short::default();
         let sources = structs
             .iter()
-            .map(|info| Source {
+            .map(|info| Contribution {
                 info: *info,
                 literal: literals.entry(info.lit, || Literal {
                     pos: ev.program.struct_lit(info.lit).pos,
@@ -228,7 +239,8 @@ impl<'a> Order<'a> {
         }
     }
 
-    /// The places of the fields among the arcs; what comes behind them is no field.
+    /// Returns the indices of the fields among the arcs, in order. The remaining arcs are not
+    /// fields.
     fn sorted(mut self) -> Sorted {
         self.find_embedded();
         self.place_by_arcs();
@@ -245,7 +257,7 @@ impl<'a> Order<'a> {
         self.graph.sorted(|a, b| compare_labels(ev, a, b))
     }
 
-    /// Notes what a literal came from; all literals that did.
+    /// Records where a literal came from. Returns all literals that came from there.
     fn own(&mut self, node: Node, literal: u32) -> &Owners {
         let at = self.owners.entry(node, Owners::new);
         let owners = self.owners.at_mut(at);
@@ -255,7 +267,7 @@ impl<'a> Order<'a> {
         owners
     }
 
-    /// The embedded expressions of the literals.
+    /// Returns the embedded expressions of the literals.
     fn embedded(&self, lit: SId) -> impl Iterator<Item = XId> + 'a {
         let program = &self.ev.program;
         let decls = if program.struct_lit(lit).embeds {
@@ -284,13 +296,14 @@ impl<'a> Order<'a> {
         }
     }
 
-    /// A literal stands where its last field was declared, or where the reference to it stands.
+    /// Positions each literal at its last field, or at the reference to it.
     fn place_by_arcs(&mut self) {
         let ev = self.ev;
-        // The reference of the conjunct before, and its literal: most fields come together.
+        // Remember the previous conjunct's reference and literal, because most fields come
+        // together.
         let mut moved = None;
-        for a in &ev.v[self.v.i()].arcs {
-            let arc = &ev.v[a.i()];
+        for a in &ev.vertices[self.v].arcs {
+            let arc = &ev.vertices[*a];
             self.graph.add(arc.label);
             for c in &arc.conjuncts {
                 let Item::Decl(d) = c.item else {
@@ -302,7 +315,7 @@ impl<'a> Order<'a> {
                 let Some(literal) = self.literals.find(ev.program.decl_struct(d)) else {
                     continue;
                 };
-                let reference = ev.outermost(c.info.refs);
+                let reference = ev.origins().outermost(c.info.refs);
                 if moved == Some((reference, literal)) {
                     continue;
                 }
@@ -329,7 +342,8 @@ impl<'a> Order<'a> {
     fn mark_explicit(&mut self) {
         let ev = self.ev;
         let own = self.around.joins.map_or(&[][..], |v| ev.conjuncts(v));
-        let mut work: SmallVec<[XId; 8]> = own.iter().map(|c| ev.conjunct_expr(c)).collect();
+        let mut work: SmallVec<[XId; 8]> =
+            own.iter().map(|c| ev.program.conjunct_expr(c)).collect();
         for at in 0..self.literals.len() as u32 {
             work.extend(self.embedded(self.literals.key(at)));
         }
@@ -358,7 +372,8 @@ impl<'a> Order<'a> {
         self.literals.at(self.sources[source].literal)
     }
 
-    /// Literals in source order, those of one comprehension run round by round.
+    /// Returns the literals in source order, and those of a comprehension in the order of its
+    /// iterations.
     fn roots(&self) -> SmallVec<[usize; 4]> {
         let mut order: SmallVec<[usize; 4]> = (0..self.sources.len()).collect();
         order.sort_by(|a, b| {
@@ -386,7 +401,7 @@ impl<'a> Order<'a> {
         out
     }
 
-    /// Neighbours at one place together; explicit neighbours of one file together.
+    /// Groups neighbours that have the same position, and explicit neighbours of one file.
     fn batches(&self) -> SmallVec<[(bool, Batch); 4]> {
         let mut out: SmallVec<[(bool, Batch); 4]> = SmallVec::new();
         let mut add = |batch: Batch| {
@@ -468,10 +483,10 @@ impl<'a> Order<'a> {
     }
 }
 
-/// Places of fields among the arcs.
+/// The indices of fields among the arcs.
 type Sorted = SmallVec<[u32; 8]>;
 
-/// Contributions that stand together.
+/// Contributions that stay together.
 type Batch = SmallVec<[usize; 2]>;
 
 /// Nodes of the graph.

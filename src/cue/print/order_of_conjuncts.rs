@@ -1,4 +1,4 @@
-//! The order in which the parts of a conjunction are printed: by sort of expression, then by place.
+//! Sorts the parts of a conjunction for printing: by kind of expression, then by position.
 
 use crate::eval::context::Evaluator;
 use crate::eval::kind::Kind;
@@ -10,14 +10,14 @@ use std::cmp::Ordering;
 
 /// A part of a conjunction.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Part {
+pub(super) enum Operand {
     /// An expression in its environment; the declaration it is the value of, if it is one.
     Expr(XId, EnvId, Option<DId>),
     /// An evaluated value.
     Value(Val),
 }
 
-impl Part {
+impl Operand {
     pub(super) fn of_value(v: Val) -> Self {
         Self::Value(v)
     }
@@ -38,7 +38,7 @@ impl Part {
         }
     }
 
-    /// Whether it is `_`.
+    /// Returns true if it is `_`.
     pub(super) fn is_top(&self, ev: &Evaluator) -> bool {
         let v = match *self {
             Self::Value(v) => v,
@@ -62,7 +62,7 @@ impl Part {
         }
     }
 
-    /// Where it is written; nothing for what evaluation made.
+    /// Returns the position at which it is written, or `None` for a computed value.
     fn place(&self, ev: &Evaluator) -> Option<Pos> {
         let pos = match *self {
             Self::Value(v) => match v.data {
@@ -70,7 +70,7 @@ impl Part {
                 _ => v.pos,
             },
             Self::Expr(x, ..) => match ev.program.expr(x) {
-                // A predeclared range is written nowhere, which is behind all places.
+                // A predeclared range has no position, and sorts last.
                 Expr::Val(v) if matches!(v.data, Data::Conj(_)) => return Some(Pos::NONE),
                 _ => ev.program.pos(x),
             },
@@ -94,10 +94,10 @@ fn value_rank(v: Val) -> u32 {
     }
 }
 
-/// Sorts stably. Parts without place compare equal to all of their rank, so this is no total order
-/// and the parts are inserted one by one.
-pub(super) fn sort_parts(ev: &Evaluator, parts: &mut [Part]) {
-    let after = |a: &Part, b: &Part| {
+/// Sorts stably by insertion. Parts without a position equal all others of their rank, so the order
+/// is not total.
+pub(super) fn sort_parts(ev: &Evaluator, parts: &mut [Operand]) {
+    let after = |a: &Operand, b: &Operand| {
         let by_rank = a.rank(ev).cmp(&b.rank(ev));
         let by_place = match (a.place(ev), b.place(ev)) {
             (Some(x), Some(y)) if x.is_valid() && y.is_valid() => ev.sources.compare(x, y),

@@ -1,22 +1,31 @@
-//! What the syntax trees still know of the program: attributes, comments, names as they were
-//! written.
+//! Finds attributes, comments and written names in the syntax trees.
 
 use super::build::doc_group;
 use super::printer::{Member, Printer};
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::eval::program::{Clause, Comprehension, DId, Decl, Expr, SId, XId};
-use crate::eval::value::Val;
-use crate::eval::vertex::{EnvId, Item, VId};
+use crate::eval::vertex::{Item, VId};
 use crate::syntax::source::Rel;
 use crate::syntax::tree::{
     self, AttrId, CommentGroup, Decl as TreeDecl, DeclId, Field, LitKind, NodeId, Tree,
 };
 
+/// Finds how a value was written: its order of fields, comments, attributes and aliases.
+pub(crate) struct Origins<'e> {
+    pub(crate) ev: &'e Evaluator,
+}
+
 impl Evaluator {
-    /// The texts of the attributes of a field, without repetitions.
+    pub(crate) fn origins(&self) -> Origins<'_> {
+        Origins { ev: self }
+    }
+}
+
+impl<'e> Origins<'e> {
+    /// Returns the texts of the attributes of a field, without repetitions.
     pub(super) fn field_attribute_texts(&self, v: VId) -> Vec<String> {
         let mut out: Vec<String> = Vec::new();
-        for c in &self.vx(v).conjuncts {
+        for c in &self.ev.vertices[v].conjuncts {
             if let Item::Decl(d) = c.item {
                 for text in self.attributes_of_decl(d) {
                     if !out.contains(&text) {
@@ -28,17 +37,17 @@ impl Evaluator {
         out
     }
 
-    /// The attributes that stand as members of the literals of a struct.
+    /// Returns the attributes that stand as members of the literals of a struct.
     pub(super) fn member_attributes(&self, v: VId) -> Vec<Attribute> {
         let mut out = Vec::new();
-        for info in &self.vx(v).structs {
+        for info in &self.ev.vertices[v].structs {
             add_new(&mut out, self.attributes_of_literal(info.lit));
         }
         out
     }
 
-    fn tree_field(&self, d: DId) -> Option<(&Tree, DeclId, Field)> {
-        let (source, id) = self.program.decl_origin(d)?;
+    fn tree_field(&self, d: DId) -> Option<(&'e Tree, DeclId, Field)> {
+        let (source, id) = self.ev.program.decl_origin(d)?;
         match source.tree.decl(id) {
             TreeDecl::Field(f) => Some((&source.tree, id, f)),
             _ => None,
@@ -69,9 +78,9 @@ impl Evaluator {
         out
     }
 
-    /// The members of a literal in the tree, found through one of its own.
-    fn literal_members(&self, s: SId) -> Option<(&Tree, &[DeclId])> {
-        let lit = self.program.struct_lit(s);
+    /// Returns the members of a literal in the tree, found through one of its own.
+    fn literal_members(&self, s: SId) -> Option<(&'e Tree, &'e [DeclId])> {
+        let lit = self.ev.program.struct_lit(s);
         let (tree, node) = self.literal_origin(s)?;
         if lit.is_file {
             return Some((tree, tree.decl_list(tree.decls)));
@@ -82,14 +91,15 @@ impl Evaluator {
         }
     }
 
-    /// The tree a literal is in, and its node; found by its place.
-    fn literal_origin(&self, s: SId) -> Option<(&Tree, Option<tree::ExprId>)> {
-        let lit = self.program.struct_lit(s);
-        let file = self.sources.file_of(lit.pos).or_else(|| {
-            let first = self.program.struct_decls(s).first()?;
-            self.sources.file_of(self.program.decl_pos(*first))
+    /// Finds the tree and the node of a literal by its position.
+    fn literal_origin(&self, s: SId) -> Option<(&'e Tree, Option<tree::ExprId>)> {
+        let lit = self.ev.program.struct_lit(s);
+        let file = self.ev.sources.file_of(lit.pos).or_else(|| {
+            let first = self.ev.program.struct_decls(s).first()?;
+            self.ev.sources.file_of(self.ev.program.decl_pos(*first))
         })?;
         let tree = &self
+            .ev
             .program
             .trees
             .iter()
@@ -104,19 +114,19 @@ impl Evaluator {
         Some((tree, node))
     }
 
-    /// The file that a literal is the members of.
-    pub(super) fn file_of_literal(&self, x: XId) -> Option<&Tree> {
-        let Expr::Struct(s) = self.program.expr(x) else {
+    /// Returns the file that a literal is the members of.
+    pub(super) fn file_of_literal(&self, x: XId) -> Option<&'e Tree> {
+        let Expr::Struct(s) = self.ev.program.expr(x) else {
             return None;
         };
-        let (_, tree) = self.program.files.iter().find(|f| f.0 == s)?;
-        Some(&self.program.trees.get(*tree as usize)?.tree)
+        let (_, tree) = self.ev.program.files.iter().find(|f| f.0 == s)?;
+        Some(&self.ev.program.trees.get(*tree as usize)?.tree)
     }
 
     /// Attributes among the members of the struct literal or file that an expression is.
     pub(super) fn attributes_of_struct(&self, x: XId) -> Vec<Attribute> {
         let mut out = Vec::new();
-        let list = match (self.file_of_literal(x), self.program.origin(x)) {
+        let list = match (self.file_of_literal(x), self.ev.program.origin(x)) {
             (Some(tree), _) => Some((tree, tree.decls)),
             (None, Some((source, node))) => match source.tree.expr(node) {
                 tree::Expr::Struct { decls, .. } => Some((&*source.tree, decls)),
@@ -130,7 +140,7 @@ impl Evaluator {
         for d in tree.decl_list(decls) {
             match tree.decl(*d) {
                 TreeDecl::Attribute(a) => out.push(Attribute::of(tree, a)),
-                // what stands before these is of the file and not of its value
+                // Attributes before these belong to the file, and not to its value.
                 TreeDecl::Package { .. } | TreeDecl::Import(_) => out.clear(),
                 _ => {}
             }
@@ -138,8 +148,7 @@ impl Evaluator {
         out
     }
 
-    /// The old style alias of the label of a field, and the label as it was written; no text for
-    /// what is no plain label.
+    /// Returns the old-style alias of a field's label, and the written label if it is a plain one.
     pub(super) fn label_alias(&self, d: DId) -> Option<(String, Option<(LitKind, String)>)> {
         let (tree, _, f) = self.tree_field(d)?;
         let tree::Expr::Alias(a) = tree.expr(f.label) else {
@@ -149,25 +158,25 @@ impl Evaluator {
             tree::Expr::Literal(kind, text) => Some((kind, tree.text(text).to_owned())),
             _ => None,
         };
-        Some((self.names.get(a.name).to_owned(), label))
+        Some((self.ev.names.get(a.name).to_owned(), label))
     }
 
-    /// The alias of the value of a field.
+    /// Returns the alias of the value of a field.
     pub(super) fn value_alias(&self, d: DId) -> Option<String> {
         let (tree, _, f) = self.tree_field(d)?;
         match tree.expr(f.value) {
-            tree::Expr::Alias(a) => Some(self.names.get(a.name).to_owned()),
+            tree::Expr::Alias(a) => Some(self.ev.names.get(a.name).to_owned()),
             _ => None,
         }
     }
 
-    /// Doc comments that stand at a declaration itself.
+    /// Returns the doc comments that are attached to a declaration itself.
     pub(super) fn own_docs(&self, d: DId) -> Vec<Doc> {
-        let Some((source, id)) = self.program.decl_origin(d) else {
+        let Some((source, id)) = self.ev.program.decl_origin(d) else {
             return Vec::new();
         };
-        let node = match (self.program.decl(d), source.tree.decl(id)) {
-            (Decl::Embed(x), _) => match self.program.origin(x) {
+        let node = match (self.ev.program.decl(d), source.tree.decl(id)) {
+            (Decl::Embed(x), _) => match self.ev.program.origin(x) {
                 Some((_, node)) => NodeId::Expr(node),
                 None => return Vec::new(),
             },
@@ -177,10 +186,10 @@ impl Evaluator {
         groups(&source.tree, node)
     }
 
-    /// The texts of the doc comments of a field, without their marks; equal ones once.
+    /// Returns the distinct doc comments of a field, without their slashes.
     pub(crate) fn doc_texts(&self, v: VId) -> Vec<String> {
         let mut out: Vec<String> = Vec::new();
-        for c in &self.vx(v).conjuncts {
+        for c in &self.ev.vertices[v].conjuncts {
             let Item::Decl(d) = c.item else { continue };
             for doc in self.docs_of(d, true) {
                 let text = doc.text();
@@ -192,18 +201,18 @@ impl Evaluator {
         out
     }
 
-    /// The name a reference was written with.
+    /// Returns the name a reference was written with.
     pub(super) fn written_name(&self, x: XId) -> Option<String> {
-        let (source, node) = self.program.origin(x)?;
+        let (source, node) = self.ev.program.origin(x)?;
         match source.tree.expr(node) {
-            tree::Expr::Ident(name) => Some(self.names.get(name).to_owned()),
+            tree::Expr::Ident(name) => Some(self.ev.names.get(name).to_owned()),
             _ => None,
         }
     }
 
-    /// The white space before each clause of a comprehension.
+    /// Returns the white space before each clause of a comprehension.
     pub(super) fn clause_spaces(&self, c: &Comprehension) -> Vec<Rel> {
-        let clauses = self.program.clause_list(c.clauses);
+        let clauses = self.ev.program.clause_list(c.clauses);
         clauses
             .iter()
             .map(|clause| match clause {
@@ -215,10 +224,10 @@ impl Evaluator {
             .collect()
     }
 
-    /// Whether a `for` clause was written with a key, maybe a blank one.
+    /// Returns true if a `for` clause was written with a key, maybe a blank one.
     pub(super) fn names_key(&self, c: &Comprehension, i: usize) -> bool {
         let (file, node) = c.node;
-        let Some(source) = self.program.trees.get(file as usize) else {
+        let Some(source) = self.ev.program.trees.get(file as usize) else {
             return false;
         };
         let tree::Expr::Comprehension { clauses, .. } = source.tree.expr(node) else {
@@ -231,7 +240,7 @@ impl Evaluator {
     /// Doc comments of a comprehension, and of each of its clauses.
     pub(super) fn comprehension_docs(&self, c: &Comprehension) -> (Vec<Doc>, Vec<Vec<Doc>>) {
         let (file, node) = c.node;
-        let Some(source) = self.program.trees.get(file as usize) else {
+        let Some(source) = self.ev.program.trees.get(file as usize) else {
             return Default::default();
         };
         let tree::Expr::Comprehension { clauses, .. } = source.tree.expr(node) else {
@@ -246,30 +255,7 @@ impl Evaluator {
         )
     }
 
-    /// An expression evaluated in an environment, for printing only; its default if wanted.
-    pub(super) fn evaluate_in(&mut self, env: EnvId, x: XId, default: bool) -> Val {
-        match self.program.expr(x) {
-            Expr::Val(v) => v,
-            _ => {
-                let info = Default::default();
-                let conjunct = crate::eval::vertex::Conjunct {
-                    item: Item::Expr(x),
-                    env,
-                    info,
-                };
-                let v = self.inline_vertex([conjunct]);
-                self.finalize(v);
-                let value = self.value(v);
-                if default {
-                    self.plain_default(value)
-                } else {
-                    value
-                }
-            }
-        }
-    }
-
-    /// The doc comments of a field; with `chain`, those of `a: b: c` above it, too, for the
+    /// Returns the doc comments of a field; with `chain`, those of `a: b: c` above it, too, for the
     /// innermost.
     fn docs_of(&self, d: DId, chain: bool) -> Vec<Doc> {
         let Some((tree, id, field)) = self.tree_field(d) else {
@@ -323,7 +309,7 @@ pub(super) fn add_new(list: &mut Vec<Attribute>, more: Vec<Attribute>) {
     }
 }
 
-/// A doc comment: its lines, and where in the declaration it stands.
+/// A doc comment, with its position in the declaration.
 pub(super) struct Doc {
     lines: Vec<String>,
     position: u8,
@@ -331,7 +317,8 @@ pub(super) struct Doc {
 }
 
 impl Doc {
-    /// The lines without marks, without empty ones around them and without two in a row.
+    /// Returns the lines without slashes. Empty lines are trimmed at the ends, and collapsed in
+    /// between.
     fn text(&self) -> String {
         let mut out: Vec<&str> = Vec::new();
         for line in &self.lines {
@@ -359,7 +346,7 @@ fn groups(tree: &Tree, node: NodeId) -> Vec<Doc> {
     .collect()
 }
 
-/// The only field of a struct without braces.
+/// Returns the only field of a struct without braces.
 fn chained(tree: &Tree, field: &Field) -> Option<DeclId> {
     let tree::Expr::Struct {
         decls,
@@ -375,7 +362,7 @@ fn chained(tree: &Tree, field: &Field) -> Option<DeclId> {
     }
 }
 
-/// Whether a field is the outer part of `a: b: c` with a plain label inside.
+/// Returns true if a field is the outer part of `a: b: c` with a plain label inside.
 fn is_chain(tree: &Tree, field: &Field) -> bool {
     let Some(TreeDecl::Field(inner)) = chained(tree, field).map(|d| tree.decl(d)) else {
         return false;
@@ -386,9 +373,9 @@ fn is_chain(tree: &Tree, field: &Field) -> bool {
     )
 }
 
-/// The field whose value is the struct without braces that holds a field.
+/// Returns the field whose value is the struct without braces that holds a field.
 fn chain_parent(tree: &Tree, inner: DeclId) -> Option<DeclId> {
-    // the outer field of a chain is made right after its value, hence close behind
+    // The outer field of a chain is created right after its value, so its ID is close.
     let count = tree.decl_nodes.len() as u32;
     (inner.0 + 1..count.min(inner.0 + 8))
         .map(DeclId)
@@ -399,11 +386,9 @@ fn chain_parent(tree: &Tree, inner: DeclId) -> Option<DeclId> {
 }
 
 impl Printer<'_> {
-    /// The doc comments of all declarations of a vertex.
+    /// Attaches the doc comments of all declarations of a vertex to a node.
     pub(super) fn doc_comments(&mut self, v: VId, node: NodeId) {
-        let decls: Vec<DId> = self
-            .ev
-            .vx(v)
+        let decls: Vec<DId> = self.ev.vertices[v]
             .conjuncts
             .iter()
             .filter_map(|c| match c.item {
@@ -414,14 +399,14 @@ impl Printer<'_> {
         self.doc_comments_of(&decls, node, true);
     }
 
-    /// The doc comments of declarations; equal ones once.
+    /// Attaches the distinct doc comments of declarations to a node.
     pub(super) fn doc_comments_of(&mut self, decls: &[DId], node: NodeId, chain: bool) {
         let mut seen: Vec<Doc> = Vec::new();
         for d in decls {
             if !matches!(self.ev.program.decl(*d), Decl::Field { .. }) {
                 continue;
             }
-            for doc in self.ev.docs_of(*d, chain) {
+            for doc in self.ev.origins().docs_of(*d, chain) {
                 if !seen.iter().any(|s| s.lines == doc.lines) {
                     seen.push(doc);
                 }
@@ -430,7 +415,7 @@ impl Printer<'_> {
         self.put_docs(seen, node);
     }
 
-    /// Attributes as members of the frame.
+    /// Adds attribute declarations to the frame.
     pub(super) fn add_attributes(&mut self, attributes: &[Attribute]) {
         for attribute in attributes {
             let (d, id) = self.out.attribute(&attribute.text, attribute.rel);

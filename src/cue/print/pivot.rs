@@ -1,6 +1,7 @@
-//! Values printed without what surrounds them: what they refer to outside is written in their
-//! place, or
-//! follows as a `let`.
+//! Makes a printed value self-contained. What it refers to outside itself is inlined, or added as a
+//! `let`.
+
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::build::doc_group;
 use super::printer::Printer;
@@ -10,7 +11,6 @@ use crate::eval::vertex::{EnvId, VId};
 use crate::syntax::literal::quote_string;
 use crate::syntax::source::Rel;
 use crate::syntax::tree::{self, Constraint, ExprId, NodeId};
-use rustc_hash::{FxHashMap, FxHashSet};
 
 /// Something outside that the printed value refers to, or a part of the value itself.
 #[derive(Clone, Debug, Default)]
@@ -22,10 +22,10 @@ struct Target {
     import: Option<String>,
     /// The name of its let.
     name: Option<String>,
-    /// Whether the let holds it as a definition.
+    /// True if the let holds it as a definition.
     definition: bool,
     uses: usize,
-    /// Lies in the printed value.
+    /// True if it is inside the printed value.
     included: bool,
     needed: bool,
     exported: bool,
@@ -114,7 +114,10 @@ impl Printer<'_> {
                 }
             }
         };
-        (Some(self.unique(&name)), self.ev.vx(v).closed_recursive())
+        (
+            Some(self.unique(&name)),
+            self.ev.vertices[v].closed_recursive(),
+        )
     }
 
     fn include(&mut self, v: VId, pivot: &mut Pivot) {
@@ -130,14 +133,14 @@ impl Printer<'_> {
             if std::mem::replace(&mut pivot.targets[i].included, true) {
                 continue;
             }
-            work.extend(self.ev.vx(v).arcs.iter().rev());
+            work.extend(self.ev.vertices[v].arcs.iter().rev());
         }
     }
 
-    /// References in everything a vertex was made of.
+    /// Collects the references in all conjuncts of a vertex.
     fn visit(&mut self, v: VId, pivot: &mut Pivot, seen: &mut FxHashSet<(EnvId, XId)>) {
-        for c in self.ev.vx(v).conjuncts.clone() {
-            let x = self.ev.conjunct_expr(&c);
+        for c in self.ev.vertices[v].conjuncts.clone() {
+            let x = self.ev.program.conjunct_expr(&c);
             if x.is_some() {
                 self.visit_expr(v, c.env, x, pivot, seen);
             }
@@ -200,7 +203,7 @@ impl Printer<'_> {
                 }
             }
             Expr::LabelRef { .. } => self.visit_reference(at, env, x, pivot, seen),
-            _ if self.ev.is_reference(x) => self.visit_reference(at, env, x, pivot, seen),
+            _ if self.ev.program.is_reference(x) => self.visit_reference(at, env, x, pivot, seen),
             _ => self.ev.program.push_operands(x, &mut children),
         }
         for child in children {
@@ -208,9 +211,9 @@ impl Printer<'_> {
         }
     }
 
-    /// A frame whose names resolve to nothing.
+    /// Returns a frame whose names resolve to nothing.
     fn inner_env(&mut self, env: EnvId) -> EnvId {
-        let empty = self.ev.empty;
+        let empty = VId::EMPTY;
         self.ev.new_env(env, empty)
     }
 
@@ -263,7 +266,7 @@ impl Printer<'_> {
             }
             return;
         }
-        let Some(node) = self.ev.target(env, x, self.profile.inline) else {
+        let Some(node) = self.ev.selector().target(env, x, self.profile.inline) else {
             match self.ev.program.expr(x) {
                 Expr::Selector { x, .. } => self.visit_expr(at, env, x, pivot, seen),
                 Expr::Index { x, index, .. } => {
@@ -306,17 +309,17 @@ impl Printer<'_> {
     fn let_source(&self, env: EnvId, label: Label) -> Option<(EnvId, XId)> {
         let mut frame = env;
         while frame.is_some() {
-            let owner = self.ev.envs[frame.i()].vertex;
-            if let Some(arc) = self.ev.arc_raw(owner, label) {
-                let c = self.ev.vx(arc).conjuncts.first()?;
-                return Some((c.env, self.ev.conjunct_expr(c)));
+            let owner = self.ev.frames[frame].vertex;
+            if let Some(arc) = self.ev.vertices.arc_raw(owner, label) {
+                let c = self.ev.vertices[arc].conjuncts.first()?;
+                return Some((c.env, self.ev.program.conjunct_expr(c)));
             }
-            frame = self.ev.envs[frame.i()].up;
+            frame = self.ev.frames[frame].up;
         }
         None
     }
 
-    /// What stands for a reference to outside; none where it can stay as it is.
+    /// Returns the replacement for a reference to the outside, or `None` if it can stay.
     pub(super) fn pivoted(&mut self, _env: EnvId, x: XId) -> Option<ExprId> {
         let pivot = self.pivot.as_ref()?;
         let i = *pivot.by_reference.get(&x)?;
@@ -324,15 +327,15 @@ impl Printer<'_> {
         let node = target.node;
         let uses = pivot.targets[pivot.root_of(i)].uses;
         let value = self.ev.deref(node);
-        let closed = self.ev.vx(node).closed_recursive();
-        let concrete = self.ev.is_concrete(self.ev.value(value));
+        let closed = self.ev.vertices[node].closed_recursive();
+        let concrete = self.ev.vertices.is_concrete(self.ev.value(value));
         let stays = target.included
             || (self.in_definition == 0 && closed)
             || uses == 0
-            || self.ev.is_err(node)
+            || self.ev.vertices.is_err(node)
             || (!concrete && self.in_expression > 0)
             || pivot.inlining.contains(&node);
-        let scalar = concrete && self.ev.vx(value).arcs.is_empty();
+        let scalar = concrete && self.ev.vertices[value].arcs.is_empty();
         if !stays && ((uses == 1 && self.in_expression == 0) || scalar) {
             self.pivot.as_mut()?.inlining.insert(node);
             let out = self.merged_vertex(node);
@@ -347,7 +350,8 @@ impl Printer<'_> {
         Some(out)
     }
 
-    /// A reference to a target through the name of its let, or relative to the printed value.
+    /// Returns a reference to a target through the name of its let, or relative to the printed
+    /// value.
     fn alternative(&mut self, i: usize, x: XId) -> Option<ExprId> {
         let pivot = self.pivot.as_ref()?;
         let target = pivot.targets[i].clone();
@@ -402,7 +406,7 @@ impl Printer<'_> {
         out
     }
 
-    /// How many labels a reference names, and whether it starts at a package.
+    /// Returns the number of labels in a reference, and true if it starts at a package.
     fn reference_length(&self, x: XId) -> (usize, bool) {
         let (mut x, mut length) = (x, 0);
         loop {
@@ -423,7 +427,7 @@ impl Printer<'_> {
         }
     }
 
-    /// The lets of what references still name.
+    /// Adds the `let` clauses for the targets that are still referred to.
     pub(super) fn complete_pivot(&mut self) {
         loop {
             let Some(pivot) = self.pivot.as_mut() else {
@@ -454,7 +458,7 @@ impl Printer<'_> {
         root
     }
 
-    /// The quoted import path of the package that something lies in, if it is another one.
+    /// Returns the quoted import path of the package that something lies in, if it is another one.
     fn package_of(&self, v: VId) -> Option<String> {
         let root = self.root_of(v);
         if self.pivot.as_ref().is_some_and(|p| p.package == root) {
@@ -491,7 +495,7 @@ impl Printer<'_> {
     }
 }
 
-/// The import path of a package without the major version of its module.
+/// Returns the import path of a package without the major version of its module.
 pub(super) fn bare_path(id: &str) -> &str {
     id.split('@').next().unwrap_or(id)
 }

@@ -2,13 +2,13 @@
 
 mod recent;
 
-use recent::Recent;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::build::Build;
 use super::deeper;
 use super::imports::{Entry, sort_by_use};
 use super::order::{Around, Orders};
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::label::Label;
 use crate::eval::limit::PART_BYTES;
@@ -19,46 +19,45 @@ use crate::syntax::format::{Node, Style, format};
 use crate::syntax::simplify::simplify_labels;
 use crate::syntax::source::{Pos, Rel};
 use crate::syntax::tree::{Decl, DeclId, Expr, ExprId, Ident, Tree};
-use rustc_hash::{FxHashMap, FxHashSet};
+use recent::Recent;
 
-/// A part is about so many nodes and places in lists.
+/// The approximate number of nodes and list entries in one part of a value.
 const NODES_A_PART: usize = 2;
 
-/// What of a value is printed, and how.
+/// Selects the parts of a value that are printed, and their form.
 #[derive(Clone, Debug)]
 pub struct Profile {
-    /// Whether only defaults are printed where there are some.
+    /// True if only defaults are printed where there are some.
     pub take_defaults: bool,
-    /// Whether incomplete values are errors.
+    /// True if incomplete values are errors.
     pub is_final: bool,
-    /// Whether optional fields are shown.
+    /// True if optional fields are shown.
     pub optional: bool,
-    /// Whether definitions are shown.
+    /// True if definitions are shown.
     pub definitions: bool,
-    /// Whether hidden fields of the package are shown.
+    /// True if hidden fields of the package are shown.
     pub hidden: bool,
-    /// Whether attributes are shown.
+    /// True if attributes are shown.
     pub attributes: bool,
-    /// Whether doc comments are shown.
+    /// True if doc comments are shown.
     pub docs: bool,
-    /// Whether errors are printed as values.
+    /// True if errors are printed as values.
     pub errors: bool,
     /// The id of the package whose hidden fields are shown; `_` if it has none.
     pub package: String,
     /// A package clause to print, or nothing.
     pub clause: Option<String>,
-    /// Whether the value is printed as its source, so that the text means the same.
+    /// If true, the value is printed as equivalent source.
     pub source: bool,
-    /// Whether what is referred to in packages that are not of the standard library is written
-    /// in its place.
+    /// If true, references into packages other than the standard ones are inlined.
     pub inline: bool,
-    /// Whether what is referred to outside of the value comes with it, so that the text stands
+    /// If true, the targets of references to the outside are included, so that the output stands
     /// alone.
     pub contained: bool,
 }
 
 impl Profile {
-    /// What `eval` prints without flags.
+    /// Returns the profile of `cue eval` without flags.
     pub fn eval(package: &str) -> Self {
         Self {
             take_defaults: true,
@@ -77,7 +76,7 @@ impl Profile {
         }
     }
 
-    /// What `def` prints.
+    /// Returns the profile of `cue def`.
     pub fn def(package: &str) -> Self {
         Self {
             take_defaults: false,
@@ -90,7 +89,7 @@ impl Profile {
         }
     }
 
-    /// What `export --out cue` prints.
+    /// Returns the profile of `cue export --out cue`.
     pub fn export(package: &str) -> Self {
         Self {
             is_final: true,
@@ -101,10 +100,10 @@ impl Profile {
     }
 }
 
-/// The text of a value as a file of the language; a lone newline for an empty one.
+/// Prints a value as a CUE file. An empty value is a single newline.
 ///
 /// # Errors
-/// Values that are shared are written out where they are: what becomes too large has no text.
+/// Fails if the output is too large, which can happen because shared values are copied.
 pub fn print_value(
     ev: &mut Evaluator,
     v: Val,
@@ -115,11 +114,11 @@ pub fn print_value(
     Ok(text(ev, tree, profile, style))
 }
 
-/// Prints the source of a value as if no definition were around it. Definitions that it refers to
-/// stay closed.
+/// Prints the source of a value as if it were not inside a definition. Definitions that it refers
+/// to stay closed.
 ///
 /// # Errors
-/// A value of too many parts.
+/// Fails if the value has too many parts.
 pub fn print_open(
     ev: &mut Evaluator,
     v: VId,
@@ -172,8 +171,8 @@ fn text(ev: &mut Evaluator, mut tree: Tree, profile: &Profile, style: Style) -> 
     }
 }
 
-/// Lets an expression that is printed alone begin without white space. A label that it begins with
-/// has a place then, so that the short form `a: b: 1` is open to it.
+/// Removes the white space before an expression that is printed alone. Its first label then has a
+/// position, which allows the short form `a: b: 1`.
 fn begin_at_once(tree: &mut Tree, x: ExprId) {
     let mut x = x;
     loop {
@@ -189,7 +188,7 @@ fn begin_at_once(tree: &mut Tree, x: ExprId) {
                     Decl::Field(mut f) => {
                         let label = tree.expr(f.label);
                         if !matches!(label, Expr::Alias(_)) {
-                            // the node may serve other fields as well
+                            // The node may serve other fields as well.
                             tree.exprs.push(label);
                             tree.expr_pos.push(Pos::wish(Rel::NoSpace));
                             f.label = ExprId(tree.exprs.len() as u32 - 1);
@@ -206,10 +205,10 @@ fn begin_at_once(tree: &mut Tree, x: ExprId) {
     }
 }
 
-/// A value as the tree of a file.
+/// Returns a value as the syntax tree of a file.
 ///
 /// # Errors
-/// A value of too many parts.
+/// Fails if the value has too many parts.
 pub fn value_tree(ev: &mut Evaluator, v: Val, profile: &Profile) -> Result<Tree, ErrId> {
     let mut printer = Printer::new(ev, profile);
     if let Data::Vertex(x) = v.data {
@@ -226,7 +225,7 @@ pub fn value_tree(ev: &mut Evaluator, v: Val, profile: &Profile) -> Result<Tree,
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Member {
     Decl(DeclId),
-    /// A let, by its place in the list of the printer; it is printed if something refers to it.
+    /// A `let`, by its index in the printer's list. It is only printed if something refers to it.
     Let(usize),
 }
 
@@ -234,22 +233,22 @@ pub(super) enum Member {
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
     pub(super) node: VId,
-    /// How many literals of the source the frame stands for.
+    /// The number of source literals that the frame stands for.
     pub(super) up: u32,
     pub(super) members: Vec<Member>,
-    /// The printed fields; what stands last counts.
+    /// The printed fields. The last entry for a label wins.
     pub(super) fields: Vec<(Label, DeclId)>,
-    /// Names that references use where the label is no identifier.
+    /// Names that references use where the label is not an identifier.
     pub(super) aliases: Vec<(Label, String)>,
     /// The pattern constraint or computed field whose value is being printed.
     pub(super) pattern: Option<DeclId>,
-    /// Whether it is only the literal that the frame below it is of.
+    /// True if it is only the literal of the enclosing frame.
     pub(super) within: bool,
     /// Aliases of computed fields and patterns, which their labels get once something uses them.
     pub(super) dynamic: Vec<(String, DeclId)>,
 }
 
-/// A let that a literal around declares.
+/// A `let` that an enclosing literal declares.
 #[derive(Clone, Debug)]
 pub(super) struct LetState {
     /// Its expression.
@@ -273,7 +272,7 @@ pub(super) struct Printer<'a> {
     pub(super) imports: Vec<Entry>,
     /// Let clauses that follow the value.
     pub(super) tail: Vec<DeclId>,
-    /// Disjuncts, and where their order is looked up.
+    /// The vertices that decide the order of fields of each disjunct.
     pub(super) around: FxHashMap<VId, Around>,
     pub(super) in_definition: u32,
     pub(super) in_expression: u32,
@@ -284,15 +283,14 @@ pub(super) struct Printer<'a> {
     /// Bare labels.
     pub(super) bare_labels: Recent<Label>,
     pub(super) orders: Orders,
-    /// Emptied lists of frames.
+    /// Empty member lists, for reuse.
     spare_members: Vec<Vec<Member>>,
     spare_fields: Vec<Vec<(Label, DeclId)>>,
     /// Names of predeclared functions as they were printed.
     pub(super) predeclared: Vec<ExprId>,
-    /// Bytes of the text that are not in the tree: what stands in it again, and what is before
-    /// lines.
+    /// The bytes of the output that are not in the tree: repeated nodes and indentation.
     pub(super) repeated: usize,
-    /// Whether the value has more parts than may be written out: the rest of it is not.
+    /// True if the value has too many parts. The rest of it is skipped.
     is_full: bool,
 }
 
@@ -325,10 +323,10 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// A value that is not printed as its source.
+    /// Returns a value that is not printed as its source.
     fn plain(&mut self, v: Val) -> ExprId {
         if let Data::Vertex(x) = v.data {
-            if self.ev.is_expression(x) && self.ev.is_value_alone(x) {
+            if self.ev.origins().is_expression(x) && self.ev.vertices.is_value_alone(x) {
                 let base = self.ev.base(x);
                 return self.value(base, None);
             }
@@ -337,14 +335,14 @@ impl<'a> Printer<'a> {
         self.value(v, None)
     }
 
-    /// Whether more was made than may be written out, now that `v` is to be.
+    /// Returns true if the output would exceed the limit with `v`.
     pub(super) fn has_no_room(&mut self, v: VId) -> bool {
         let tree = &self.out.tree;
         let nodes = tree.exprs.len() + tree.decl_nodes.len();
         let parts = (nodes + tree.expr_lists.len() + tree.decl_lists.len()) / NODES_A_PART;
         let texts = (tree.own.len() + self.repeated) / PART_BYTES as usize;
-        if !self.is_full && parts + texts > self.ev.most_parts() {
-            self.ev.too_many_parts(v);
+        if !self.is_full && parts + texts > self.ev.view().most_parts() {
+            self.ev.meter().too_many_parts(v);
             self.is_full = true;
         }
         self.is_full
@@ -365,7 +363,7 @@ impl<'a> Printer<'a> {
         });
     }
 
-    /// Ends a frame: fields that references name by an alias get it.
+    /// Ends a frame, and adds the aliases that references use.
     pub(super) fn pop(&mut self) -> Vec<Member> {
         let Some(mut frame) = self.stack.pop() else {
             return Vec::new();
@@ -381,7 +379,7 @@ impl<'a> Printer<'a> {
         frame.members
     }
 
-    /// Members as declarations; lets that nothing refers to vanish.
+    /// Converts members to declarations, and drops the `let` clauses that nothing refers to.
     pub(super) fn members(&mut self, mut members: Vec<Member>) -> Vec<DeclId> {
         let mut out = Vec::with_capacity(members.len());
         for member in members.drain(..) {
@@ -401,7 +399,7 @@ impl<'a> Printer<'a> {
         out
     }
 
-    /// Takes back the list of a frame.
+    /// Keeps the member list of a frame for reuse.
     pub(super) fn take_back(&mut self, mut members: Vec<Member>) {
         members.clear();
         self.spare_members.push(members);
@@ -417,12 +415,12 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// The vertex that is being printed.
+    /// Returns the vertex that is being printed.
     pub(super) fn node(&self) -> VId {
         self.stack.last().map_or(VId::default(), |f| f.node)
     }
 
-    /// The frame of the literal so many levels up.
+    /// Returns the frame of the literal that is `up` levels out.
     pub(super) fn frame_at(&mut self, up: u32) -> Option<usize> {
         let mut up = up;
         for (i, frame) in self.stack.iter().enumerate().rev() {
@@ -434,7 +432,7 @@ impl<'a> Printer<'a> {
         None
     }
 
-    /// Whether a pattern is being printed so many levels up, or further up.
+    /// Returns true if a pattern is being printed `up` levels out, or further.
     pub(super) fn is_in_pattern(&self, up: u32) -> bool {
         let (mut up, mut within) = (i64::from(up), false);
         for frame in self.stack.iter().rev() {
@@ -452,7 +450,7 @@ impl<'a> Printer<'a> {
         false
     }
 
-    /// Notes that a name stands for an imported package.
+    /// Records that a name stands for an imported package.
     pub(super) fn import(&mut self, name: ExprId, entry: Entry) {
         if !self.imports.contains(&entry) {
             self.imports.push(entry.clone());
@@ -460,7 +458,7 @@ impl<'a> Printer<'a> {
         self.links.packages.insert(name, entry);
     }
 
-    /// The package clause that was asked for.
+    /// Returns the package clause that was asked for.
     fn wanted_clause(&mut self) -> Option<DeclId> {
         let name = self.profile.clause.as_ref()?;
         let name = self.ev.names.intern(name);
@@ -483,7 +481,7 @@ impl<'a> Printer<'a> {
             _ => vec![self.out.embed(x)],
         };
         own.append(&mut self.tail);
-        self.rename_astray(&mut own);
+        self.rename_shadowed(&mut own);
         if !self.imports.is_empty() && self.profile.contained {
             let mut imports = std::mem::take(&mut self.imports);
             sort_by_use(&self.out.tree, &self.ev.names, &own, &mut imports);
@@ -495,7 +493,7 @@ impl<'a> Printer<'a> {
         Ok(self.out.tree)
     }
 
-    /// Predeclared functions whose names fields or lets have as well get their long names.
+    /// Gives predeclared functions their long names where a field or `let` shadows them.
     fn uncover_predeclared(&mut self) {
         if self.predeclared.is_empty() {
             return;

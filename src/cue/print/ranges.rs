@@ -1,10 +1,10 @@
-//! Bounds with numbers.
+//! Recognises bounds on numbers.
 
 use crate::eval::context::Evaluator;
 use crate::eval::value::{Bound, Data, Val};
 use crate::number::Number;
 
-/// The bound if the value is one with a number.
+/// Returns the bound if the value is one with a number.
 pub(super) fn number_bound(ev: &Evaluator, v: Val) -> Option<(Bound, Number)> {
     let Data::Bound(id) = v.data else {
         return None;

@@ -1,36 +1,38 @@
-//! Errors as texts: one message with its causes, lists in order, positions below each.
+//! Formats errors: each message with its causes and its positions, in a stable order.
 
 mod brief;
 
-pub use brief::write_brief;
+use std::cmp::Ordering;
 
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::eval::error::{Arg, ErrId, MsgId};
 use crate::eval::kind::Code;
 use crate::eval::unknown::Cause;
 use crate::eval::vertex::VId;
+use crate::print::origin::Origins;
 use crate::syntax::error::SyntaxError;
 use crate::syntax::source::{Pos, Sources};
-use std::cmp::Ordering;
+
+pub use brief::write_brief;
 
 /// One error, ready to be printed.
 #[derive(Clone, Debug)]
 pub struct Report {
-    /// Its class; [`Code::Eval`] for errors in the syntax.
+    /// The code of the error. It is [`Code::Eval`] for a syntax error.
     pub code: Code,
-    /// Labels of the place, quoted where they are no identifiers.
+    /// The labels of the path, quoted unless they are identifiers.
     pub path: Vec<String>,
     /// The message with its causes, without path.
     pub message: String,
-    /// Where it is, if there is one place above others.
+    /// The main position, if there is one.
     pub primary: Pos,
-    /// Places that contribute: those of scalars that the error is about, then the others in order
-    /// of discovery.
+    /// The other positions: first those of the scalars that the error is about, then the rest in
+    /// the order in which they were found.
     pub more: Vec<Pos>,
 }
 
 impl Report {
-    /// An error in the syntax of a file.
+    /// Creates the report of a syntax error.
     pub fn of_syntax(error: &SyntaxError) -> Self {
         Self {
             code: Code::Eval,
@@ -41,7 +43,7 @@ impl Report {
         }
     }
 
-    /// Path and message on one line.
+    /// Returns the path and the message on one line.
     pub fn headline(&self) -> String {
         if self.path.is_empty() {
             self.message.clone()
@@ -50,7 +52,7 @@ impl Report {
         }
     }
 
-    /// All places in the order they are printed: the primary one first, the others sorted.
+    /// Returns all places in the order they are printed: the primary one first, the others sorted.
     pub fn positions(&self, sources: &Sources) -> Vec<Pos> {
         let mut out: Vec<Pos> = self.more.iter().copied().filter(|p| p.is_valid()).collect();
         if self.primary.is_valid() {
@@ -65,28 +67,27 @@ impl Report {
     }
 }
 
-/// How positions are written.
+/// The options for printing positions.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ReportStyle<'a> {
     /// The working directory, which absolute file names are made relative to.
     pub directory: Option<&'a str>,
-    /// What stands between groups of three digits of lines and columns.
+    /// The thousands separator for line and column numbers.
     pub group: Option<char>,
 }
 
 impl Evaluator {
-    /// The messages of an error, each on its own, sorted, equal ones once.
+    /// Returns a report for each distinct message of an error, sorted.
     pub fn reports(&self, e: ErrId) -> Vec<Report> {
-        self.reports_under(&[], e)
+        self.origins().reports_under(&[], e)
     }
 
-    /// The messages of an error of a value. One that has no path of its own is at the path of the
-    /// value.
+    /// Like [`Evaluator::reports`], but a message without a path gets that of the value.
     ///
-    /// An error that met itself is told without its causes.
+    /// An error that was combined with itself is reported without its causes.
     pub fn reports_of(&self, v: VId, e: ErrId) -> Vec<Report> {
         let path = self.path_texts(&self.path(v));
-        let mut out = self.reports_under(&path, e);
+        let mut out = self.origins().reports_under(&path, e);
         if let Some(m) = met_itself(self, e)
             && let [one] = out.as_mut_slice()
         {
@@ -94,44 +95,46 @@ impl Evaluator {
         }
         out
     }
+}
 
+impl Origins<'_> {
     fn reports_under(&self, path: &[String], e: ErrId) -> Vec<Report> {
-        let bottom = self.error(e);
+        let bottom = self.ev.error(e);
         let mut out: Vec<Report> = bottom
             .messages
             .iter()
-            .map(|m| match self.cause_behind(e, *m) {
+            .map(|m| match self.ev.view().cause_behind(e, *m) {
                 Some(cause) => self.cause_report(cause, *m),
-                None => report(self, *m, bottom.code),
+                None => report(self.ev, *m, bottom.code),
             })
             .collect();
         for report in out.iter_mut().filter(|r| r.path.is_empty()) {
             report.path = path.to_vec();
         }
-        sort_reports(&mut out, &self.sources);
+        sort_reports(&mut out, &self.ev.sources);
         out
     }
 
     /// Returns a report that names what an unknown value waits for.
     fn cause_report(&self, cause: Cause, message: MsgId) -> Report {
-        let mut general = report(self, message, Code::Incomplete);
+        let mut general = report(self.ev, message, Code::Incomplete);
         let path = match cause {
             Cause::Attribute {
                 node, attribute, ..
-            } => self.attribute_path(node, attribute),
-            Cause::Tag(address) => self.address_path(address),
+            } => self.ev.attribute_path(node, attribute),
+            Cause::Tag(address) => self.ev.address_path(address),
             Cause::Clause(clause) => {
-                let mut reports = clause.error.into_iter().flat_map(|e| self.reports(e));
+                let mut reports = clause.error.into_iter().flat_map(|e| self.ev.reports(e));
                 return reports.next().unwrap_or(general);
             }
         };
-        general.path = self.path_texts(&path);
+        general.path = self.ev.path_texts(&path);
         general
     }
 }
 
 impl Evaluator {
-    /// Messages without an error around them, as adding a package returns them.
+    /// Returns the reports for bare messages, such as those from [`Evaluator::add_package`].
     pub fn message_reports(&self, messages: &[MsgId]) -> Vec<Report> {
         let mut out: Vec<Report> = messages
             .iter()
@@ -159,7 +162,7 @@ pub fn sort_reports(reports: &mut Vec<Report>, sources: &Sources) {
     reports.dedup_by(|a, b| a.primary == b.primary && a.path == b.path && a.message == b.message);
 }
 
-/// The text of a list of errors: each message, then its places, one a line.
+/// Formats errors: each message, followed by its positions, one on each line.
 pub fn write_reports(reports: &[Report], sources: &Sources, style: ReportStyle<'_>) -> String {
     let mut out = String::new();
     for report in reports {
@@ -179,7 +182,7 @@ pub fn write_reports(reports: &[Report], sources: &Sources, style: ReportStyle<'
     out
 }
 
-/// `./file.cue:1:2`.
+/// Formats a position as `./file.cue:1:2`.
 pub fn position_text(pos: Pos, sources: &Sources, style: ReportStyle<'_>) -> String {
     let Some(location) = sources.locate(pos) else {
         return String::new();
@@ -208,7 +211,7 @@ fn grouped(number: u32, style: ReportStyle<'_>) -> String {
     out
 }
 
-/// An absolute name relative to the directory, with `./` in front unless it starts with a point.
+/// Makes an absolute file name relative to the directory. It gets `./` unless it starts with a dot.
 fn relative(name: &str, directory: Option<&str>) -> String {
     let Some(directory) = directory.filter(|d| d.starts_with('/') && name.starts_with('/')) else {
         return name.to_owned();
@@ -251,12 +254,12 @@ fn report(ev: &Evaluator, m: MsgId, code: Code) -> Report {
     out
 }
 
-/// Where the scalars that a message and its causes are about were written.
+/// Adds to `out` the positions of the scalars in a message and its causes.
 fn scalar_places(ev: &Evaluator, m: MsgId, out: &mut Vec<Pos>) {
     let message = ev.message(m);
     for arg in &message.args {
         if let Arg::Val(val) = arg
-            && ev.is_scalar(*val)
+            && ev.vertices.is_scalar(*val)
             && message.more.contains(&val.pos)
             && !out.contains(&val.pos)
         {
@@ -289,7 +292,7 @@ fn places(ev: &Evaluator, m: MsgId, out: &mut Report) {
     }
 }
 
-/// The message and its causes, without any path.
+/// Returns the message and its causes, without any path.
 fn message_text(ev: &Evaluator, m: MsgId) -> String {
     let mut out = ev.message_text(m);
     let causes = &ev.message(m).cause;
@@ -309,7 +312,7 @@ fn push_rest(out: &mut String, count: usize) {
     }
 }
 
-/// The message of an error that is the only one of a list.
+/// Returns the message of an error that is the only one of a list.
 fn met_itself(ev: &Evaluator, e: ErrId) -> Option<MsgId> {
     let bottom = ev.error(e);
     match bottom.messages.as_slice() {
@@ -318,7 +321,7 @@ fn met_itself(ev: &Evaluator, e: ErrId) -> Option<MsgId> {
     }
 }
 
-/// The message as the comment of a value shows it: each link with its own path.
+/// Formats an error for a comment in the output, where each cause has its own path.
 pub(super) fn comment_text(ev: &Evaluator, e: ErrId) -> String {
     if let Some(m) = met_itself(ev, e) {
         return ev.message_text(m);

@@ -1,8 +1,10 @@
-//! Unevaluated expressions to syntax.
+//! Converts unevaluated expressions to syntax.
 
 mod interpolation;
 
-use super::order_of_conjuncts::{Part, sort_parts};
+use smallvec::{SmallVec, smallvec};
+
+use super::order_of_conjuncts::{Operand, sort_parts};
 use super::printer::{LetState, Member, Printer};
 use crate::eval::kind::ArcType;
 use crate::eval::label::{self, Label};
@@ -14,10 +16,9 @@ use crate::syntax::source::{Pos, Rel};
 use crate::syntax::tree::{
     self, Constraint, Decl as TreeDecl, DeclId, ElseKind, ExprId, Ident, NodeId,
 };
-use smallvec::{SmallVec, smallvec};
 
 impl Printer<'_> {
-    /// Notes the lets that literals of an expression declare, so that references may use them.
+    /// Records the `let` clauses in the literals of an expression, so that references can use them.
     pub(super) fn mark_lets(&mut self, x: XId) {
         let mut work: SmallVec<[XId; 8]> = smallvec![x];
         while let Some(x) = work.pop() {
@@ -41,7 +42,7 @@ impl Printer<'_> {
                             Decl::Embed(x) => work.push(x),
                             Decl::Field { label, .. } => {
                                 if let Some((alias, _)) =
-                                    self.ev.label_alias(self.ev.program.decl_lists[i])
+                                    self.ev.origins().label_alias(self.ev.program.decl_lists[i])
                                 {
                                     self.aliases.insert((alias, label));
                                 }
@@ -83,17 +84,17 @@ impl Printer<'_> {
         }
     }
 
-    pub(super) fn part(&mut self, part: &Part) -> ExprId {
+    pub(super) fn part(&mut self, part: &Operand) -> ExprId {
         match *part {
-            Part::Value(v) => match v.data {
+            Operand::Value(v) => match v.data {
                 Data::Vertex(x) => self.merged_vertex(x),
                 _ => self.value(v, None),
             },
-            Part::Expr(x, env, _) => self.expr(env, x),
+            Operand::Expr(x, env, _) => self.expr(env, x),
         }
     }
 
-    /// An operand: values are not written out in its place.
+    /// Prints an operand as written, without inlining values.
     pub(super) fn inner(&mut self, env: EnvId, x: XId) -> ExprId {
         self.in_expression += 1;
         let out = self.expr(env, x);
@@ -119,7 +120,7 @@ impl Printer<'_> {
         }
     }
 
-    /// An expression as it is written, struct literals too.
+    /// Returns an expression as it is written, struct literals too.
     pub(super) fn adt(&mut self, env: EnvId, x: XId) -> ExprId {
         match self.ev.program.expr(x) {
             Expr::Val(_) => self.expr(env, x),
@@ -178,7 +179,8 @@ impl Printer<'_> {
         }
     }
 
-    /// A chain of arithmetic or comparison; its left spine is walked in a loop, as it may be long.
+    /// Prints a chain of arithmetic or comparisons. It loops over the left operands, because the
+    /// chain may be long.
     fn operators(&mut self, env: EnvId, x: XId) -> ExprId {
         let mut spine = Vec::new();
         let mut left = x;
@@ -204,9 +206,9 @@ impl Printer<'_> {
             match self.ev.program.expr(x) {
                 Expr::Binary(o, a, b) if o == op => work.extend([b, a]),
                 Expr::Val(v) if !matches!(v.data, Data::Conj(_)) => {
-                    parts.push(Part::Value(v));
+                    parts.push(Operand::Value(v));
                 }
-                _ => parts.push(Part::Expr(x, env, None)),
+                _ => parts.push(Operand::Expr(x, env, None)),
             }
         }
         sort_parts(self.ev, &mut parts);
@@ -224,7 +226,7 @@ impl Printer<'_> {
         }
     }
 
-    /// A literal as it is written: fields are not pooled with those of others.
+    /// Returns a literal as it is written: fields are not pooled with those of others.
     fn literal_as_is(&mut self, env: EnvId, s: SId) -> ExprId {
         let node = self.node();
         let env = self.ev.new_env(env, node);
@@ -241,7 +243,7 @@ impl Printer<'_> {
             if self.profile.docs
                 && let Some(node) = node
             {
-                let docs = self.ev.own_docs(d);
+                let docs = self.ev.origins().own_docs(d);
                 self.put_docs(docs, node);
             }
             decls.push(decl);
@@ -250,11 +252,12 @@ impl Printer<'_> {
     }
 
     fn attributes_of(&mut self, d: DId) -> tree::Attrs {
-        let texts = self.ev.attributes_of_decl(d);
+        let texts = self.ev.origins().attributes_of_decl(d);
         self.out.attrs(&texts)
     }
 
-    /// A declaration; none for lets, which stand where something refers to them.
+    /// Prints a declaration. Returns `None` for a `let`, which is only printed once something
+    /// refers to it.
     pub(super) fn decl(&mut self, env: EnvId, d: DId) -> Option<DeclId> {
         Some(match self.ev.program.decl(d) {
             Decl::Embed(x) => {
@@ -313,17 +316,17 @@ impl Printer<'_> {
         })
     }
 
-    /// A value with the alias it was declared with.
+    /// Returns a value with the alias it was declared with.
     fn with_value_alias(&mut self, d: DId, value: ExprId) -> ExprId {
-        match self.ev.value_alias(d) {
+        match self.ev.origins().value_alias(d) {
             Some(alias) => self.out.alias(&mut self.ev.names, &alias, value),
             None => value,
         }
     }
 
-    /// A label with the alias it was declared with.
+    /// Returns a label with the alias it was declared with.
     fn written_label(&mut self, label: Label, d: DId) -> ExprId {
-        match self.ev.label_alias(d) {
+        match self.ev.origins().label_alias(d) {
             None => self.label(label),
             Some((alias, text)) => {
                 let x = match text {
@@ -335,12 +338,12 @@ impl Printer<'_> {
         }
     }
 
-    /// A pattern constraint or computed field, which its value may refer to.
+    /// Returns a pattern constraint or computed field, which its value may refer to.
     fn valued(&mut self, env: EnvId, name: ExprId, arc: ArcType, value: XId, d: DId) -> DeclId {
         let attrs = self.attributes_of(d);
         let placeholder = self.ident("_");
         let field = self.out.field(name, constraint(arc), placeholder, attrs);
-        if let Some((alias, _)) = self.ev.label_alias(d)
+        if let Some((alias, _)) = self.ev.origins().label_alias(d)
             && let Some(frame) = self.top()
         {
             frame.dynamic.push((alias, field));
@@ -358,10 +361,10 @@ impl Printer<'_> {
         field
     }
 
-    /// The label of a computed field: literals and interpolations as they are, others in
+    /// Returns the label of a computed field: literals and interpolations as they are, others in
     /// parentheses.
     fn key(&mut self, env: EnvId, key: XId) -> ExprId {
-        let known = self.ev.evaluate_in(env, key, false);
+        let known = self.ev.selector().evaluate_in(env, key, false);
         let x = match known.data {
             Data::Str(_) => self.scalar(known),
             _ => self.inner(env, key),
@@ -391,10 +394,10 @@ impl Printer<'_> {
         }
     }
 
-    /// What a clause takes its names from, and a frame for the one or two names that it declares.
-    /// The reference looks such names up as if they stood behind the clause.
+    /// Prints the source of a clause, and opens a frame for its names. The reference implementation
+    /// resolves such names as if they came after the clause.
     fn clause_source(&mut self, env: &mut EnvId, source: XId) -> ExprId {
-        let empty = self.ev.empty;
+        let empty = VId::EMPTY;
         *env = self.ev.new_env(*env, empty);
         let source = self.inner(*env, source);
         self.push(empty, 1);
@@ -406,7 +409,7 @@ impl Printer<'_> {
         let (outer, depth) = (env, self.stack.len());
         let mut env = env;
         let mut clauses = Vec::new();
-        let rels = self.ev.clause_spaces(&c);
+        let rels = self.ev.origins().clause_spaces(&c);
         for (i, clause) in self
             .ev
             .program
@@ -416,7 +419,7 @@ impl Printer<'_> {
             .enumerate()
         {
             let pos = Pos::wish(rels.get(i).copied().unwrap_or(Rel::None));
-            let named = self.ev.names_key(&c, i);
+            let named = self.ev.origins().names_key(&c, i);
             clauses.push(self.clause(&mut env, clause, named, pos));
         }
         let mut body = self.expr(env, c.body);
@@ -429,7 +432,7 @@ impl Printer<'_> {
         }
         let orelse = c.orelse.is_some().then(|| self.expr(outer, c.orelse));
         let orelse = orelse.and_then(|body| {
-            // what is no struct is lost
+            // Anything other than a struct is dropped.
             let is_struct = matches!(self.out.tree.expr(body), tree::Expr::Struct { .. });
             let kind = match clauses.as_slice() {
                 [tree::Clause::If { .. } | tree::Clause::Try { .. }] => ElseKind::Else,
@@ -453,21 +456,21 @@ impl Printer<'_> {
         out
     }
 
-    /// Comments of a comprehension and of its clauses.
+    /// Attaches the comments of a comprehension and of its clauses.
     fn comprehension_docs(&mut self, c: &Comprehension, out: ExprId) {
         let tree::Expr::Comprehension { clauses, .. } = self.out.tree.expr(out) else {
             return;
         };
         let clauses: Vec<_> = self.out.tree.clause_list(clauses).map(|c| c.0).collect();
-        let (own, of_clauses) = self.ev.comprehension_docs(c);
+        let (own, of_clauses) = self.ev.origins().comprehension_docs(c);
         self.put_docs(own, NodeId::Expr(out));
         for (clause, docs) in clauses.into_iter().zip(of_clauses) {
             self.put_docs(docs, NodeId::Clause(clause));
         }
     }
 
-    /// A clause; `env` becomes what follows it is evaluated in. `named` tells whether a loop names
-    /// its key even if that is `_`.
+    /// Prints a clause, and sets `env` to the frame of what follows. `named` is true if a loop
+    /// names its key, even as `_`.
     fn clause(&mut self, env: &mut EnvId, clause: Clause, named: bool, pos: Pos) -> tree::Clause {
         match clause {
             Clause::For {
@@ -508,7 +511,7 @@ impl Printer<'_> {
         }
     }
 
-    /// References and what selects from them.
+    /// Prints a reference, with its selectors and indices.
     fn reference(&mut self, env: EnvId, x: XId) -> ExprId {
         if let Some(out) = self.pivoted(env, x) {
             return out;
@@ -565,7 +568,7 @@ impl Printer<'_> {
         }
     }
 
-    /// The name that a package is imported by.
+    /// Returns the name that a package is imported by.
     pub(super) fn name_of_import(&self, i: u32, label: Label) -> String {
         if label == Label::NONE {
             implied_name(&self.ev.program.imports[i as usize].path)
@@ -591,10 +594,11 @@ impl Printer<'_> {
         }
     }
 
-    /// The name of a field that is referred to; an alias where the label is no identifier.
+    /// Returns the name of a field that is referred to; an alias where the label is not an
+    /// identifier.
     fn field_name(&mut self, x: XId, up: u32, label: Label) -> String {
         let name = self.name_of(label);
-        if let Some(written) = self.ev.written_name(x)
+        if let Some(written) = self.ev.origins().written_name(x)
             && written != name
             && self.aliases.contains(&(written.clone(), label))
         {
@@ -609,7 +613,11 @@ impl Printer<'_> {
         if is_identifier(&name) {
             return name;
         }
-        let written = self.ev.written_name(x).unwrap_or_else(|| "X".to_owned());
+        let written = self
+            .ev
+            .origins()
+            .written_name(x)
+            .unwrap_or_else(|| "X".to_owned());
         let alias = self.unique(&written);
         if let Some(i) = frame {
             self.stack[i].aliases.push((label, alias.clone()));
@@ -635,25 +643,25 @@ impl Printer<'_> {
         self.ident(&name)
     }
 
-    /// The value of a let that no printed literal declares.
+    /// Returns the value of a let that no printed literal declares.
     fn let_value(&mut self, env: EnvId, label: Label) -> ExprId {
         let mut frame = env;
         while frame.is_some() {
-            let owner = self.ev.envs[frame.i()].vertex;
-            if let Some(arc) = self.ev.arc_raw(owner, label)
-                && let Some(c) = self.ev.vx(arc).conjuncts.first().copied()
+            let owner = self.ev.frames[frame].vertex;
+            if let Some(arc) = self.ev.vertices.arc_raw(owner, label)
+                && let Some(c) = self.ev.vertices[arc].conjuncts.first().copied()
             {
-                let x = self.ev.conjunct_expr(&c);
+                let x = self.ev.program.conjunct_expr(&c);
                 return self.expr(c.env, x);
             }
-            frame = self.ev.envs[frame.i()].up;
+            frame = self.ev.frames[frame].up;
         }
         let name = label::text(&self.ev.names, label);
         self.ident(&name)
     }
 }
 
-/// The mark of a field.
+/// Returns the mark of a field.
 pub(super) fn constraint(arc: ArcType) -> Constraint {
     match arc {
         ArcType::Required => Constraint::Required,
@@ -662,7 +670,7 @@ pub(super) fn constraint(arc: ArcType) -> Constraint {
     }
 }
 
-/// The name that an import path gives its package.
+/// Returns the name that an import path gives its package.
 fn implied_name(path: &str) -> String {
     let (path, qualifier) = match path.rsplit_once(':') {
         Some((path, name)) => (path, Some(name)),
@@ -675,7 +683,7 @@ fn implied_name(path: &str) -> String {
     path.rsplit('/').next().unwrap_or(path).to_owned()
 }
 
-/// Whether a vertex is one of the evaluator's own, without a place.
+/// Returns true if a vertex is internal to the evaluator, and has no position.
 pub(super) fn is_nothing(v: VId) -> bool {
     v == VId::default()
 }

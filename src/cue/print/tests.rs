@@ -3,10 +3,12 @@
 mod brief;
 mod golden;
 
-use super::{DataStyle, JsonStyle, to_data, write_json, write_yaml};
-use crate::builtin::{Data, read_json};
-use crate::eval::value::{Data as Of, Val};
 use proptest::prelude::*;
+
+use super::{DataStyle, JsonStyle, to_data, write_json, write_yaml};
+use crate::data::Data;
+use crate::data::json_reader::read_json;
+use crate::eval::value::{Data as Of, Val};
 
 /// Cases are `=== JSON` lines, each followed by the text it is written as.
 fn cases(text: &str) -> Vec<(&str, String)> {
@@ -48,7 +50,7 @@ fn json_is_written_as_recorded() {
     }
 }
 
-/// The data of a field after it was printed and read again.
+/// Returns the data of a field after it was printed and read again.
 fn again(literal: &str) -> Data {
     let printed = golden::shown(&format!("a: {{b: {literal}}}"));
     let (ev, root) = golden::evaluated(&printed).unwrap_or_else(|e| panic!("{printed}{e}"));

@@ -1,10 +1,14 @@
-//! Data to TOML: keys sorted, plain values before tables, every table with its header.
+//! Writes data as TOML, with sorted keys, plain values before tables, and a header for every table.
 
-use crate::builtin::Data;
-use crate::number::Number;
 use std::fmt::Write;
 
-/// The TOML text of data, or why there is none.
+use crate::data::Data;
+use crate::number::Number;
+
+/// Writes data as TOML.
+///
+/// # Errors
+/// Returns the reason if TOML can't express the data.
 pub fn write_toml(data: &Data) -> Result<String, String> {
     let mut writer = Writer {
         out: String::new(),
@@ -29,7 +33,7 @@ fn are_tables(items: &[Data]) -> bool {
     !items.is_empty() && items.iter().all(|i| matches!(i, Data::Struct(_)))
 }
 
-/// Whether a field has a header of its own.
+/// Returns true if a field has a header of its own.
 fn is_table(data: &Data) -> bool {
     match data {
         Data::Struct(_) => true,
@@ -104,7 +108,7 @@ impl Writer {
         Ok(())
     }
 
-    /// A value on the line of its key.
+    /// Writes a value on the line of its key.
     fn value(&mut self, data: &Data) -> Result<(), String> {
         match data {
             Data::Null | Data::Value(_) => {
@@ -145,8 +149,8 @@ impl Writer {
     }
 }
 
-/// Numbers that fit neither 64 bits of an integer nor a float are texts, and so is the least
-/// integer.
+/// Writes a number. One that fits neither a 64-bit integer nor a float becomes a string, and so
+/// does the smallest integer.
 fn write_number(out: &mut String, number: &Number) {
     if number.is_int() {
         let value = number.value.to_bigint();

@@ -1,13 +1,17 @@
-//! Evaluated values to syntax: what is known is written out, what is not yet known as its source.
+//! Converts evaluated values to syntax. An incomplete value is printed as its source.
+
+use std::cmp::Ordering;
+
+use md5::{Digest, Md5};
 
 use super::build::line_group;
 use super::order::Around;
-use super::order_of_conjuncts::{Part, sort_parts};
+use super::order_of_conjuncts::{Operand, sort_parts};
 use super::origin::Attribute;
 use super::printer::{Member, Printer};
 use super::ranges::number_bound;
 use super::report::comment_text;
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::kind::{ArcType, Kind};
 use crate::eval::label::{self, Label, LabelKind};
@@ -15,11 +19,10 @@ use crate::eval::program::{Expr, Op};
 use crate::eval::value::{Data, Disjunction, Val};
 use crate::eval::vertex::{Conjunct, Item, VId};
 use crate::number::Number;
+use crate::print::origin::Origins;
 use crate::syntax::literal::{Form, is_identifier, quote_bytes, quote_multi};
 use crate::syntax::source::Rel;
 use crate::syntax::tree::{self, Constraint, ExprId, LitKind, NodeId};
-use md5::{Digest, Md5};
-use std::cmp::Ordering;
 
 impl Printer<'_> {
     pub(super) fn vertex(&mut self, v: VId) -> ExprId {
@@ -34,17 +37,18 @@ impl Printer<'_> {
         {
             return self.ident("_");
         }
-        let x = self.ev.vx(v);
+        let x = &self.ev.vertices[v];
         if x.is_leaf() && !self.profile.attributes {
             return self.leaf(v, x.base);
         }
         self.nested(|p| p.vertex_inner(v))
     }
 
-    /// The value of a field without working state: literals, types and disjunctions of these.
+    /// Returns the value of a field without working state: literals, types and disjunctions of
+    /// these.
     fn leaf(&mut self, v: VId, base: Val) -> ExprId {
         let field = |c: &Conjunct| matches!(c.item, Item::Decl(_));
-        let fields = self.ev.vx(v).conjuncts.iter().all(field);
+        let fields = self.ev.vertices[v].conjuncts.iter().all(field);
         let plain = fields && !self.profile.docs;
         if plain && let Some(x) = self.leaves.get(base.data) {
             if let tree::Expr::Literal(_, text) = self.out.tree.expr(x) {
@@ -68,8 +72,8 @@ impl Printer<'_> {
         value
     }
 
-    /// Whether the text of a value does not depend on where it stands: blocks of text are
-    /// indented.
+    /// Returns true if a value prints the same at any depth. Multi-line strings do not, because
+    /// they are indented.
     fn is_alike_anywhere(&self, v: Val) -> bool {
         match v.data {
             Data::Null | Data::Bool(_) | Data::Int(_) | Data::Num(_) | Data::Kind(_) => true,
@@ -84,13 +88,16 @@ impl Printer<'_> {
 
     fn vertex_inner(&mut self, v: VId) -> ExprId {
         let attributes = if self.profile.attributes {
-            self.ev.member_attributes(v)
+            self.ev.origins().member_attributes(v)
         } else {
             Vec::new()
         };
         self.push(v, 1);
-        for i in 0..self.ev.vx(v).conjuncts.len() {
-            let x = self.ev.conjunct_expr(&self.ev.vx(v).conjuncts[i]);
+        for i in 0..self.ev.vertices[v].conjuncts.len() {
+            let x = self
+                .ev
+                .program
+                .conjunct_expr(&self.ev.vertices[v].conjuncts[i]);
             self.mark_lets(x);
         }
         let lets = self.stack.last().map_or(0, |f| f.members.len());
@@ -107,15 +114,16 @@ impl Printer<'_> {
         let members = self.pop();
         let decls = self.members(members);
         if lets > 0 && !decls.is_empty() {
-            // lets that a value refers to need a struct around them: back to the source as a whole
+            // The `let` clauses that a value refers to need an enclosing struct, so print its whole
+            // source.
             return self.merged_vertex(v);
         }
         result
     }
 
-    /// The printed value if it is known; or that the frame holds it as a struct.
+    /// Returns the printed value if it is known, and true if the frame holds it as a struct.
     fn known(&mut self, v: VId, attributes: &[Attribute]) -> (Option<ExprId>, bool) {
-        let base = self.ev.vx(v).base;
+        let base = self.ev.vertices[v].base;
         let wide = self.shows_members(v) || !attributes.is_empty();
         match base.data {
             Data::Unset => (None, false),
@@ -142,7 +150,7 @@ impl Printer<'_> {
     }
 
     fn error(&mut self, v: VId, e: ErrId, attributes: &[Attribute]) -> (Option<ExprId>, bool) {
-        let x = self.ev.vx(v);
+        let x = &self.ev.vertices[v];
         let (optional, bare) = (x.arc == ArcType::Optional, x.conjuncts.is_empty());
         let child = self.ev.error(e).child_error && !x.arcs.is_empty();
         if optional {
@@ -152,7 +160,7 @@ impl Printer<'_> {
             let list = x
                 .arcs
                 .first()
-                .is_some_and(|a| self.ev.vx(*a).label.is_int());
+                .is_some_and(|a| self.ev.vertices[*a].label.is_int());
             if list && !self.shows_members(v) && attributes.is_empty() {
                 return (Some(self.list(v)), false);
             }
@@ -172,8 +180,8 @@ impl Printer<'_> {
     fn shows_members(&self, v: VId) -> bool {
         let p = self.profile;
         (p.definitions || p.hidden)
-            && self.ev.vx(v).arcs.iter().any(|a| {
-                let label = self.ev.vx(*a).label;
+            && self.ev.vertices[v].arcs.iter().any(|a| {
+                let label = self.ev.vertices[*a].label;
                 label.is_definition() && p.definitions || label.is_hidden() && p.hidden
             })
     }
@@ -183,12 +191,12 @@ impl Printer<'_> {
         self.add(Member::Decl(d));
     }
 
-    /// The members of a struct, into the frame.
+    /// Adds the members of a struct to the frame.
     fn composite(&mut self, v: VId, attributes: &[Attribute], regular: bool) {
         self.add_attributes(attributes);
         let around = self.around.get(&v).copied().unwrap_or(Around::own(v));
         for a in self.orders.printed_arcs(self.ev, v, around) {
-            let arc = self.ev.vx(a);
+            let arc = &self.ev.vertices[a];
             let (label, kind) = (arc.label, arc.arc);
             let shown = match label.kind() {
                 LabelKind::String => regular,
@@ -213,7 +221,7 @@ impl Printer<'_> {
         if label.is_definition() {
             self.in_definition += 1;
         }
-        let (owner, target) = (self.ev.deref_non_disjunct(a), self.ev.deref(a));
+        let (owner, target) = (self.ev.vertices.deref_non_disjunct(a), self.ev.deref(a));
         if owner != target {
             let around = Around {
                 literals: target,
@@ -231,7 +239,7 @@ impl Printer<'_> {
             _ => Constraint::None,
         };
         let attributes = if self.profile.attributes {
-            self.ev.field_attribute_texts(a)
+            self.ev.origins().field_attribute_texts(a)
         } else {
             Vec::new()
         };
@@ -259,11 +267,11 @@ impl Printer<'_> {
         self.out.list(&items)
     }
 
-    /// Everything a vertex was made of, unevaluated.
+    /// Prints all conjuncts of a vertex, unevaluated.
     fn source_form(&mut self, v: VId) -> ExprId {
-        let mut parts: Vec<Part> = Vec::new();
-        for c in &self.ev.vx(v).conjuncts {
-            let part = Part::of_conjunct(self.ev, c);
+        let mut parts: Vec<Operand> = Vec::new();
+        for c in &self.ev.vertices[v].conjuncts {
+            let part = Operand::of_conjunct(self.ev, c);
             if !parts.iter().any(|p| p.same_node(&part)) {
                 parts.push(part);
             }
@@ -276,7 +284,7 @@ impl Printer<'_> {
         }
     }
 
-    /// Returns true if the default of a vertex is shown in its place. An answer that is still to
+    /// Returns true if the default of a vertex is shown in its position. An answer that is still to
     /// come may win over it.
     fn takes_default_of(&self, v: Option<VId>) -> bool {
         self.profile.take_defaults && v.is_none_or(|v| self.ev.noted_unknown(v).is_none())
@@ -299,7 +307,7 @@ impl Printer<'_> {
 
     fn mark_disjunct(&mut self, v: Val) {
         if let Data::Vertex(x) = v.data {
-            // the expressions around a disjunction say nothing of its disjuncts
+            // The expressions around a disjunction say nothing of its disjuncts.
             self.around.insert(
                 x,
                 Around {
@@ -310,7 +318,8 @@ impl Printer<'_> {
         }
     }
 
-    /// An evaluated value. `owner` is the vertex it is the value of, whose literal may be shown.
+    /// Returns an evaluated value. `owner` is the vertex it is the value of, whose literal may be
+    /// shown.
     pub(super) fn value(&mut self, v: Val, owner: Option<VId>) -> ExprId {
         let take_defaults = self.takes_default_of(owner);
         let v = if take_defaults { self.default_of(v) } else { v };
@@ -327,7 +336,7 @@ impl Printer<'_> {
             Data::Bool(true) => self.out.literal(LitKind::True, "true"),
             Data::Bool(false) => self.out.literal(LitKind::False, "false"),
             Data::Int(_) | Data::Num(_) | Data::Str(_) | Data::Bytes(_) => {
-                if let Some((kind, text)) = owner.and_then(|o| self.ev.basic_literal(o)) {
+                if let Some((kind, text)) = owner.and_then(|o| self.ev.origins().basic_literal(o)) {
                     return self.out.literal(kind, &text);
                 }
                 self.scalar(v)
@@ -373,7 +382,7 @@ impl Printer<'_> {
         }
     }
 
-    /// A value as a vertex of its own.
+    /// Returns a value as a vertex of its own.
     fn bare(&mut self, v: Val) -> ExprId {
         match v.data {
             Data::Vertex(x) => self.vertex(x),
@@ -389,7 +398,7 @@ impl Printer<'_> {
     pub(super) fn scalar(&mut self, v: Val) -> ExprId {
         if let Some(number) = self.ev.number(v) {
             if !number.value.is_finite() {
-                // no literal of the language: only a trailing point is completed
+                // This is not a CUE literal, so only a trailing point is completed.
                 let mut text = number.token();
                 if text.ends_with('.') {
                     text.push('0');
@@ -397,7 +406,7 @@ impl Printer<'_> {
                 return self.out.literal(LitKind::Int, &text);
             }
             let token = number.token();
-            // an int with an exponent is written like a float
+            // An int with an exponent is written like a float.
             let int = number.is_int() && !token.contains('E');
             return self
                 .out
@@ -424,7 +433,7 @@ impl Printer<'_> {
         self.out.ident(&mut self.ev.names, name)
     }
 
-    /// A label before a colon, one for all fields that have it if it needs no quotes.
+    /// Returns a label before a colon, one for all fields that have it if it needs no quotes.
     fn shared_label(&mut self, l: Label) -> ExprId {
         if let Some(x) = self.bare_labels.get(l) {
             return x;
@@ -436,8 +445,8 @@ impl Printer<'_> {
         x
     }
 
-    /// The text of a label. Hidden names of packages that are written in place are told apart by
-    /// their packages.
+    /// Returns the text of a label. Hidden names of packages that are written in place are told
+    /// apart by their packages.
     pub(super) fn name_of(&self, l: Label) -> String {
         let name = label::text(&self.ev.names, l);
         if !self.profile.inline || !l.is_hidden() {
@@ -456,7 +465,7 @@ impl Printer<'_> {
         }
     }
 
-    /// A label as it stands before a colon or after a point.
+    /// Returns a label as it stands before a colon or after a point.
     pub(super) fn label(&mut self, l: Label) -> ExprId {
         if matches!(l.kind(), LabelKind::String | LabelKind::Definition) {
             let name = self.ev.names.get(l.name());
@@ -540,10 +549,10 @@ impl Printer<'_> {
             Some(mut simplified) => operands.append(&mut simplified),
             None => rest = parts.to_vec(),
         }
-        let mut rest: Vec<Part> = rest.into_iter().map(Part::of_value).collect();
+        let mut rest: Vec<Operand> = rest.into_iter().map(Operand::of_value).collect();
         sort_parts(self.ev, &mut rest);
         for part in rest {
-            if let Part::Value(v) = part {
+            if let Operand::Value(v) = part {
                 operands.push(self.bare(v));
             }
         }
@@ -570,10 +579,10 @@ struct Simplified {
 }
 
 impl Simplified {
-    /// Whether the part goes into the bounds.
+    /// Adds a part to the bounds. Returns false if it is not a bound or a type.
     fn take(&mut self, ev: &Evaluator, v: Val) -> bool {
         if let Data::Kind(k) = v.data {
-            // only the scalar kinds count, so a union of them is none
+            // Only single scalar kinds count, and not unions of them.
             let int = k == Kind::INT;
             self.int |= int;
             return int;
@@ -599,7 +608,7 @@ impl Simplified {
         true
     }
 
-    /// The type and both bounds; nothing unless both are there.
+    /// Returns the type and both bounds, or `None` unless there are both.
     fn finish(self, p: &mut Printer<'_>) -> Option<Vec<ExprId>> {
         let (low, high) = (self.low?, self.high?);
         let mut out = Vec::new();
@@ -617,14 +626,14 @@ impl Simplified {
     }
 }
 
-impl Evaluator {
-    /// The literal that a vertex consists of, as written; only where a conjunct is the literal
-    /// itself and no field around it, as in list elements.
+impl Origins<'_> {
+    /// Returns the literal that a vertex consists of, as written; only where a conjunct is the
+    /// literal itself and no field around it, as in list elements.
     pub(super) fn basic_literal(&self, v: VId) -> Option<(LitKind, String)> {
-        let conjuncts = self.vx(v).conjuncts.iter();
+        let conjuncts = self.ev.vertices[v].conjuncts.iter();
         conjuncts.into_iter().find_map(|c| match c.item {
-            Item::Expr(x) => match self.program.expr(x) {
-                // an element that a function handed on
+            Item::Expr(x) => match self.ev.program.expr(x) {
+                // An element that a function passed on.
                 Expr::Val(Val {
                     data: Data::Vertex(inner),
                     ..
@@ -635,15 +644,15 @@ impl Evaluator {
         })
     }
 
-    /// The literal that a conjunct is, as written.
+    /// Returns the literal that a conjunct is, as written.
     pub(super) fn literal_of(&self, item: &Item) -> Option<(LitKind, String)> {
         let Item::Expr(x) = *item else {
             return None;
         };
-        if !matches!(self.program.expr(x), Expr::Val(_)) {
+        if !matches!(self.ev.program.expr(x), Expr::Val(_)) {
             return None;
         }
-        let (source, node) = self.program.origin(x)?;
+        let (source, node) = self.ev.program.origin(x)?;
         match source.tree.expr(node) {
             tree::Expr::Literal(kind, text) if kind != LitKind::Piece => {
                 Some((kind, source.tree.text(text).to_owned()))

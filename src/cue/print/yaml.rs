@@ -1,15 +1,18 @@
-//! Data to YAML in the layout of the reference: blocks, two spaces, sequences indented in mappings.
+//! Writes data as YAML in the layout of the reference implementation: block style, two spaces, and
+//! indented sequences.
+
+use std::fmt::Write;
 
 use super::deeper;
 use super::yaml_scalar::{Style, allowed, analyze, is_break, is_printable, number_text, style_of};
-use crate::builtin::{Data, base64_text};
+use crate::data::Data;
 use crate::decode::yaml::implied_tag;
-use std::fmt::Write;
+use crate::text::base64_text;
 
-/// Longest key, in bytes, that is written before a colon.
+/// The longest key, in bytes, that is written before a colon.
 const MAX_KEY: usize = 128;
 
-/// The YAML text of data, with a final newline.
+/// Returns the YAML text of data, with a final newline.
 pub fn write_yaml(data: &Data) -> String {
     let mut writer = Writer { out: String::new() };
     match data {
@@ -40,7 +43,7 @@ impl Writer {
         self.out.extend(std::iter::repeat_n(' ', indent));
     }
 
-    /// The lines of a sequence; `inline` if the first one continues the current line.
+    /// Writes a sequence. If `inline` is true, the first item continues the current line.
     fn sequence(&mut self, items: &[Data], indent: usize, inline: bool) {
         for (i, item) in items.iter().enumerate() {
             if i > 0 || !inline {
@@ -108,8 +111,8 @@ impl Writer {
         }
     }
 
-    /// Writes a tag where the value does not imply it; the text of a number or the like that has
-    /// to be quoted to be a string.
+    /// Writes a tag unless the value implies it. Returns the text of a number or similar that must
+    /// be quoted to become a string.
     fn tag(&mut self, tag: &str, value: &Data) -> Option<String> {
         let short = match tag.strip_prefix("tag:yaml.org,2002:") {
             Some(name) => format!("!!{name}"),
@@ -144,7 +147,7 @@ impl Writer {
         None
     }
 
-    /// A blank and a scalar, or an empty collection.
+    /// Writes a space and a scalar, or an empty collection.
     fn value(&mut self, data: &Data, indent: usize) {
         self.out.push(' ');
         self.scalar(data, indent, false);
@@ -215,7 +218,7 @@ impl Writer {
     }
 
     fn double(&mut self, text: &str) {
-        // a leading byte order mark makes the reference escape everything
+        // After a leading byte order mark, the reference implementation escapes everything.
         let all = text.starts_with('\u{feff}');
         self.out.push('"');
         for c in text.chars() {
@@ -241,7 +244,7 @@ impl Writer {
                 '\u{2029}' => 'P',
                 _ => {
                     let code = u32::from(c);
-                    // writing to a string cannot fail
+                    // Writing to a string cannot fail.
                     let _ = match code {
                         0..0x100 => write!(self.out, "\\x{code:02X}"),
                         0x100..0x1_0000 => write!(self.out, "\\u{code:04X}"),

@@ -1,4 +1,4 @@
-//! How a string must be written in YAML: plain, quoted, or as a block.
+//! Decides how a string is written in YAML: plain, quoted or as a block.
 
 use crate::decode::yaml::reads_as_string;
 use crate::number::parse_literal;
@@ -12,7 +12,7 @@ pub(super) enum Style {
     Literal,
 }
 
-/// What the characters of a text allow.
+/// The styles that the characters of a string allow.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Analysis {
     pub(super) multiline: bool,
@@ -21,18 +21,18 @@ pub(super) struct Analysis {
     block: bool,
 }
 
-/// Line breaks of YAML.
+/// Returns true for a line break of YAML.
 pub(super) fn is_break(c: char) -> bool {
     matches!(c, '\n' | '\r' | '\u{85}' | '\u{2028}' | '\u{2029}')
 }
 
-/// Characters that may stand unescaped. Those beyond the basic plane may not.
+/// Returns true for a character that needs no escape. Those beyond the basic plane do.
 pub(super) fn is_printable(c: char) -> bool {
     matches!(c, '\n' | ' '..='~' | '\u{a0}'..='\u{d7ff}')
         || matches!(c, '\u{e000}'..='\u{fefe}' | '\u{ff00}'..='\u{fffd}')
 }
 
-/// Looks at a text as the emitter of libyaml does.
+/// Analyses a string as the emitter of libyaml does.
 pub(super) fn analyze(text: &str) -> Analysis {
     if text.is_empty() {
         return Analysis {
@@ -83,7 +83,7 @@ pub(super) fn analyze(text: &str) -> Analysis {
     }
 }
 
-/// The style of a string. `key` says whether it is written before a colon.
+/// Returns the style of a string. `key` says whether it is written before a colon.
 pub(super) fn style_of(text: &str, key: bool) -> Style {
     let analysis = analyze(text);
     let wanted = if text.contains('\n') {
@@ -96,7 +96,7 @@ pub(super) fn style_of(text: &str, key: bool) -> Style {
     allowed(wanted, analysis, key, text.is_empty())
 }
 
-/// The nearest style to the wanted one that the text allows.
+/// Returns the nearest style to the wanted one that the text allows.
 pub(super) fn allowed(wanted: Style, analysis: Analysis, key: bool, empty: bool) -> Style {
     let mut style = if key && analysis.multiline {
         Style::Double
@@ -115,7 +115,7 @@ pub(super) fn allowed(wanted: Style, analysis: Analysis, key: bool, empty: bool)
     style
 }
 
-/// Words and patterns with a meaning in YAML 1.1.
+/// Returns true for a word or pattern that has a meaning in YAML 1.1.
 fn is_legacy(text: &str) -> bool {
     const WORDS: &[&str] = &[
         "y", "Y", "yes", "Yes", "YES", "n", "N", "t", "T", "f", "F", "no", "No", "NO", "true",
@@ -129,8 +129,8 @@ fn is_hexadecimal(text: &str) -> bool {
     !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_hexdigit())
 }
 
-/// Signs, digits, colons, points and blanks with a `-`, `:`, `t` or `T` between them, `z` at the
-/// end.
+/// Returns true for signs, digits, colons, points and spaces with a `-`, `:`, `t` or `T` between
+/// them, and maybe `z` at the end.
 fn is_date_or_base60(text: &str) -> bool {
     let body = text.strip_suffix(['z', 'Z']).unwrap_or(text);
     let member = |b: u8| matches!(b, b'-' | b'+' | b'0'..=b'9' | b':' | b'.' | b' ' | b'\t');
@@ -146,7 +146,8 @@ fn is_date_or_base60(text: &str) -> bool {
     }
 }
 
-/// The text of a number token: as it is if YAML reads it as a number of its kind, else its value.
+/// Returns the text of a number token: as it is if YAML reads it as a number of its kind, else its
+/// value.
 pub(super) fn number_text(token: &str, int: bool) -> String {
     let kept = if int {
         is_go_int(token)

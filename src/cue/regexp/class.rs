@@ -25,7 +25,7 @@ fn posix(name: &str) -> Option<&'static str> {
     })
 }
 
-/// The class of `\d`, `\S` and the like, as a bracket of its own.
+/// Returns the class of `\d`, `\S` and the like, as a bracket of its own.
 pub(super) fn perl(letter: char) -> Option<&'static str> {
     Some(match letter {
         'd' => "[0-9]",
@@ -69,7 +69,7 @@ pub(super) fn unicode(text: &str) -> Result<Option<(String, &str)>, Failed> {
     Ok(Some((class, &text[sequence.len()..])))
 }
 
-/// The engine's class for a general category or a script. `None` if there is no such name.
+/// Returns the engine's class for a general category or a script. `None` if there is no such name.
 fn group(name: &str) -> Option<String> {
     let plain: String = name
         .chars()
@@ -172,7 +172,7 @@ fn range<'a>(out: &mut String, text: &'a str, whole: &str) -> Result<&'a str, Fa
 fn push_range(out: &mut String, low: u32, high: u32) {
     for (low, high) in [(low, high.min(0xd7ff)), (low.max(0xe000), high)] {
         if low <= high {
-            // writing to a string cannot fail
+            // Writing to a string cannot fail.
             let _ = write!(out, r"\x{{{low:x}}}-\x{{{high:x}}}");
         }
     }

@@ -49,7 +49,7 @@ fn octal(first: char, mut rest: &str) -> (u32, &str) {
     (code, rest)
 }
 
-/// The digits of `\x`; the error is what follows the faulty part.
+/// Returns the digits of `\x`; the error is what follows the faulty part.
 fn hexadecimal(text: &str) -> Result<(u32, &str), &str> {
     let (Some(first), mut rest) = next(text) else {
         return Err(text);

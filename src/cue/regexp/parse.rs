@@ -1,4 +1,4 @@
-//! Go's syntax to the syntax of the engine: everything is checked here, and written out explicitly.
+//! Checks a regular expression in Go's syntax, and translates it to explicit syntax for the engine.
 
 use super::RegexpError;
 use super::class;
@@ -34,7 +34,7 @@ struct Flags {
     lazy: bool,
 }
 
-/// What a written piece is, as far as repetitions ask.
+/// A translated piece, with the facts that a repetition needs.
 #[derive(Clone)]
 struct Piece {
     text: String,
@@ -86,7 +86,7 @@ pub(super) fn translate(source: &str) -> Result<Translated, RegexpError> {
 }
 
 impl Flags {
-    /// What `^`, `$` or `.` stands for.
+    /// Returns the translation of `^`, `$` or `.`.
     fn assertion(self, c: char) -> &'static str {
         match c {
             '^' if self.multi_line => "(?m:^)",
@@ -165,7 +165,7 @@ impl<'a> Parser<'a> {
 
     fn literal(&mut self, code: u32) {
         let text = match char::from_u32(code) {
-            // no text contains a surrogate
+            // No text contains a surrogate.
             None => "[a&&b]".to_owned(),
             Some(_) if self.flags.fold => format!(r"(?i:\x{{{code:x}}})"),
             Some(c) if c.is_ascii_alphanumeric() => c.to_string(),
@@ -176,7 +176,7 @@ impl<'a> Parser<'a> {
 
     fn run(&mut self) -> Result<(), Failed> {
         let mut rest = self.source;
-        // the repetition just read, if the piece before is one
+        // The repetition just read, if the piece before is one.
         let mut repeated = "";
         while let Some(c) = rest.chars().next() {
             let mut repeat = "";
@@ -407,11 +407,11 @@ fn count(text: &str) -> Option<(u64, &str)> {
     if digits.is_empty() || (digits.len() > 1 && digits.starts_with('0')) {
         return None;
     }
-    // what does not fit is beyond the limit anyway
+    // What does not fit is beyond the limit anyway.
     Some((digits.parse().unwrap_or(u64::MAX), &text[end..]))
 }
 
-/// The engine's text of an expression, for the messages of tests.
+/// Returns the engine's text of an expression, for the messages of tests.
 #[cfg(test)]
 pub(super) fn pattern_of(source: &str) -> String {
     translate(source).map_or_else(|e| e.to_string(), |t| t.pattern)

@@ -7,16 +7,16 @@ use super::token::Tok;
 /// One argument of an attribute.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Argument<'a> {
-    /// What stands before `=`; empty if there is none.
+    /// The part before `=`. It is empty if there is none.
     pub key: &'a str,
-    /// What stands behind it, as written.
+    /// The part after `=`, as written.
     pub raw: &'a str,
-    /// All of it, as written.
+    /// The whole argument, as written.
     pub text: &'a str,
 }
 
 impl Argument<'_> {
-    /// What stands behind `=`; the content of a literal in quotes.
+    /// Returns the part after `=`, unquoted if it is a string literal.
     pub fn value(&self) -> String {
         let quoted = self.raw.starts_with(['"', '\'', '#']);
         match quoted.then(|| unquote(self.raw)) {
@@ -26,7 +26,8 @@ impl Argument<'_> {
         }
     }
 
-    /// The value of an argument that needs no key: with one, all of it.
+    /// Returns the value of an argument that takes no key. If it has `=`, that is the whole
+    /// argument.
     pub fn positional(&self) -> String {
         match self.key {
             "" => self.value(),
@@ -35,8 +36,8 @@ impl Argument<'_> {
     }
 }
 
-/// The arguments between the parentheses of an attribute. Commas in quotes and brackets part
-/// nothing. There is always one, which may be empty.
+/// Splits the body of an attribute into arguments, at commas outside quotes and brackets. There is
+/// always at least one, which may be empty.
 pub fn arguments(body: &str) -> Vec<Argument<'_>> {
     let mut lexer = Lexer::new(body);
     let mut out = Vec::new();
@@ -45,7 +46,7 @@ pub fn arguments(body: &str) -> Vec<Argument<'_>> {
         let token = lexer.next();
         let end = match token.tok {
             Tok::Eof => body.len(),
-            // A newline is no comma here.
+            // A newline does not count as a comma here.
             Tok::Comma if depth == 0 && token.end > token.start => token.start,
             Tok::Bind if depth == 0 && equal.is_none() => {
                 equal = Some(token.start);
@@ -79,7 +80,7 @@ pub fn arguments(body: &str) -> Vec<Argument<'_>> {
 
 #[cfg(test)]
 mod tests {
-    //! Arguments as they are parted and read.
+    //! Tests splitting and reading arguments.
 
     use super::arguments;
 

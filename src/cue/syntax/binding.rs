@@ -1,12 +1,12 @@
-//! Names of one file: clashes of aliases and fields, pattern labels that look at their own
-//! struct, and which imports are used.
+//! Checks the names of one file. It finds clashes of aliases and fields, patterns that refer to
+//! their own struct, and unused imports.
 
 use super::error::SyntaxError;
 use super::names::{Name, Names};
 use super::source::Pos;
 use super::tree::{Clause, Decl, DeclId, Decls, Expr, ExprId, Field, SpecId, Tree};
 
-/// What binding found.
+/// The result of checking the names of a file.
 #[derive(Debug, Default)]
 pub struct Binding {
     /// Clashes, in the order they were found.
@@ -39,8 +39,8 @@ pub fn bind(tree: &Tree, names: &Names) -> Binding {
     }
 }
 
-/// The name an import is referred to by: the given one, the qualifier, or the last element of the
-/// path.
+/// Returns the name an import is referred to by: the given one, the qualifier, or the last element
+/// of the path.
 pub fn import_name(tree: &Tree, names: &Names, spec: SpecId) -> Option<String> {
     let spec = tree.spec(spec);
     if let Some(ident) = spec.name {
@@ -56,7 +56,7 @@ pub fn import_name(tree: &Tree, names: &Names, spec: SpecId) -> Option<String> {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum Declared {
     /// A let, or an alias in one of its forms.
     Alias,
     /// A field or a variable.
@@ -65,9 +65,9 @@ enum Kind {
     Import(SpecId),
 }
 
-/// A name declared in a scope; `outer` is what it hides.
+/// A name that a scope declares. `outer` is the entry that it shadows.
 struct Entry {
-    kind: Kind,
+    kind: Declared,
     scope: u32,
     outer: u32,
     name: Name,
@@ -75,7 +75,7 @@ struct Entry {
 
 impl Entry {
     const NONE: Entry = Entry {
-        kind: Kind::Field,
+        kind: Declared::Field,
         scope: 0,
         outer: 0,
         name: Name(0),
@@ -84,14 +84,14 @@ impl Entry {
 
 struct Scope {
     first_entry: usize,
-    /// The value of a field is being looked at.
+    /// True while the value of a field is being visited.
     in_field: bool,
 }
 
 struct Binder<'a> {
     tree: &'a Tree,
     names: &'a Names,
-    /// Per name: its innermost entry, 0 for none.
+    /// The innermost entry of each name, or 0.
     heads: Vec<u32>,
     entries: Vec<Entry>,
     scopes: Vec<Scope>,
@@ -134,12 +134,12 @@ impl Binder<'_> {
         self.errors.push(SyntaxError { pos, text });
     }
 
-    fn insert(&mut self, name: Name, kind: Kind, pos: Pos) {
+    fn insert(&mut self, name: Name, kind: Declared, pos: Pos) {
         let scope = self.scopes.len() as u32;
         let head = self.heads[name.0 as usize];
         if head != 0 {
             let existing = &self.entries[head as usize];
-            let (was, is) = (existing.kind == Kind::Alias, kind == Kind::Alias);
+            let (was, is) = (existing.kind == Declared::Alias, kind == Declared::Alias);
             let same_scope = existing.scope == scope;
             let text = self.names.get(name);
             if was != is {
@@ -175,7 +175,7 @@ impl Binder<'_> {
                 self.twins.push((self.heads[name.0 as usize], id));
                 continue;
             }
-            self.insert(name, Kind::Import(id), spec.path_pos);
+            self.insert(name, Declared::Import(id), spec.path_pos);
         }
     }
 
@@ -186,7 +186,7 @@ impl Binder<'_> {
         }
         let entry = &self.entries[head as usize];
         let kind = entry.kind;
-        if let Kind::Import(spec) = kind {
+        if let Declared::Import(spec) = kind {
             self.used[spec.0 as usize] = true;
             for (entry, twin) in &self.twins {
                 if *entry == head {
@@ -204,8 +204,8 @@ impl Binder<'_> {
         }
     }
 
-    /// Whether the scope of a pattern sees the name of an entry, or of one it hides, in the struct
-    /// the pattern stands in or one that struct is embedded in.
+    /// Returns true if the scope of a pattern sees the name of an entry, or of one it hides, in the
+    /// struct the pattern stands in or one that struct is embedded in.
     fn seen_from(&self, head: u32, pattern: u32) -> bool {
         let own = self.scopes[..pattern as usize]
             .iter()
@@ -218,13 +218,13 @@ impl Binder<'_> {
         entry.scope as usize > own
     }
 
-    /// Declares the members of a struct or file, then looks into them.
+    /// Declares the members of a struct or file, and then visits them.
     fn members(&mut self, decls: Decls) {
         let tree = self.tree;
         for id in tree.decl_list(decls) {
             match tree.decl(*id) {
                 Decl::Field(f) => self.declare_field(&f),
-                Decl::Let { name, let_pos, .. } => self.insert(name.name, Kind::Alias, let_pos),
+                Decl::Let { name, let_pos, .. } => self.insert(name.name, Declared::Alias, let_pos),
                 _ => {}
             }
         }
@@ -239,7 +239,7 @@ impl Binder<'_> {
         let mut label = tree.expr(f.label);
         if let Expr::Alias(a) = label {
             if !matches!(tree.expr(a.expr), Expr::List { .. }) {
-                self.insert(a.name, Kind::Alias, pos);
+                self.insert(a.name, Declared::Alias, pos);
             }
             label = tree.expr(a.expr);
         }
@@ -249,14 +249,14 @@ impl Binder<'_> {
             if !pattern {
                 for ident in alias.label.into_iter().chain([alias.field]) {
                     if !self.names.is_blank(ident.name) {
-                        self.insert(ident.name, Kind::Alias, pos);
+                        self.insert(ident.name, Declared::Alias, pos);
                     }
                 }
             }
         }
         if let Expr::Ident(name) = label {
             let at = tree.pos(f.value);
-            self.insert(name, Kind::Field, at);
+            self.insert(name, Declared::Field, at);
         }
     }
 
@@ -292,7 +292,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The value of a let: its own name means nothing there, or something further out.
+    /// Visits the value of a `let`, in which its own name is not in scope.
     fn let_value(&mut self, name: Name, value: ExprId) {
         let head = self.heads[name.0 as usize];
         let own = head != 0 && self.entries[head as usize].scope as usize == self.scopes.len();
@@ -324,7 +324,7 @@ impl Binder<'_> {
         if let Expr::Alias(a) = tree.expr(value) {
             self.push_scope();
             let pos = tree.pos(value);
-            self.insert(a.name, Kind::Alias, pos);
+            self.insert(a.name, Declared::Alias, pos);
             value = a.expr;
         }
         if let Some(scope) = self.scopes.last_mut() {
@@ -342,18 +342,18 @@ impl Binder<'_> {
         self.push_scope();
         let pos = tree.pos(f.label);
         if let Some(name) = outer_alias {
-            self.insert(name, Kind::Alias, pos);
+            self.insert(name, Declared::Alias, pos);
         }
         let mut pattern = *item;
         if let Expr::Alias(a) = tree.expr(pattern) {
             let at = tree.pos(a.expr);
-            self.insert(a.name, Kind::Alias, at);
+            self.insert(a.name, Declared::Alias, at);
             pattern = a.expr;
         }
         if let Some(alias) = tree.extra(f).alias {
             for ident in alias.label.into_iter().chain([alias.field]) {
                 if self.names.get(ident.name) != "_" {
-                    self.insert(ident.name, Kind::Alias, pos);
+                    self.insert(ident.name, Declared::Alias, pos);
                 }
             }
         }
@@ -450,7 +450,7 @@ impl Binder<'_> {
                 self.walk(*source);
                 self.push_scope();
                 for ident in key.iter().chain([value]) {
-                    self.insert(ident.name, Kind::Field, ident.pos);
+                    self.insert(ident.name, Declared::Field, ident.pos);
                 }
             }
             Clause::Let { name, value, .. }
@@ -460,7 +460,7 @@ impl Binder<'_> {
             } => {
                 self.walk(*value);
                 self.push_scope();
-                self.insert(name.name, Kind::Field, name.pos);
+                self.insert(name.name, Declared::Field, name.pos);
             }
             Clause::Try { binding: None, .. } => {}
         }

@@ -2,7 +2,7 @@
 
 use unicode_general_category::{GeneralCategory as G, get_general_category};
 
-/// Letters of identifiers: categories L*.
+/// Returns true for a letter of an identifier, which is Unicode category L.
 pub fn is_letter(c: char) -> bool {
     if c.is_ascii() {
         return c.is_ascii_alphabetic();
@@ -17,7 +17,7 @@ pub fn is_letter(c: char) -> bool {
     )
 }
 
-/// Digits of identifiers: category Nd.
+/// Returns true for a digit of an identifier, which is Unicode category Nd.
 pub fn is_digit(c: char) -> bool {
     if c.is_ascii() {
         return c.is_ascii_digit();
@@ -25,8 +25,8 @@ pub fn is_digit(c: char) -> bool {
     get_general_category(c) == G::DecimalNumber
 }
 
-/// Characters that show in quoted text as they are: letters, marks, numbers, punctuation, symbols
-/// and the ASCII space.
+/// Returns true for a character that needs no escape: a letter, mark, number, punctuation, symbol
+/// or the ASCII space.
 pub fn is_print(c: char) -> bool {
     if c.is_ascii() {
         return matches!(c, ' '..='~');

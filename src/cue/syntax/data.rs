@@ -1,5 +1,5 @@
-//! Trees for data that was not written in the language: literals whose text is not in the source,
-//! at places of the source.
+//! Builds syntax trees for data in other formats. The literals have generated text, but the
+//! positions of the original.
 
 use super::literal::{Form, quote_bytes, quote_multi, quote_string};
 use super::names::Names;
@@ -23,18 +23,18 @@ pub enum TimeLayout<'a> {
 pub struct DataField {
     /// Its name.
     pub name: String,
-    /// The place of the name.
+    /// The position of the name.
     pub at: usize,
     /// Its value.
     pub value: ExprId,
-    /// Comments above it, as the language writes them.
+    /// Comments above it, as CUE writes them.
     pub docs: Vec<String>,
-    /// Whether an empty line stands above them.
+    /// True if an empty line precedes the comments.
     pub apart: bool,
 }
 
 impl DataField {
-    /// A field without comments.
+    /// Creates a field without comments.
     pub fn new(name: String, at: usize, value: ExprId) -> DataField {
         DataField {
             name,
@@ -46,7 +46,7 @@ impl DataField {
     }
 }
 
-/// The offset of what has no place.
+/// The offset of a node that has no position.
 pub const NOWHERE: usize = usize::MAX;
 
 /// Builds the tree of a document.
@@ -56,7 +56,7 @@ pub struct DataBuilder {
 }
 
 impl DataBuilder {
-    /// A document of a source.
+    /// Creates a document of a source.
     pub fn new(sources: &Sources, file: FileId) -> DataBuilder {
         let source = sources.get(file);
         let tree = Tree {
@@ -109,7 +109,7 @@ impl DataBuilder {
         self.literal(kind, text, offset)
     }
 
-    /// A number as the language writes it, maybe with a sign.
+    /// Returns a number as CUE writes it, maybe with a sign.
     pub fn number(&mut self, text: &str, offset: usize) -> ExprId {
         let (negative, digits) = match text.strip_prefix('-') {
             Some(rest) => (true, rest),
@@ -126,7 +126,7 @@ impl DataBuilder {
         self.tree.push_expr(Expr::Unary(Op::Subtract, x), pos)
     }
 
-    /// A number whose text goes into the tree as it is, whether or not the language takes it.
+    /// Returns a number whose text goes into the tree as it is, whether or not CUE takes it.
     pub fn raw_number(&mut self, kind: LitKind, text: &str, negative: bool, at: usize) -> ExprId {
         let x = self.literal(kind, text, at);
         if !negative {
@@ -136,7 +136,7 @@ impl DataBuilder {
         self.tree.push_expr(Expr::Unary(Op::Subtract, x), pos)
     }
 
-    /// `*null | _`, what an empty document is.
+    /// Adds `*null | _`, the value of an empty document.
     pub fn nothing(&mut self, names: &mut Names, offset: usize) -> ExprId {
         let null = self.null(offset);
         let pos = self.pos(offset);
@@ -146,7 +146,7 @@ impl DataBuilder {
             .push_expr(Expr::Binary(Op::Or, marked, top, pos), pos)
     }
 
-    /// A string that must be a time of a layout: `"..." & time.Format(layout)`.
+    /// Returns a string that must be a time of a layout: `"..." & time.Format(layout)`.
     pub fn time(
         &mut self,
         names: &mut Names,
@@ -167,7 +167,7 @@ impl DataBuilder {
             .push_expr(Expr::Binary(Op::And, value, call, Pos::NONE), pos)
     }
 
-    /// A member of the package `time`, which the document then imports.
+    /// Returns a member of the package `time`, which the document then imports.
     fn of_time(&mut self, names: &mut Names, member: &str, at: usize) -> ExprId {
         if self.tree.specs.is_empty() {
             let path = self.text("\"time\"");
@@ -183,12 +183,12 @@ impl DataBuilder {
         self.tree.push_expr(Expr::Selector(package, member), pos)
     }
 
-    /// A string.
+    /// Returns a string.
     pub fn string(&mut self, value: &str, offset: usize) -> ExprId {
         self.literal(LitKind::String, &quote_string(value), offset)
     }
 
-    /// A string of several lines.
+    /// Returns a string of several lines.
     pub fn lines(&mut self, value: &str, offset: usize) -> ExprId {
         let text = quote_multi(value.as_bytes(), Form::String, "\t");
         self.literal(LitKind::String, &text, offset)
@@ -199,7 +199,7 @@ impl DataBuilder {
         self.literal(LitKind::Bytes, &quote_bytes(value), offset)
     }
 
-    /// A list.
+    /// Returns a list.
     pub fn list(&mut self, items: &[ExprId], offset: usize) -> ExprId {
         let start = self.tree.expr_lists.len() as u32;
         self.tree.expr_lists.extend_from_slice(items);
@@ -216,12 +216,12 @@ impl DataBuilder {
         self.tree.push_expr(list, pos)
     }
 
-    /// Gives an expression another place.
+    /// Changes the position of an expression.
     pub fn place(&mut self, x: ExprId, offset: usize) {
         self.tree.expr_pos[x.0 as usize] = self.pos(offset);
     }
 
-    /// A struct of regular fields, each with the place of its name.
+    /// Returns a struct of regular fields, each with the position of its name.
     pub fn structure(&mut self, fields: &[DataField], offset: usize) -> ExprId {
         let ids: Vec<DeclId> = fields
             .iter()
@@ -243,7 +243,7 @@ impl DataBuilder {
         )
     }
 
-    /// The comments above a field.
+    /// Attaches the comments above a field.
     fn doc(&mut self, id: DeclId, field: &DataField) {
         if field.docs.is_empty() {
             return;
@@ -289,7 +289,7 @@ impl DataBuilder {
         })
     }
 
-    /// The tree of a file that holds the value: its members if it is a struct.
+    /// Returns the tree of a file that holds the value: its members if it is a struct.
     pub fn finish(mut self, root: ExprId) -> Tree {
         self.tree.root = Some(root);
         self.tree.become_file(root);

@@ -1,4 +1,4 @@
-//! What is wrong with a text.
+//! Syntax errors.
 
 use super::source::Pos;
 
@@ -12,8 +12,8 @@ pub(crate) struct Problem {
 /// An error in the syntax of a file, or in the names it declares.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SyntaxError {
-    /// Where.
+    /// The position of the error.
     pub pos: Pos,
-    /// What; one line as the reference implementation prints it, with no end.
+    /// The message, as the reference implementation prints it, without a newline.
     pub text: String,
 }

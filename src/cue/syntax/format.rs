@@ -1,7 +1,7 @@
-//! Trees to text.
+//! Formats syntax trees as source.
 //!
-//! The tree is printed as tokens with wished white space. A wish is resolved against the white
-//! space each token had in its source, and the lines are then aligned in columns.
+//! The tree is printed as tokens with requests for white space. Each request is resolved against
+//! the white space that the token had in its source. The lines are then aligned in columns.
 
 mod comments;
 mod decl;
@@ -19,12 +19,12 @@ use operators::Mix;
 use space::{Space, blank, newline};
 use table::Level;
 
-/// How text is laid out.
+/// The options of the formatter.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Style {
-    /// Collapse structs of one member, drop needless quotes of labels.
+    /// If true, structs with one member are collapsed, and needless quotes of labels are dropped.
     pub simplify: bool,
-    /// Indent by four spaces instead of a tab, also inside literals.
+    /// If true, lines are indented by four spaces instead of a tab, also inside literals.
     pub spaces: bool,
 }
 
@@ -38,7 +38,7 @@ impl Style {
     }
 }
 
-/// What is printed.
+/// The part of a tree to format.
 #[derive(Clone, Copy, Debug)]
 pub enum Node {
     /// All declarations of the tree, as a file.
@@ -60,16 +60,16 @@ pub fn format(tree: &Tree, names: &Names, node: Node, style: Style) -> String {
     f.finish()
 }
 
-/// What is being printed around the current token.
+/// A node that is being printed around the current token.
 #[derive(Clone, Copy)]
 struct Frame<'a> {
     /// Comments of the node that are not printed yet.
     comments: &'a [CommentGroup],
-    /// How many tokens of the node are printed.
+    /// The number of tokens of the node that are printed so far.
     pos: i32,
-    /// What separates members of the node.
+    /// The separator between members of the node.
     node_sep: u32,
-    /// What separates members of the node around it.
+    /// The separator between members of the enclosing node.
     parent_sep: u32,
 }
 
@@ -80,7 +80,7 @@ struct Formatter<'a> {
     out: Space,
     stack: Vec<Frame<'a>>,
     current: Frame<'a>,
-    /// What operators a binary expression mixes.
+    /// The operators that each binary expression mixes.
     mixes: HashMap<ExprId, Mix>,
 }
 
@@ -106,7 +106,7 @@ impl<'a> Formatter<'a> {
         self.out.finish()
     }
 
-    /// The strongest break that members here may have.
+    /// Returns the strongest break that members here may have.
     fn formfeed(&self) -> u32 {
         if self.current.node_sep == blank {
             blank

@@ -1,4 +1,4 @@
-//! Bytes to tokens, with the commas that newlines stand for.
+//! Splits source into tokens, and inserts the commas that newlines stand for.
 
 mod number;
 mod strings;
@@ -10,10 +10,10 @@ use super::error::Problem;
 use super::source::Rel;
 use super::token::{Tok, keyword};
 
-/// Deepest nesting of attributes, and of strings in them, that is read.
+/// The deepest nesting of attributes and of the strings in them.
 const MAX_NESTING: u32 = 1000;
 
-/// A token and its place in the text.
+/// A token and its position in the text.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Token {
     pub(crate) tok: Tok,
@@ -22,18 +22,18 @@ pub(crate) struct Token {
     pub(crate) rel: Rel,
 }
 
-/// A position in a text, reading tokens on demand.
+/// Reads the tokens of a source on demand.
 pub(crate) struct Lexer<'a> {
     text: &'a str,
     bytes: &'a [u8],
     at: usize,
-    /// A newline, comment or end here stands for a comma.
+    /// True if a newline, a comment or the end of the file stands for a comma here.
     comma: bool,
-    /// End of the token before, from which white space counts.
+    /// The end of the previous token, from which white space is measured.
     last_end: usize,
     /// Strings whose interpolation is being read.
     quotes: Vec<Quote>,
-    /// How many attributes, and interpolations in them, are open.
+    /// The number of open attributes and of the interpolations in them.
     nesting: u32,
     pub(crate) problems: Vec<Problem>,
 }
@@ -67,7 +67,7 @@ impl<'a> Lexer<'a> {
         });
     }
 
-    /// The next byte that is no white space, for decisions about what follows.
+    /// Returns the next byte that is not a white space, for decisions about what follows.
     pub(crate) fn peek(&self) -> u8 {
         let rest = &self.bytes[self.at..];
         rest.iter()
@@ -88,7 +88,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// White space between the end of the token before and a place.
+    /// Returns the white space between the previous token and an offset.
     fn rel(&self, start: usize) -> Rel {
         let gap = &self.bytes[self.last_end.min(start)..start];
         match gap {
@@ -102,7 +102,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// The next token.
+    /// Returns the next token.
     pub(crate) fn next(&mut self) -> Token {
         self.skip_space();
         let start = self.at;
@@ -133,7 +133,8 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// The text of a piece of an interpolation includes the `(` that is also the next token.
+    /// Returns the end of a token. A piece of an interpolation includes the `(` that is also the
+    /// next token.
     fn token_end(&self, tok: Tok) -> usize {
         if tok == Tok::Interpolation {
             self.at + 1
@@ -159,7 +160,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// A newline that stands for a comma, unless the line goes on with `,` or `:`.
+    /// Reads a newline that stands for a comma, unless the next line starts with `,` or `:`.
     fn newline(&mut self, start: usize) -> Token {
         self.comma = false;
         self.skip_space();
@@ -231,7 +232,7 @@ impl<'a> Lexer<'a> {
         Tok::Illegal
     }
 
-    /// Letters, digits, `_` and `$` from here on.
+    /// Skips letters, digits, `_` and `$`.
     fn skip_word(&mut self) {
         loop {
             match self.byte(self.at) {
@@ -276,7 +277,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// `#`: a definition or a raw string.
+    /// Reads a token that starts with `#`: a definition or a raw string.
     fn hash(&mut self) -> Tok {
         let hashes = self.bytes[self.at..]
             .iter()
@@ -306,7 +307,7 @@ impl<'a> Lexer<'a> {
         Tok::Comment
     }
 
-    /// Complains about NUL and byte order marks inside strings and comments.
+    /// Reports NUL and byte order marks inside strings and comments.
     fn check_text(&mut self, start: usize, end: usize) {
         let text = &self.bytes[start..end];
         if !text.iter().any(|b| *b == 0 || *b == 0xef) {
@@ -376,7 +377,7 @@ impl<'a> Lexer<'a> {
         Tok::Illegal
     }
 
-    /// Reads what can hold itself; text that nests too deeply is not read any further.
+    /// Reads a construct that can nest. Returns `None` if it nests too deeply.
     fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> Option<T> {
         if self.nesting == MAX_NESTING {
             let text = format!("attribute exceeds maximum nesting depth of {MAX_NESTING}");
@@ -390,7 +391,7 @@ impl<'a> Lexer<'a> {
         Some(read)
     }
 
-    /// `@name(` and balanced tokens up to `)`.
+    /// Reads `@name(` and the balanced tokens up to `)`.
     fn attribute(&mut self) -> Tok {
         self.at += 1;
         if self.byte(self.at) == b'#' {
@@ -429,7 +430,7 @@ impl<'a> Lexer<'a> {
         Tok::Attribute
     }
 
-    /// Reads over an interpolation where none may be, to the end of its string.
+    /// Skips an interpolation where none is allowed, to the end of its string.
     fn skip_interpolation(&mut self) {
         let depth = self.quotes.len();
         let mut parens = 0usize;
@@ -455,7 +456,7 @@ impl<'a> Lexer<'a> {
     }
 }
 
-/// `U+0025 '%'`, without the glyph if it does not print.
+/// Formats a character as `U+0025 '%'`, without the glyph if it is not printable.
 pub(crate) fn code_point(c: char) -> String {
     if is_print(c) {
         format!("U+{:04X} '{c}'", c as u32)

@@ -1,4 +1,4 @@
-//! String and bytes literals: from the quoted form to the content and back.
+//! Quotes and unquotes string and bytes literals.
 
 mod quote;
 
@@ -6,7 +6,7 @@ pub use quote::{
     Form, is_identifier, push_quoted, quote_bytes, quote_label, quote_multi, quote_string,
 };
 
-/// Why a literal has no content. Prints as the cause the reference implementation gives.
+/// The reason why a literal is invalid, in the words of the reference implementation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LiteralError(pub String);
 
@@ -22,25 +22,25 @@ fn fail<T>(text: &str) -> Result<T, LiteralError> {
     Err(LiteralError(text.to_owned()))
 }
 
-/// How a literal is quoted; read from its text, or from the first and last piece of an
+/// The quoting of a literal. It is read from its text, or from the first and last piece of an
 /// interpolation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Quotes {
     /// `"` or `'`.
     pub mark: u8,
-    /// Number of `#` before and after.
+    /// The number of `#` on each side.
     pub hashes: usize,
-    /// Whether there are three quotes.
+    /// True if there are three quotes.
     pub multi: bool,
     /// Indentation of the closing quotes, which every line has.
     pub indent: String,
-    /// Bytes before the content: `#`, quotes, and the first line's end.
+    /// The number of bytes before the content: `#`, quotes and the end of the first line.
     head: usize,
 }
 
 impl Quotes {
-    /// The quotes of a literal that begins with `first` and ends with `last`; both are the whole
-    /// literal if it has no interpolation.
+    /// Returns the quotes of a literal that begins with `first` and ends with `last`; both are the
+    /// whole literal if it has no interpolation.
     pub fn of(first: &str, last: &str) -> Result<Quotes, LiteralError> {
         let bytes = first.as_bytes();
         let hashes = bytes.iter().take_while(|b| **b == b'#').count();
@@ -86,13 +86,14 @@ impl Quotes {
         })
     }
 
-    /// Whether the content is bytes.
+    /// Returns true if the content is bytes.
     pub fn is_bytes(&self) -> bool {
         self.mark == b'\''
     }
 
-    /// The content of a piece: `first` has the opening quotes, `last` the closing ones; a piece
-    /// that is not first begins with `)`, one that is not last ends with a backslash, hashes, `(`.
+    /// Returns the content of a piece: `first` has the opening quotes, `last` the closing ones; a
+    /// piece that is not first begins with `)`, one that is not last ends with a backslash, hashes,
+    /// `(`.
     pub fn content(&self, piece: &str, first: bool, last: bool) -> Result<Vec<u8>, LiteralError> {
         let start = if first { self.head } else { 1 };
         let tail = match (last, self.multi) {
@@ -104,7 +105,7 @@ impl Quotes {
             return fail("invalid string: unmatched quote");
         };
         if last && self.multi {
-            // The newline before the closing quotes is no content.
+            // The newline before the closing quotes is not a content.
             if end > start {
                 end -= 1;
                 if end > start && piece.as_bytes()[end - 1] == b'\r' {
@@ -143,7 +144,7 @@ impl Quotes {
     }
 }
 
-/// A content being read.
+/// The content of a literal while it is being read.
 struct Body<'a> {
     quotes: &'a Quotes,
     text: &'a [u8],
@@ -298,7 +299,7 @@ pub enum Content {
     Bytes(Vec<u8>),
 }
 
-/// The content of a string or bytes literal without interpolations.
+/// Returns the content of a string or bytes literal without interpolations.
 pub fn unquote(literal: &str) -> Result<Content, LiteralError> {
     let quotes = Quotes::of(literal, literal)?;
     let content = quotes.content(literal, true, true)?;
@@ -311,9 +312,9 @@ pub fn unquote(literal: &str) -> Result<Content, LiteralError> {
     }
 }
 
-/// The content of a string literal; fails for bytes.
+/// Returns the content of a string literal; fails for bytes.
 pub fn unquote_string(literal: &str) -> Result<String, LiteralError> {
-    // The common case needs no reading.
+    // The common case has no escapes.
     let inner = literal.strip_prefix('"').and_then(|t| t.strip_suffix('"'));
     if let Some(inner) = inner
         && !inner.bytes().any(|b| matches!(b, b'\\' | b'"' | b'\n'))

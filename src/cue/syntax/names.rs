@@ -6,12 +6,12 @@ use hashbrown::HashTable;
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub struct Name(pub u32);
 
-/// The texts behind [`Name`]s. Names of different tables must not be mixed.
+/// The texts after [`Name`]s. Names of different tables must not be mixed.
 #[derive(Clone, Default, Debug)]
 pub struct Names {
-    /// All texts, one after the other.
+    /// All names, concatenated.
     text: String,
-    /// End of each text; it starts where the one before ends.
+    /// The end of each name. It starts where the previous one ends.
     ends: Vec<u32>,
     /// The first byte of each text, 0 of an empty one.
     firsts: Vec<u8>,
@@ -20,12 +20,12 @@ pub struct Names {
 }
 
 impl Names {
-    /// An empty table.
+    /// Creates an empty table.
     pub fn new() -> Names {
         Names::default()
     }
 
-    /// The name of a text, made if it is new.
+    /// Returns the name of a text, and adds it if it is new.
     pub fn intern(&mut self, text: &str) -> Name {
         let hash = hash(text.as_bytes());
         if let Some(name) = self.find(hash, text) {
@@ -41,35 +41,34 @@ impl Names {
         name
     }
 
-    /// The name of a text, if it was interned.
+    /// Returns the name of a text, if it was interned.
     pub fn lookup(&self, text: &str) -> Option<Name> {
         self.find(hash(text.as_bytes()), text)
     }
 
-    /// The text of a name of this table.
+    /// Returns the text of a name of this table.
     pub fn get(&self, name: Name) -> &str {
         let i = name.0 as usize;
         let start = if i == 0 { 0 } else { self.ends[i - 1] as usize };
         &self.text[start..self.ends[i] as usize]
     }
 
-    /// Whether a name is the blank identifier `_`.
+    /// Returns true if a name is the blank identifier `_`.
     pub fn is_blank(&self, name: Name) -> bool {
         self.first(name) == b'_' && self.get(name) == "_"
     }
 
-    /// The first byte of the text of a name, 0 if it has none: what begins with a letter is not
-    /// looked at for it.
+    /// Returns the first byte of a name, or 0 if it is empty. This is cheaper than [`Names::get`].
     pub(crate) fn first(&self, name: Name) -> u8 {
         self.firsts[name.0 as usize]
     }
 
-    /// How many distinct names there are; names are numbered from zero.
+    /// Returns the number of distinct names. They are numbered from zero.
     pub fn len(&self) -> usize {
         self.ends.len()
     }
 
-    /// Whether no name was interned yet.
+    /// Returns true if no name was interned yet.
     pub fn is_empty(&self) -> bool {
         self.ends.is_empty()
     }
@@ -80,12 +79,13 @@ impl Names {
     }
 }
 
-/// The hash that the index asks for: it uses the lowest and the highest bits.
+/// Spreads a hash over 64 bits, because the index uses the lowest and the highest.
 fn spread(hash: u32) -> u64 {
     u64::from(hash).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
-/// FNV-1a over eight bytes at a time, then mixed: names are short, so speed of set-up counts.
+/// Hashes with FNV-1a over eight bytes at a time, and then mixes. Names are short, so the set-up
+/// must be fast.
 fn hash(bytes: &[u8]) -> u32 {
     let mut h: u64 = 0xcbf2_9ce4_8422_2325 ^ bytes.len() as u64;
     let mut chunks = bytes.chunks_exact(8);

@@ -1,4 +1,4 @@
-//! Tokens to trees, with the recovery and the messages of the reference implementation.
+//! Parses tokens into trees, with the same recovery and messages as the reference implementation.
 
 mod clause;
 mod comments;
@@ -16,10 +16,10 @@ use super::source::{FileId, Pos, Rel, Sources};
 use super::token::Tok;
 use super::tree::{DeclId, Decls, Expr, ExprId, Exprs, Ident, Run, SpecId, Text, Tree};
 
-/// Deepest nesting of expressions that parses.
+/// The deepest nesting of expressions.
 const MAX_DEPTH: u32 = 10_000;
 
-/// What decides how a text is read.
+/// The options of the parser.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// Language version of the module, as messages show it.
@@ -37,7 +37,7 @@ impl Default for Options {
     }
 }
 
-/// A tree and what was wrong with its text. With errors the tree holds what could be read.
+/// A tree and its syntax errors. After an error, the tree holds what could be read.
 #[derive(Debug)]
 pub struct Parsed {
     /// The tree.
@@ -48,7 +48,7 @@ pub struct Parsed {
     pub errors: Vec<SyntaxError>,
 }
 
-/// Reads a file.
+/// Parses a file.
 pub fn parse_file(sources: &Sources, file: FileId, names: &mut Names, options: &Options) -> Parsed {
     let mut parser = Parser::new(sources, file, names, options);
     parser.file();
@@ -106,12 +106,12 @@ pub(super) struct Parser<'a> {
     /// The current token.
     token: Token,
     depth: u32,
-    /// Parsing stopped: everything left reads as the end of the file.
+    /// True if parsing has stopped. All remaining tokens read as the end of the file.
     stopped: bool,
-    /// Whether the text may hold comments at all.
+    /// True if the text may hold comments at all.
     commented: bool,
     states: Vec<State>,
-    /// The first token was read.
+    /// True once the first token was read.
     begun: bool,
     lead: Option<super::tree::CommentGroup>,
     exprs: Vec<ExprId>,
@@ -177,7 +177,7 @@ impl<'a> Parser<'a> {
         self.token.tok
     }
 
-    /// The position of the current token.
+    /// Returns the position of the current token.
     fn pos(&self) -> Pos {
         self.at(self.token.start, self.token.rel)
     }
@@ -186,7 +186,7 @@ impl<'a> Parser<'a> {
         Pos::new(self.tree.base + offset as u32, rel)
     }
 
-    /// The text of the current token.
+    /// Returns the text of the current token.
     fn lit(&self) -> &'a str {
         self.text
             .get(self.token.start..self.token.end)
@@ -201,7 +201,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Whether the current token is a comma that stands for a newline.
+    /// Returns true if the current token is a comma that stands for a newline.
     fn at_newline(&self) -> bool {
         self.tok() == Tok::Comma && self.token.start == self.token.end
     }
@@ -224,7 +224,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Lexer problems are reported whatever else is wrong on their line.
+    /// Reports the problems of the lexer, even if their line already has an error.
     fn take_problems(&mut self) {
         for p in std::mem::take(&mut self.lexer.problems) {
             let pos = self.at(p.at, Rel::NoSpace);
@@ -267,7 +267,7 @@ impl<'a> Parser<'a> {
         });
     }
 
-    /// Nothing more is read.
+    /// Stops parsing.
     fn stop(&mut self) {
         self.stopped = true;
         self.advance();
@@ -282,7 +282,7 @@ impl<'a> Parser<'a> {
         self.error(pos, format!("expected {what}, found {found}"));
     }
 
-    /// The current token as messages show it.
+    /// Returns the current token as messages show it.
     fn found(&self) -> String {
         if self.at_newline() {
             return "newline".to_owned();
@@ -295,7 +295,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Takes the token that must be here; says so if it is another, and takes that.
+    /// Consumes the expected token. If another is there, it reports that and consumes it.
     fn expect(&mut self, tok: Tok) -> Pos {
         let pos = self.pos();
         if self.tok() != tok {
@@ -305,7 +305,7 @@ impl<'a> Parser<'a> {
         pos
     }
 
-    /// Takes a closing token; a newline before it is no reason to fail.
+    /// Consumes a closing token, which may follow a newline.
     fn expect_closing(&mut self, tok: Tok, context: &str) -> Pos {
         if self.tok() != tok && self.at_newline() {
             self.error(
@@ -317,7 +317,7 @@ impl<'a> Parser<'a> {
         self.expect(tok)
     }
 
-    /// Skips to the end: what an unreadable operand leads to.
+    /// Skips to the end of the file, after an invalid operand.
     fn skip_to_end(&mut self) {
         while self.tok() != Tok::Eof {
             self.next();
@@ -335,7 +335,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Whether a comma is to be taken: there is one, or there should have been.
+    /// Returns true if there is a comma, or if there should have been one.
     fn at_comma(&mut self, context: &str, follow: &[Tok]) -> bool {
         if self.tok() == Tok::Comma {
             return true;
@@ -385,7 +385,7 @@ impl<'a> Parser<'a> {
         self.names.intern(text)
     }
 
-    /// An identifier, as part of something else.
+    /// Parses an identifier that is part of another node.
     fn ident(&mut self) -> Ident {
         let (pos, text) = (self.pos(), self.lit());
         if self.tok() == Tok::Ident {
@@ -402,7 +402,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Refuses names that are kept for the language.
+    /// Reports a name that is reserved for the language.
     fn check_reserved(&mut self, ident: Ident) {
         if self.names.get(ident.name).starts_with("__") {
             self.error(ident.pos, "identifiers starting with '__' are reserved");

@@ -1,6 +1,6 @@
-//! Labels without needless quotes.
+//! Removes needless quotes from labels.
 //!
-//! Quotes of a label fall if no name in its scope would then refer to the field.
+//! The quotes are kept if a name in scope would then refer to the field.
 
 use super::literal::is_identifier;
 use super::names::{Name, Names};
@@ -69,7 +69,7 @@ impl Simplifier<'_> {
         }
     }
 
-    /// The name that a quoted label could be.
+    /// Returns the name that a quoted label could be.
     fn quoted(&mut self, label: ExprId) -> Option<Name> {
         let Expr::Literal(LitKind::String, text) = self.tree.expr(label) else {
             return None;

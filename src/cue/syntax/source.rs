@@ -1,9 +1,9 @@
-//! Source texts in one space of positions, and what a position prints as.
+//! Source texts, and positions in them. All sources share one range of offsets.
 
 use std::cmp::Ordering;
 use std::sync::{Arc, OnceLock};
 
-/// White space that stood before a token in its source, or that is wished before it in the output.
+/// The white space before a token: as it was in the source, or as it is requested for the output.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Rel {
     /// Nothing is known: the formatter decides.
@@ -12,7 +12,7 @@ pub enum Rel {
     Elided = 1,
     /// Directly after the token before it.
     NoSpace = 2,
-    /// After blanks on the same line.
+    /// After spaces on the same line.
     Blank = 3,
     /// First on a line.
     Newline = 4,
@@ -20,46 +20,46 @@ pub enum Rel {
     NewSection = 5,
 }
 
-/// Limit of all positions: 29 bits of place beside 3 bits of [`Rel`].
+/// The largest offset. A position has 29 bits for it, and 3 bits for [`Rel`].
 const MAX_PLACE: u32 = (1 << 29) - 1;
 
-/// A place in the global space of all sources, with the white space before it.
+/// An offset in the range that all sources share, with the white space before it.
 ///
-/// Comparison looks at the place only; the place of "no position" is 0 and sorts first.
+/// Only the offset is compared. "No position" has offset 0, and sorts first.
 #[derive(Clone, Copy)]
 pub struct Pos(u32);
 
 impl Pos {
-    /// No place and no wish for white space.
+    /// No offset and no request for white space.
     pub const NONE: Pos = Pos(0);
 
-    /// A position without place that only wishes white space; for made-up trees.
+    /// Creates a position that only requests white space, for generated trees.
     pub const fn wish(rel: Rel) -> Pos {
         Pos(rel as u32)
     }
 
-    /// A global place (0 = none) and the white space before it.
+    /// Creates a position from a global offset, which is 0 for none, and the white space before it.
     pub fn new(place: u32, rel: Rel) -> Pos {
         debug_assert!(place <= MAX_PLACE);
         Pos(place << 3 | rel as u32)
     }
 
-    /// The global place; 0 if there is none.
+    /// Returns the global offset, or 0 if there is none.
     pub fn place(self) -> u32 {
         self.0 >> 3
     }
 
-    /// Whether there is a place.
+    /// Returns true if the position has an offset.
     pub fn is_valid(self) -> bool {
         self.0 >> 3 != 0
     }
 
-    /// Whether there is a place, or a wish for white space.
+    /// Returns true if the position has an offset or a request for white space.
     pub fn is_set(self) -> bool {
         self.0 != 0
     }
 
-    /// The white space before the token.
+    /// Returns the white space before the token.
     pub fn rel(self) -> Rel {
         match self.0 & 7 {
             1 => Rel::Elided,
@@ -71,12 +71,12 @@ impl Pos {
         }
     }
 
-    /// The same place with other white space before it.
+    /// Returns the same place with other white space before it.
     pub fn with_rel(self, rel: Rel) -> Pos {
         Pos(self.0 & !7 | rel as u32)
     }
 
-    /// The position `n` bytes later, without white space before it.
+    /// Returns the position `n` bytes later, without white space before it.
     pub fn plus(self, n: usize) -> Pos {
         if !self.is_valid() {
             return Pos::NONE;
@@ -124,7 +124,7 @@ impl std::fmt::Debug for Pos {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct FileId(pub u32);
 
-/// A source text and where it lies in the global space.
+/// A source text and its range of global offsets.
 #[derive(Debug, Clone)]
 pub struct Source {
     name: Arc<str>,
@@ -134,22 +134,23 @@ pub struct Source {
 }
 
 impl Source {
-    /// The name as given by whoever added it: absolute, relative, or made up (`--expression`).
+    /// Returns the name as given by whoever added it: absolute, relative, or made up
+    /// (`--expression`).
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The text, valid UTF-8 without byte order mark.
+    /// Returns the text, valid UTF-8 without byte order mark.
     pub fn text(&self) -> &Arc<String> {
         &self.text
     }
 
-    /// Global place of the first byte.
+    /// Returns the global offset of the first byte.
     pub fn base(&self) -> u32 {
         self.base
     }
 
-    /// Byte offsets at which lines start. The newline that ends the text starts no line.
+    /// Returns the byte offsets at which lines start. A final newline starts no line.
     fn lines(&self) -> &[u32] {
         self.lines.get_or_init(|| {
             let bytes = self.text.as_bytes();
@@ -164,7 +165,7 @@ impl Source {
     }
 }
 
-/// A position made readable.
+/// A position as a file name, a line and a column.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Location {
     /// The name of the source.
@@ -197,7 +198,7 @@ pub struct Sources {
 }
 
 impl Sources {
-    /// No sources.
+    /// Creates an empty table.
     pub fn new() -> Sources {
         Sources {
             files: Vec::new(),
@@ -227,7 +228,7 @@ impl Sources {
         Ok(FileId(self.files.len() as u32 - 1))
     }
 
-    /// The source of an id of this table.
+    /// Returns the source of an ID of this table.
     pub fn get(&self, id: FileId) -> &Source {
         &self.files[id.0 as usize]
     }
@@ -237,17 +238,17 @@ impl Sources {
         self.files.iter()
     }
 
-    /// How many sources there are; ids count from zero.
+    /// Returns the number of sources. Their IDs count from zero.
     pub fn len(&self) -> usize {
         self.files.len()
     }
 
-    /// Whether there is no source.
+    /// Returns true if there is no source.
     pub fn is_empty(&self) -> bool {
         self.files.is_empty()
     }
 
-    /// The source a position lies in; `None` for "no position".
+    /// Returns the source a position lies in; `None` for "no position".
     pub fn file_of(&self, pos: Pos) -> Option<FileId> {
         if !pos.is_valid() {
             return None;
@@ -257,7 +258,7 @@ impl Sources {
         Some(FileId(id as u32))
     }
 
-    /// Name, line and column of a position; `None` for "no position".
+    /// Returns the name, line and column of a position, or `None` for "no position".
     pub fn locate(&self, pos: Pos) -> Option<Location> {
         let file = self.get(self.file_of(pos)?);
         let offset = pos.place() - file.base;
@@ -272,8 +273,8 @@ impl Sources {
         })
     }
 
-    /// Order in which positions print: none first, absolute file names before others, then by
-    /// name, then by offset.
+    /// Compares positions for printing: "no position" first, then absolute file names, then by name
+    /// and offset.
     pub fn compare(&self, a: Pos, b: Pos) -> Ordering {
         let (fa, fb) = (self.file_of(a), self.file_of(b));
         if fa == fb {

@@ -78,7 +78,7 @@ fn formatting_twice_changes_nothing() {
         env!("CARGO_MANIFEST_DIR")
     );
     let text = std::fs::read_to_string(path).unwrap();
-    // What stands in `moving` the reference moves once more itself.
+    // The reference implementation changes the cases in `moving` again when it formats them twice.
     let steady = |s: &&str| s.contains(".out --\n") && !s.starts_with("moving");
     for section in text.split("\n-- ").filter(steady) {
         let (_, body) = section.split_once(".out --\n").unwrap();

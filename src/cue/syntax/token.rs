@@ -1,4 +1,4 @@
-//! Tokens of the language.
+//! Tokens of CUE.
 
 /// The kind of a token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -62,7 +62,7 @@ pub(crate) enum Tok {
 }
 
 impl Tok {
-    /// How messages show the token.
+    /// Returns the token as messages show it.
     pub(crate) fn as_str(self) -> &'static str {
         match self {
             Tok::Illegal => "ILLEGAL",
@@ -79,7 +79,7 @@ impl Tok {
         }
     }
 
-    /// The text of a keyword, `null`, `true` and `false` included.
+    /// Returns the text of a keyword, `null`, `true` and `false` included.
     pub(crate) fn keyword(self) -> Option<&'static str> {
         Some(match self {
             Tok::Null => "null",
@@ -135,7 +135,7 @@ impl Tok {
         }
     }
 
-    /// Whether messages show the text of the token too.
+    /// Returns true if messages show the text of the token too.
     pub(crate) fn shows_text(self) -> bool {
         matches!(
             self,
@@ -144,7 +144,7 @@ impl Tok {
     }
 }
 
-/// The keyword of a text, or an identifier.
+/// Returns the keyword of a text, or an identifier.
 pub(crate) fn keyword(text: &[u8]) -> Tok {
     match text {
         b"for" => Tok::For,

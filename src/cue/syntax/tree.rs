@@ -1,8 +1,8 @@
-//! The tree of one file: nodes in flat tables, children by number, so that deep input never
-//! recurses when a tree is dropped.
+//! The syntax tree of one file.
 //!
-//! Labels, values and list elements are all expressions. Positions carry the white space before
-//! their token, which is what the formatter works from; comments live in a side table by node.
+//! Nodes are in flat tables and refer to their children by ID, so dropping a deep tree does not
+//! recurse. Labels, values and list elements are all expressions. A position includes the white
+//! space before its token, which the formatter uses. Comments are in a side table.
 
 mod nest;
 mod node;
@@ -38,7 +38,7 @@ pub struct ClauseId(pub u32);
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub struct SpecId(pub u32);
 
-/// What comments can hang on.
+/// A node that comments can be attached to.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
 pub enum NodeId {
     /// The file as a whole.
@@ -68,7 +68,7 @@ impl Run {
     /// No children.
     pub const EMPTY: Run = Run { start: 0, len: 0 };
 
-    /// Whether there are no children.
+    /// Returns true if there are no children.
     pub fn is_empty(self) -> bool {
         self.len == 0
     }
@@ -90,15 +90,15 @@ pub struct Decls(pub Run);
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Attrs(pub Run);
 
-/// The arguments of a call, in the table of expressions behind their number.
+/// The arguments of a call. The table of expressions holds their number, followed by them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Args(u32);
 
-/// The clauses of a comprehension, in the table of clauses behind their number.
+/// The clauses of a comprehension. The table of clauses holds their number, followed by them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Clauses(u32);
 
-/// Where a slice begins and ends, in a table of such pairs.
+/// The index of the start and end of a slice, in a table of such pairs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ends(u32);
 
@@ -106,10 +106,10 @@ pub struct Ends(u32);
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Specs(pub Run);
 
-/// A piece of the source text, or of the text a made-up tree holds itself.
+/// A piece of the source text, or of the text a generated tree holds itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Text {
-    /// Byte offset; beyond the source it counts in the tree's own text.
+    /// The byte offset. Past the end of the source, it continues in the tree's own text.
     pub start: u32,
     /// Length in bytes.
     pub len: u32,
@@ -135,11 +135,11 @@ pub struct Experiments {
 /// The tree of one file or one expression.
 #[derive(Clone, Debug, Default)]
 pub struct Tree {
-    /// The file this was parsed from; meaningless in made-up trees.
+    /// The file this was parsed from; meaningless in generated trees.
     pub file: Option<FileId>,
-    /// Global place of the first byte of the source.
+    /// The global offset of the first byte of the source.
     pub base: u32,
-    /// The source text; empty in made-up trees.
+    /// The source text; empty in generated trees.
     pub source: Arc<String>,
     /// Text that is not in the source.
     pub own: String,
@@ -168,40 +168,40 @@ pub struct Tree {
 }
 
 impl Tree {
-    /// An expression.
+    /// Returns an expression.
     pub fn expr(&self, id: ExprId) -> Expr {
         self.exprs[id.0 as usize]
     }
 
-    /// Where an expression's own first token stands. For binary, selector, index, slice, call and
-    /// postfix expressions that is the start of the left operand; for a struct without braces the
-    /// start of its first declaration.
+    /// Returns the position of an expression's first token. For binary, selector, index, slice,
+    /// call and postfix expressions that is the start of the left operand. For a struct without
+    /// braces it is the start of its first declaration.
     pub fn pos(&self, id: ExprId) -> Pos {
         self.expr_pos[id.0 as usize]
     }
 
-    /// Number of expressions; ids count from zero.
+    /// Returns the number of expressions; IDs count from zero.
     pub fn expr_count(&self) -> usize {
         self.exprs.len()
     }
 
-    /// A declaration.
+    /// Returns a declaration.
     pub fn decl(&self, id: DeclId) -> Decl {
         self.decl_nodes[id.0 as usize]
     }
 
-    /// Number of declarations; ids count from zero.
+    /// Returns the number of declarations; IDs count from zero.
     pub fn decl_count(&self) -> usize {
         self.decl_nodes.len()
     }
 
-    /// All declarations, in the order in which they were read to their end.
+    /// Returns all declarations, in the order in which they were read to their end.
     pub fn all_decls(&self) -> impl Iterator<Item = (DeclId, Decl)> + '_ {
         let decls = self.decl_nodes.iter();
         decls.enumerate().map(|(i, d)| (DeclId(i as u32), *d))
     }
 
-    /// Where a declaration starts.
+    /// Returns the position at which a declaration starts.
     pub fn decl_pos(&self, id: DeclId) -> Pos {
         match self.decl(id) {
             Decl::Field(f) => self.pos(f.label),
@@ -213,22 +213,22 @@ impl Tree {
         }
     }
 
-    /// An attribute.
+    /// Returns an attribute.
     pub fn attr(&self, id: AttrId) -> Attribute {
         self.attrs[id.0 as usize]
     }
 
-    /// A clause.
+    /// Returns a clause.
     pub fn clause(&self, id: ClauseId) -> Clause {
         self.clauses[id.0 as usize]
     }
 
-    /// An import specification.
+    /// Returns an import specification.
     pub fn spec(&self, id: SpecId) -> ImportSpec {
         self.specs[id.0 as usize]
     }
 
-    /// Rare parts of a field: its postfix alias and its attributes.
+    /// Returns the postfix alias and the attributes of a field.
     pub fn extra(&self, field: &Field) -> FieldExtra {
         match field.extra.checked_sub(1) {
             None => FieldExtra::default(),
@@ -236,17 +236,17 @@ impl Tree {
         }
     }
 
-    /// The `else`, `otherwise` or `fallback` part of a comprehension.
+    /// Returns the `else`, `otherwise` or `fallback` part of a comprehension.
     pub fn else_part(&self, index: Option<std::num::NonZeroU32>) -> Option<Else> {
         index.map(|i| self.elses[i.get() as usize - 1])
     }
 
-    /// Expressions of a run.
+    /// Returns the expressions of a run.
     pub fn list(&self, run: Exprs) -> &[ExprId] {
         &self.expr_lists[run.0.range()]
     }
 
-    /// The arguments of a call.
+    /// Returns the arguments of a call.
     pub fn args(&self, args: Args) -> &[ExprId] {
         let at = args.0 as usize;
         &self.expr_lists[at + 1..][..self.expr_lists[at].0 as usize]
@@ -259,7 +259,7 @@ impl Tree {
         Args(at)
     }
 
-    /// The index of the first element of a slice, and that behind its last one.
+    /// Returns the index of the first element of a slice, and that after its last one.
     pub fn ends(&self, ends: Ends) -> [Option<ExprId>; 2] {
         self.ends[ends.0 as usize]
     }
@@ -269,17 +269,17 @@ impl Tree {
         Ends(self.ends.len() as u32 - 1)
     }
 
-    /// Declarations of a run.
+    /// Returns the declarations of a run.
     pub fn decl_list(&self, run: Decls) -> &[DeclId] {
         &self.decl_lists[run.0.range()]
     }
 
-    /// Attributes of a run.
+    /// Returns the attributes of a run.
     pub fn attr_list(&self, run: Attrs) -> impl Iterator<Item = (AttrId, Attribute)> + '_ {
         run.0.range().map(|i| (AttrId(i as u32), self.attrs[i]))
     }
 
-    /// The clauses of a comprehension.
+    /// Returns the clauses of a comprehension.
     pub fn clause_list(&self, run: Clauses) -> impl Iterator<Item = (ClauseId, Clause)> + '_ {
         let at = run.0 as usize;
         self.clause_lists[at + 1..][..self.clause_lists[at].0 as usize]
@@ -294,12 +294,12 @@ impl Tree {
         Clauses(at)
     }
 
-    /// Import specifications of a run.
+    /// Returns the import specifications of a run.
     pub fn spec_list(&self, run: Specs) -> impl Iterator<Item = (SpecId, ImportSpec)> + '_ {
         run.0.range().map(|i| (SpecId(i as u32), self.specs[i]))
     }
 
-    /// The text of a piece.
+    /// Returns the text of a piece.
     pub fn text(&self, t: Text) -> &str {
         let (start, len) = (t.start as usize, t.len as usize);
         match start.checked_sub(self.source.len()) {
@@ -308,17 +308,17 @@ impl Tree {
         }
     }
 
-    /// Comment groups of a node, in order of their position.
+    /// Returns the comment groups of a node, in order of their position.
     pub fn comments(&self, node: NodeId) -> &[CommentGroup] {
         self.comments.get(&node).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether any node has comments.
+    /// Returns true if any node has comments.
     pub fn has_comments(&self) -> bool {
         !self.comments.is_empty()
     }
 
-    /// All comments with their nodes and the nodes' places, in no order.
+    /// Returns all comments with their nodes and the nodes' places, in no order.
     pub fn all_comments(&self) -> impl Iterator<Item = (NodeId, Pos, &[CommentGroup])> + '_ {
         self.comments.iter().map(|(node, groups)| {
             let pos = match *node {
@@ -339,7 +339,7 @@ impl Tree {
         })
     }
 
-    /// The package clause of a file.
+    /// Returns the package clause of a file.
     pub fn package(&self) -> Option<Ident> {
         self.decl_list(self.decls)
             .iter()
@@ -349,7 +349,7 @@ impl Tree {
             })
     }
 
-    /// All import specifications of a file in source order.
+    /// Returns all import specifications of a file in source order.
     pub fn imports(&self) -> impl Iterator<Item = (SpecId, ImportSpec)> + '_ {
         self.decl_list(self.decls)
             .iter()
@@ -373,8 +373,8 @@ impl Tree {
         };
     }
 
-    /// Moves the places of keys of JSON that need no quotes behind the first one, where the
-    /// reference has them.
+    /// Moves the positions of JSON keys that need no quotes past their opening quote, where the
+    /// reference implementation has them.
     pub fn enter_keys(&mut self) {
         for decl in &self.decl_nodes {
             if let Decl::Field(f) = decl
@@ -399,7 +399,7 @@ impl Tree {
         DeclId(self.decl_nodes.len() as u32 - 1)
     }
 
-    /// Keeps the rare parts of a field if there are any; the result is for [`Field`].
+    /// Stores the rare parts of a field, if it has any. Returns the value for [`Field::extra`].
     pub(crate) fn push_extra(&mut self, extra: FieldExtra) -> u32 {
         if extra == FieldExtra::default() {
             return 0;

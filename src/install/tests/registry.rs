@@ -42,8 +42,8 @@ fn only_the_default_registry_may_have_no_key() {
         let server = serve_with(json!({"signing_keys": keys, "shasums_signature_url": "/none"}));
         let root = Root::new(server.port, DEFAULT_HOST);
         root.install_from(DEFAULT_THING, "").unwrap();
-        let told = root.told.lock().unwrap().concat();
-        assert!(told.contains("signature is not checked"), "{told}");
+        let reported = root.reported.lock().unwrap().concat();
+        assert!(reported.contains("signature is not checked"), "{reported}");
         assert!(root.lock().contains(&"ab".repeat(32)));
         let error = root.install("").unwrap_err().to_string();
         assert!(error.contains("has no signing key"), "{error}");

@@ -191,7 +191,7 @@ pub(super) fn with(
 pub(super) struct Root {
     pub(super) directory: tempfile::TempDir,
     pub(super) options: Options,
-    pub(super) told: Mutex<Vec<String>>,
+    pub(super) reported: Mutex<Vec<String>>,
 }
 
 impl Root {
@@ -226,7 +226,7 @@ impl Root {
         Self {
             directory,
             options,
-            told: Mutex::default(),
+            reported: Mutex::default(),
         }
     }
 
@@ -246,8 +246,8 @@ impl Root {
     ) -> Result<Taken, InstallError> {
         let tell = |event: Event<'_>| match event {
             Event::Download { .. } => {}
-            Event::Waiting { why, .. } => self.told.lock().unwrap().push(why.to_owned()),
-            Event::Warning(text) => self.told.lock().unwrap().push(text.to_owned()),
+            Event::Waiting { why, .. } => self.reported.lock().unwrap().push(why.to_owned()),
+            Event::Warning(text) => self.reported.lock().unwrap().push(text.to_owned()),
         };
         Installer::new(self.options.clone(), &tell)?.install(source, constraint)
     }

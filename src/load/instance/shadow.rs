@@ -18,9 +18,9 @@ pub struct Shadow {
     pub field: String,
     /// Its label.
     pub label: String,
-    /// What its value reads, where that is the whole value.
+    /// The reference that is its whole value, if it is one.
     pub read: Option<String>,
-    /// Where it is read.
+    /// The position of that reference.
     pub pos: Pos,
 }
 

@@ -6,7 +6,7 @@ use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::source::Pos;
 use pravo_cue::syntax::tree::{Decl, Decls, Expr, ExprId, LitKind, Tree};
 
-/// A scalar at a path: its text, its type and its place.
+/// A scalar at a path, with its text, type and position.
 struct Scalar<'a> {
     path: Vec<String>,
     text: &'a str,

@@ -127,7 +127,7 @@ fn because(call: &Call, reason: String) -> Result<Project, Error> {
 #[schemars(crate = "rmcp::schemars")]
 #[serde(deny_unknown_fields)]
 pub(super) struct Make {
-    /// Why; reviewers see it
+    /// The reason for the change, which reviewers see
     reason: String,
     /// Plan only these addresses
     #[serde(default)]
@@ -183,7 +183,7 @@ pub(super) fn plan(call: &Call, arguments: Make) -> Result<Answer, Error> {
 pub(super) struct Apply {
     /// The ID of a stored plan
     id: String,
-    /// Why; the log keeps it
+    /// The reason for the apply, which the log keeps
     reason: String,
 }
 

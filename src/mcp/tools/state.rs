@@ -122,7 +122,7 @@ pub(super) fn record(call: &Call, arguments: Get) -> Result<Answer, Error> {
 #[serde(deny_unknown_fields)]
 pub(super) struct Graph {
     address: String,
-    /// How many edges to follow; 1 by default
+    /// The number of edges to follow; 1 by default
     depth: Option<usize>,
 }
 

@@ -12,9 +12,9 @@ pub enum Cause {
     Removed,
     /// Everything is destroyed.
     Destroy,
-    /// A new object takes its place.
+    /// A new object replaces it.
     Replaced,
-    /// A new object took its place in an earlier apply.
+    /// A new object replaced it in an earlier apply.
     Deposed,
 }
 

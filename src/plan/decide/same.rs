@@ -61,7 +61,7 @@ pub fn is_copy(one: &Record, other: &Record) -> bool {
         && one.attributes == other.attributes
 }
 
-/// A deposed object, and the object that took its place.
+/// A deposed object, and its replacement.
 #[derive(Clone, Copy, Debug)]
 pub struct Succession<'a> {
     /// The old object, as it was recorded.

@@ -45,8 +45,8 @@ impl Tail {
             kept.crashed = true;
             kept.lines.clear();
         }
-        let told = line.level >= Level::Error;
-        if kept.crashed && kept.lines.len() < KEPT || !kept.crashed && told {
+        let reported = line.level >= Level::Error;
+        if kept.crashed && kept.lines.len() < KEPT || !kept.crashed && reported {
             if kept.lines.len() == KEPT {
                 kept.lines.pop_front();
             }

@@ -78,7 +78,7 @@ impl Process {
             .stdin(if terminal && io::stdin().is_terminal() {
                 Stdio::inherit()
             } else {
-                // What is piped to this program is not meant for a plugin.
+                // This program's standard input is not meant for a plugin.
 
                 Stdio::null()
             })

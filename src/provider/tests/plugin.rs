@@ -439,12 +439,16 @@ async fn a_crash_ends_all_calls_with_its_message() {
             "{error}"
         );
         assert!(error.is_outcome_unknown());
-        let told = error.diagnostics().remove(0);
+        let reported = error.diagnostics().remove(0);
         assert_eq!(
-            told.summary,
+            reported.summary,
             "the plugin example.com/test/fake exited with status 2:"
         );
-        assert!(told.detail.contains("goroutine 1"), "{}", told.detail);
+        assert!(
+            reported.detail.contains("goroutine 1"),
+            "{}",
+            reported.detail
+        );
     }
     assert_eq!(client.wait_end().await.status, "exited with status 2");
     let error = client.plan(&sleeping).await.unwrap_err();

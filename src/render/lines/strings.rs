@@ -88,7 +88,7 @@ pub(crate) fn changed_string(differ: &mut Differ, before: &str, after: &str, slo
     differ.push(Glyph::Change, slot.depth, line);
 }
 
-/// Calls `render` with the place of the argument of `json.Marshal(…)`.
+/// Calls `render` with the slot for the argument of `json.Marshal(…)`.
 fn in_marshal<'a>(slot: Slot<'_, '_>, render: impl FnOnce(Slot<'_, 'a>)) {
     render(Slot {
         shape: Shape::Free,

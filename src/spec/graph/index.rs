@@ -131,7 +131,7 @@ impl<S: Step> Index<S> {
         true
     }
 
-    /// Returns the nodes and gaps below a place, not looking into nodes and providers.
+    /// Returns the nodes and gaps below a path, not looking into nodes and providers.
     pub(super) fn below(&self, at: usize) -> Vec<Held> {
         let mut found = Vec::new();
         let mut stack = vec![at];

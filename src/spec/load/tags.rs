@@ -74,16 +74,16 @@ fn shown(field: &Taken) -> String {
 /// Describes the errors of a field that got a tag value.
 fn problem(view: &View, field: &Taken, reports: &[Report]) -> Option<String> {
     let value = shown(field);
-    let told = reports.iter();
-    let mut told: Vec<&Report> = told
+    let reported = reports.iter();
+    let mut reported: Vec<&Report> = reported
         .filter(|r| !r.message.contains("empty disjunction"))
         .collect();
-    told.sort_by_key(|report| {
+    reported.sort_by_key(|report| {
         let positions = report.positions(&view.ev.sources);
         positions.first().map(|pos| pos.place())
     });
-    let first = told.first()?;
-    let others: Option<Vec<&str>> = told.iter().map(|r| other(&r.message, &value)).collect();
+    let first = reported.first()?;
+    let others: Option<Vec<&str>> = reported.iter().map(|r| other(&r.message, &value)).collect();
     let Some(mut others) = others else {
         return Some(format!("{value} does not fit: {}", first.message));
     };

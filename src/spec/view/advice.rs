@@ -60,13 +60,13 @@ fn explain(view: &mut View, path: &[Label], report: &mut Report) {
             message.push_str(&format!(" (did you mean {meant}?)"));
         }
     } else if let Some(wrong) = message.strip_prefix("undefined field: ") {
-        if let Some(told) = types::missing_type(view, path, wrong) {
-            *message = told;
+        if let Some(reported) = types::missing_type(view, path, wrong) {
+            *message = reported;
         } else if let Some(meant) = instead_of_selector(view, path, wrong) {
             message.push_str(&meant);
         }
-    } else if let Some(told) = wrong_length(message) {
-        *message = told;
+    } else if let Some(reported) = wrong_length(message) {
+        *message = reported;
     } else if message.starts_with("invalid interpolation: cannot use {") {
         if let Some((node, place)) = node_in(view, path) {
             let (name, read) = (view.text(&node), read(view, &node));
@@ -75,8 +75,8 @@ fn explain(view: &mut View, path: &[Label], report: &mut Report) {
             report.more.clear();
         }
     } else if let Some((one, other)) = mismatch(message) {
-        if let Some((told, place)) = whole_node(view, path, &one, &other) {
-            *message = told;
+        if let Some((reported, place)) = whole_node(view, path, &one, &other) {
+            *message = reported;
             report.primary = place;
             report.more.clear();
         } else if let Some(advice) = list_or_struct(path, view, &one, &other) {

@@ -185,16 +185,16 @@ fn wanted(reports: &[&Report]) -> Option<Report> {
     let others: Vec<Side<'_>> = others.map(|pair| pair.1).collect();
     // A type that fits stands for its default.
     let is_type = |side: &Side<'_>| side.kind == Some(side.text);
-    let told = others.iter().filter(|side| {
+    let reported = others.iter().filter(|side| {
         is_type(side)
             || !others
                 .iter()
                 .any(|other| is_type(other) && other.kind == side.kind)
     });
-    let mut told: Vec<&str> = told.map(|side| side.text).collect();
-    told.dedup();
+    let mut reported: Vec<&str> = reported.map(|side| side.text).collect();
+    reported.dedup();
     let mut one = reports[0].clone();
-    let (last, first) = told.split_last()?;
+    let (last, first) = reported.split_last()?;
     let wanted = match first {
         [] => (*last).to_owned(),
         _ => format!("{} or {last}", first.join(", ")),

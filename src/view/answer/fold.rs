@@ -10,7 +10,7 @@ pub(super) struct Part<'a> {
     pub(super) under: &'a str,
     /// The type of all members, or its [`family`], if they were grouped by that.
     pub(super) kind: Option<&'a str>,
-    /// True if it holds those that found no room.
+    /// True if it holds the resources that did not get a box of their own.
     pub(super) is_rest: bool,
 }
 
@@ -56,7 +56,7 @@ impl<'a> Part<'a> {
 /// Returns at most `most` boxes for some resources.
 ///
 /// The resources are grouped by path. If that gives too many groups, they are grouped by type, or
-/// else by the family of their type. Then groups are opened for as long as there is room, those
+/// else by the family of their type. Then groups are opened for as long as the limit allows, those
 /// with the fewest children first.
 pub(super) fn fold<'a>(
     members: Vec<&'a Address>,

@@ -15,7 +15,7 @@ const MOST_BOXES: usize = 40;
 /// The most characters in a line of a box.
 const LONGEST_LABEL: usize = 36;
 
-/// The room on the right of a box for its marks, in pixels.
+/// The width on the right of a box for its marks, in pixels.
 const MARKS_WIDTH: f64 = 26.0;
 
 pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {

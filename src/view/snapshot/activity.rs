@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// The most transactions that are read.
 const MOST_TRANSACTIONS: usize = 1000;
 
-/// How far a transaction has come with one resource.
+/// The progress of a transaction on one resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Step {

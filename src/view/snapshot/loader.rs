@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
-/// How often everything is read again. The stamp does not show edits by hand, or expiry.
+/// The interval at which everything is read again. The stamp does not show manual edits, or expiry.
 const REOPEN_AFTER: Duration = Duration::from_secs(60);
 
 /// The same while the state is missing or a part of it can't be read.

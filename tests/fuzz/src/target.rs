@@ -279,13 +279,13 @@ fn asked(text: &str, name: &str, alone: bool) -> Option<String> {
     }
     let printed = match printed {
         Ok(text) => text,
-        Err(e) => told(&ev, e),
+        Err(e) => reported(&ev, e),
     };
-    Some(printed + &told(&ev, error))
+    Some(printed + &reported(&ev, error))
 }
 
 /// What an error says, and where.
-fn told(ev: &Evaluator, error: ErrId) -> String {
+fn reported(ev: &Evaluator, error: ErrId) -> String {
     let line = |r: &Report| {
         let places = r.positions(&ev.sources).into_iter();
         let places: Vec<_> = places.map(|pos| ev.sources.locate(pos)).collect();

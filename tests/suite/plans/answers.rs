@@ -12,9 +12,9 @@ fn an_empty_list_and_null_stay_different_and_the_object_is_kept() {
     ] {
         let mut estate = fresh(short);
         estate.rules = json!([{"call": "apply", "set": {"names": answer}}]);
-        let told = estate.fail();
+        let reported = estate.fail();
         for part in ["Error: a", "acme/test", "names", "null", "[]"] {
-            has(&told, part);
+            has(&reported, part);
         }
         assert_eq!(estate.asked("apply")[0]["config"]["names"], sent);
         assert_eq!(estate.record("a").unwrap()["attributes"]["names"], answer);

@@ -105,7 +105,7 @@ fn a_removed_instance_is_made_up_only_if_it_had_no_configuration() {
         ));
         assert!(estate.record("a").unwrap().get("provider_config").is_none());
         edit(&estate, "");
-        let told = estate.ends(code, "apply -auto-approve");
-        assert_eq!(told.contains("put $one back"), code == 1, "{told}");
+        let reported = estate.ends(code, "apply -auto-approve");
+        assert_eq!(reported.contains("put $one back"), code == 1, "{reported}");
     }
 }

@@ -42,13 +42,13 @@ fn errors_can_be_counted_and_a_closed_pipe_hides_none() {
     let refuse =
         |name| json!({"call": "apply", "name": name, "error": "no\nError: room", "state": "null"});
     estate.rules = json!(["t1", "t4", "t7"].map(refuse));
-    let told = estate.fail();
-    let errors: Vec<&str> = told
+    let reported = estate.fail();
+    let errors: Vec<&str> = reported
         .lines()
         .filter(|line| line.starts_with("Error: "))
         .collect();
     assert_eq!(errors, ["Error: t1: no", "Error: t4: no", "Error: t7: no"]);
-    has(&told, "7 added, 0 changed, 0 destroyed; 3 failed");
+    has(&reported, "7 added, 0 changed, 0 destroyed; 3 failed");
     for (line, code) in [("plan", 0), ("apply -auto-approve", 1)] {
         let mut command = estate.start(line);
         drop(command.stdout.take());

@@ -27,8 +27,8 @@ fn journals(estate: &Estate) -> Vec<PathBuf> {
 
 /// The nodes of which a plan warns that they may have been created.
 fn in_doubt(estate: &Estate) -> BTreeSet<String> {
-    let told = estate.ends(0, "plan");
-    let lines = told
+    let reported = estate.ends(0, "plan");
+    let lines = reported
         .lines()
         .filter(|line| line.contains("while it was being created"));
     lines
@@ -134,18 +134,26 @@ fn each_configuration_is_checked_once_before_it_is_planned() {
         {"call": "validate", "name": "t150", "error": "no such size"},
         {"call": "validate", "name": "t160", "warning": "an old size"},
     ]);
-    let told = estate.ends(1, "plan");
-    assert_eq!(told.matches("t150: no such size").count(), 1, "{told}");
-    assert_eq!(told.matches("t160: an old size").count(), 1, "{told}");
+    let reported = estate.ends(1, "plan");
+    assert_eq!(
+        reported.matches("t150: no such size").count(),
+        1,
+        "{reported}"
+    );
+    assert_eq!(
+        reported.matches("t160: an old size").count(),
+        1,
+        "{reported}"
+    );
     let counts = |estate: &Estate| ["validate", "plan"].map(|call| estate.asked(call).len());
     assert_eq!(counts(&estate), [200, 199]);
 
     let refusal = estate.rules[0].clone();
     estate.rules = json!([{"call": "validate", "name": "t150", "times": 1}, refusal]);
     estate.forget();
-    let told = estate.ends(1, "apply -auto-approve");
-    has(&told, "t150: no such size");
-    has(&told, "199 added, 0 changed, 0 destroyed; 1 failed");
+    let reported = estate.ends(1, "apply -auto-approve");
+    has(&reported, "t150: no such size");
+    has(&reported, "199 added, 0 changed, 0 destroyed; 1 failed");
     assert_eq!(counts(&estate), [400, 399]);
 }
 
@@ -159,10 +167,13 @@ fn a_configuration_that_turns_out_wrong_while_it_waits_fails_alone() {
     for parallelism in [1, 10] {
         let estate = fresh(&format!("{}\n{readers}", things(1, 1)));
         let words = format!("apply -auto-approve -parallelism {parallelism}");
-        let told = estate.ends(6, &words);
-        has(&told, "r70.note: invalid value");
-        has(&told, "./main.cue:");
-        has(&told, "100 added, 0 changed, 0 destroyed; 1 failed, 1 not");
+        let reported = estate.ends(6, &words);
+        has(&reported, "r70.note: invalid value");
+        has(&reported, "./main.cue:");
+        has(
+            &reported,
+            "100 added, 0 changed, 0 destroyed; 1 failed, 1 not",
+        );
         assert!(!asked_to_create(&estate).contains("r70"));
     }
 }

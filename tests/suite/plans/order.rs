@@ -62,9 +62,9 @@ fn a_cycle_names_its_members_alone_before_any_provider_starts() {
         &estate,
         "c: T & {note: a.id}; b: T & {note: p}; p: q; q: c.id; a: T & {note: b.id}; z: T & {note: a.id}",
     );
-    let told = estate.ends(6, "plan");
-    has(&told, "dependency cycle between a, b, c\n");
-    assert_eq!(estate.ends(6, "plan"), told);
+    let reported = estate.ends(6, "plan");
+    has(&reported, "dependency cycle between a, b, c\n");
+    assert_eq!(estate.ends(6, "plan"), reported);
     assert!(estate.log().is_empty());
 }
 
@@ -74,9 +74,9 @@ fn resources_whose_configured_instance_was_removed_ask_for_it() {
         "$west: test.#Provider & {endpoint: \"west\"}; a: $west.#Resource.test_thing & {name: \"a\"}",
     );
     edit(&estate, "");
-    let told = estate.ends(1, "plan");
-    has(&told, "records need it: a\n");
-    has(&told, "put $west back for one apply");
+    let reported = estate.ends(1, "plan");
+    has(&reported, "records need it: a\n");
+    has(&reported, "put $west back for one apply");
 }
 
 #[test]

@@ -46,12 +46,12 @@ fn what_is_left_out_is_not_planned_and_the_plan_says_so() {
     ));
     estate.rules = json!([{"call": "plan", "name": "b", "error": "no such kind yet"}]);
     estate.ends(1, "plan");
-    let told = estate.ends(0, "plan -only a -out p");
+    let reported = estate.ends(0, "plan -only a -out p");
     has(
-        &told,
+        &reported,
         "this plan is partial; it leaves out these, which may have changes: b, c, other",
     );
-    has(&told, "Graph: planned 1 of 4, 3 left out.");
+    has(&reported, "Graph: planned 1 of 4, 3 left out.");
     assert_eq!(estate.json("show p")["partial"], true);
     estate.ends(0, "apply p");
     let outputs = estate.json("output");

@@ -34,9 +34,9 @@ fn a_change_that_only_the_provider_sees_is_planned_whenever_the_record_is_read()
         let mut estate = standing("x: T");
         edit(&estate, text);
         estate.rules = json!([{"call": "plan", "name": "x", "set": {"mode": "newer"}}]);
-        let told = estate.ends(0, line);
-        has(&told, "# x (test_thing) will be updated in place");
-        assert!(!told.contains("drifted"), "{told}");
+        let reported = estate.ends(0, line);
+        has(&reported, "# x (test_thing) will be updated in place");
+        assert!(!reported.contains("drifted"), "{reported}");
         let why = estate.ends(0, &line.replace("plan", "why x"));
         has(&why, "its provider plans a change although");
     }
@@ -60,12 +60,12 @@ fn such_a_change_is_kept_when_an_input_turns_out_to_have_drifted() {
 fn a_read_record_for_which_nothing_is_planned_counts_as_skipped() {
     let mut estate = standing("x: T");
     estate.rules = json!([{"call": "plan", "warning": "an old field"}]);
-    let told = estate.ends(0, "plan -refresh=all");
+    let reported = estate.ends(0, "plan -refresh=all");
     has(
-        &told,
+        &reported,
         "planned 0 of 1, 1 unchanged and skipped, 1 refreshed.",
     );
-    assert!(!told.contains("Warning"), "{told}");
+    assert!(!reported.contains("Warning"), "{reported}");
     assert_eq!(estate.asked("plan").len(), 1);
 }
 
@@ -82,9 +82,9 @@ fn a_changed_provider_configuration_is_planned_until_it_is_applied() {
         estate.ends(0, "drift --due");
         has(&estate.ends(0, "plan -refresh=false"), "1 to change");
         for _ in 0..2 {
-            let told = estate.plan();
-            has(&told, "1 to change");
-            has(&told, "# d (test_lookup) was read and differs");
+            let reported = estate.plan();
+            has(&reported, "1 to change");
+            has(&reported, "# d (test_lookup) was read and differs");
         }
         estate.apply();
         estate.forget();
@@ -118,9 +118,9 @@ fn a_difference_under_another_provider_configuration_leaves_no_trace() {
         let record = estate.record("x");
         configure(&estate, "endpoint: \"two\"");
         estate.rules = json!([rule]);
-        let told = estate.ends(0, "plan");
-        has(&told, planned);
-        assert!(!told.contains("drifted"), "{told}");
+        let reported = estate.ends(0, "plan");
+        has(&reported, planned);
+        assert!(!reported.contains("drifted"), "{reported}");
         has(&estate.ends(0, "drift"), "is not counted as drift");
         assert_eq!(estate.record("x"), record);
         configure(&estate, "endpoint: \"one\"");
@@ -175,13 +175,13 @@ fn drift_for_which_nothing_would_be_changed_is_listed_apart() {
     estate.rules = json!([moved("x")]);
     let apart = "Nothing would be changed for these:\n  x: no-op\n";
     has(&estate.ends(2, "drift"), apart);
-    let told = estate.ends(0, "drift -changes-only");
-    has(&told, "No drift that needs a change.");
-    has(&told, apart);
+    let reported = estate.ends(0, "drift -changes-only");
+    has(&reported, "No drift that needs a change.");
+    has(&reported, apart);
     estate.rules = json!([moved("x"), moved("y")]);
-    let told = estate.ends(2, "drift -changes-only");
-    has(&told, "changed outside pravo:\n  y: no-op\n");
-    has(&told, apart);
+    let reported = estate.ends(2, "drift -changes-only");
+    has(&reported, "changed outside pravo:\n  y: no-op\n");
+    has(&reported, apart);
 }
 
 #[test]

@@ -28,10 +28,10 @@ fn after_a_kill_only_what_was_in_flight_is_in_doubt() {
     apply.wait().unwrap();
     estate.rules = json!([]);
     estate.forget();
-    let told = estate.ends(0, "why old");
-    has(&told, "stopped while this node was locked");
-    has(&told, "Warning: new: an apply");
-    assert_eq!(told.matches("Warning").count(), 1, "{told}");
+    let reported = estate.ends(0, "why old");
+    has(&reported, "stopped while this node was locked");
+    has(&reported, "Warning: new: an apply");
+    assert_eq!(reported.matches("Warning").count(), 1, "{reported}");
     estate.apply();
     let mut deeds = estate.deeds();
     deeds.sort();
@@ -95,9 +95,9 @@ fn the_first_interrupt_counts_what_runs_and_the_second_frees_the_locks() {
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
     estate.wait_for("stop");
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
-    let told = text(&apply.wait_with_output().unwrap().stderr);
-    has(&told, "Stopping: 10 operations are running");
-    has(&told, "Left without waiting: the result of t0, ");
+    let reported = text(&apply.wait_with_output().unwrap().stderr);
+    has(&reported, "Stopping: 10 operations are running");
+    has(&reported, "Left without waiting: the result of t0, ");
     assert_eq!(estate.deeds().len(), 10);
     assert_eq!(estate.ends(0, "state locks").matches("[stale]").count(), 15);
 }
@@ -113,8 +113,8 @@ fn a_failing_state_is_told_last_and_its_record_is_put_back() {
     wait_until(|| estate.asked("apply").len() == 2);
     estate.world.write("pravo.state/resources", "in the way");
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
-    let told = text(&apply.wait_with_output().unwrap().stderr);
-    let (first, last) = told.rsplit_once("Error: ").unwrap();
+    let reported = text(&apply.wait_with_output().unwrap().stderr);
+    let (first, last) = reported.rsplit_once("Error: ").unwrap();
     has(first, "Error: z: no room");
     let (_, step) = last.split_once("run: pravo ").unwrap();
     fs::remove_file(estate.world.dir.join("pravo.state/resources")).unwrap();
@@ -185,8 +185,8 @@ fn an_unlock_passes_on_the_warning_of_a_killed_create_and_of_no_other_lock() {
     for line in ["state unlock x", "state unlock -stale"] {
         let mut estate = fresh("x: T; later: T & {note: x.id}");
         kill_create(&mut estate, "x");
-        for told in [estate.ends(0, line), estate.ends(0, "state log")] {
-            assert_eq!(told.matches(IN_DOUBT).count(), 1, "{told}");
+        for reported in [estate.ends(0, line), estate.ends(0, "state log")] {
+            assert_eq!(reported.matches(IN_DOUBT).count(), 1, "{reported}");
         }
     }
 }

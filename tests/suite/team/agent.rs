@@ -123,7 +123,7 @@ fn it_applies_only_stored_plans_and_only_if_allowed() {
     assert!(agent.request("tools/list", json!({})).to_string().len() < 10_000);
     has(
         &agent.call("apply", json!({"id": "p", "reason": "go"})),
-        "no id of a stored plan",
+        "not an id of a stored plan",
     );
     has(
         &agent.call("apply", apply),

@@ -46,9 +46,9 @@ fn the_strongest_demand_of_several_rules_holds() {
     let id = store(&estate, "-destroy");
     for (who, count) in [("dan", 0), ("bea", 1), ("bea", 1)] {
         estate.by(who).ends(0, &format!("plan approve {id}"));
-        let told = estate.by("dan").ends(5, &format!("apply {id}"));
+        let reported = estate.by("dan").ends(5, &format!("apply {id}"));
         has(
-            &told,
+            &reported,
             &format!("needs 2 approvals by admins (p@1, q@1) and has {count}.\n"),
         );
     }

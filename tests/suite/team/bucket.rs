@@ -120,9 +120,9 @@ fn no_refusal_is_taken_for_an_empty_state() {
     ] {
         for key in ["meta.json", "resources/", "locks/", "outputs.json"] {
             server.fail(move |request| (request.key == key).then_some(Fault::Refuse(status, code)));
-            let told = estate.ends(1, "plan");
-            has(&told, advice);
-            has(&told, &format!("s3://pravo-test/{key}"));
+            let reported = estate.ends(1, "plan");
+            has(&reported, advice);
+            has(&reported, &format!("s3://pravo-test/{key}"));
         }
     }
 }
@@ -170,7 +170,7 @@ fn wrong_settings_are_named_and_init_asks_no_server() {
         ("key: \"x\"", "has no field \"key\""),
         ("path: \"x\"", "has no field \"path\""),
         ("access_key: \"x\"", "want both"),
-        ("region: 1", "want a string"),
+        ("region: 1", "want a non-empty string"),
         ("encrypt: \"yes\"", "want true or false"),
         ("encrypt: false, kms_key_id: \"k\"", "contradicts"),
         ("assume_role: \"arn\"", "want {role_arn"),

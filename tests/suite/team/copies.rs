@@ -61,7 +61,7 @@ fn a_push_that_would_lose_something_needs_force() {
         .alter("copy/meta.json", |meta| meta["lineage"] = "other".into());
     has(&estate.ends(1, "state push copy"), "another lineage");
     has(&estate.ends(1, "state pull copy"), "is not a copy of");
-    has(&estate.ends(1, "state pull ."), "no part of a state");
+    has(&estate.ends(1, "state pull ."), "not part of a state");
     has(
         &estate.ends(1, "state push nowhere -force"),
         "there is no state at ./nowhere",

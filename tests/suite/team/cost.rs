@@ -138,10 +138,10 @@ fn a_changed_leaf_reads_itself_and_its_hub_and_claims_no_more() {
         "The specification matches the state. 63 records were not read",
     );
     edit(&estate, &(all + "l4: size: 2"));
-    let told = estate.ends(0, "plan -v");
+    let reported = estate.ends(0, "plan -v");
     assert_eq!(estate.asked("read").len(), 2);
     for part in ["planned 1 of 63", "61 not read", "\nstate ", "\nplan "] {
-        has(&told, part);
+        has(&reported, part);
     }
 }
 

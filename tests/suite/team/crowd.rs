@@ -87,13 +87,13 @@ fn check(estate: &Estate, crowd: &[Member], round: usize) {
         "{status}, {done} done, exit codes {:?}",
         Vec::from_iter(ends.iter().map(|end| end.0))
     );
-    for ((deed, _), (code, told)) in crowd.iter().zip(&ends) {
+    for ((deed, _), (code, reported)) in crowd.iter().zip(&ends) {
         let may_fail = status == "removed" || matches!(deed, Deed::Approve);
-        assert!(*code != 1 || may_fail, "{deed:?}: {told}");
+        assert!(*code != 1 || may_fail, "{deed:?}: {reported}");
         // An apply whose plan is removed can neither mark its changes nor end its claim.
         assert!(
-            !matches!(deed, Deed::Apply(_)) || !told.contains("Warning"),
-            "{told}"
+            !matches!(deed, Deed::Apply(_)) || !reported.contains("Warning"),
+            "{reported}"
         );
         if matches!(deed, Deed::Approve) && *code == 0 && status != "removed" {
             crate::world::has(&estate.ends(0, &format!("plan show {id}")), "approved: ada");

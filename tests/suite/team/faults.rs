@@ -69,7 +69,7 @@ fn survives_faults(quirks: &[Quirk]) {
         server.fail(move |request| some_fault(&mut dice, request));
         let stale_listings = || server.store().injected.get(&Fault::StaleListing).copied();
         let before = stale_listings();
-        let (code, told) = ended(estate.start(APPLY));
+        let (code, reported) = ended(estate.start(APPLY));
         server.store().faults = None;
         *codes.entry(code).or_default() += 1;
         let count = |verb| {
@@ -84,7 +84,7 @@ fn survives_faults(quirks: &[Quirk]) {
             count("prior"),
             count("planned")
         );
-        has(&told, if code == 0 { &done } else { "Error: " });
+        has(&reported, if code == 0 { &done } else { "Error: " });
         // A record that a stale listing hides is deleted by the next apply.
         if code != 0 || stale_listings() != before {
             recover(&estate);
@@ -100,7 +100,7 @@ fn survives_faults(quirks: &[Quirk]) {
         let (mut wanted, mut done) = (deeds.collect::<Vec<_>>(), estate.deeds());
         wanted.sort();
         done.sort();
-        assert_eq!(done, wanted, "{told}");
+        assert_eq!(done, wanted, "{reported}");
         assert_unlocked(&estate);
         // After a listing of today's state, no later one could be stale.
         if round % 2 == 0 {
@@ -208,15 +208,15 @@ fn after_a_kill_the_bucket_has_all_but_what_was_in_flight() {
     apply.kill().unwrap();
     apply.wait().unwrap();
     estate.world.wait_for_silence();
-    let (begun, told) = (estate.deeds(), estate.ends(0, "plan"));
+    let (begun, reported) = (estate.deeds(), estate.ends(0, "plan"));
     let recorded = server.keys("resources/");
-    has(&told, &format!("Plan: {} to add", 50 - recorded.len()));
+    has(&reported, &format!("Plan: {} to add", 50 - recorded.len()));
     for name in begun.iter().map(|deed| &deed["create ".len()..]) {
-        let is_named = told.contains(&format!("Warning: {name}: an apply"));
+        let is_named = reported.contains(&format!("Warning: {name}: an apply"));
         assert_ne!(
             recorded.contains(&format!("resources/{name}.json")),
             is_named,
-            "{name}: {told}"
+            "{name}: {reported}"
         );
     }
 }

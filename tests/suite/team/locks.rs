@@ -36,8 +36,11 @@ fn on_any_store_one_of_64_gets_a_node_and_the_others_learn_who() {
     let last = estate.ends(4, "apply p");
     winner.kill().unwrap();
     winner.wait().unwrap();
-    for (code, told) in applies.into_iter().map(ended) {
-        assert!(code == 4 && message.is_match(&told), "{code} {told}");
+    for (code, reported) in applies.into_iter().map(ended) {
+        assert!(
+            code == 4 && message.is_match(&reported),
+            "{code} {reported}"
+        );
     }
     has(&last, "; 1 other node is held as well");
     has(&estate.ends(0, "state unlock a"), "Released a");
@@ -53,8 +56,8 @@ fn on_any_store_applies_of_other_nodes_all_succeed_and_keep_their_outputs() {
     estate.ends(0, "plan -out p");
     estate.rules = json!([{"call": "apply", "delay": 300}]);
     let lines: Vec<String> = (0..8).map(|n| format!("apply p -only t{n}")).collect();
-    for (code, told) in together(&estate, &lines) {
-        assert_eq!(code, 0, "{told}");
+    for (code, reported) in together(&estate, &lines) {
+        assert_eq!(code, 0, "{reported}");
     }
     assert_eq!(estate.json("output").as_object().unwrap().len(), 8);
     assert_unlocked(&estate);
@@ -131,8 +134,8 @@ fn an_apply_that_lost_its_lock_in_a_bucket_creates_nothing_and_leaves_the_new_on
     server
         .store()
         .plant("locks/b.lock", other.to_string().into());
-    let (code, told) = ended(apply);
-    has(&told, "lock lost: b is now held by other");
+    let (code, reported) = ended(apply);
+    has(&reported, "lock lost: b is now held by other");
     assert_eq!((code, estate.deeds()), (4, vec!["create a".to_owned()]));
     assert_eq!(estate.json("state locks")[0]["nonce"], "n");
 }

@@ -111,17 +111,17 @@ fn a_rule_judges_alone_and_names_path_and_value() {
             &estate,
             "a: T & {size: 1, tags: {}, token: \"hush-hush\"}; b: T & {size: 7, tags: {}}",
         );
-        let (ended, told) = super::ended(estate.start("plan"));
-        let told = &told[told.find("Graph:").unwrap()..];
-        let is_named = told.contains(&format!(
+        let (ended, reported) = super::ended(estate.start("plan"));
+        let reported = &reported[reported.find("Graph:").unwrap()..];
+        let is_named = reported.contains(&format!(
             "Error: policy p@{version} refuses the plan: Be good."
         ));
         if ended != code
-            || !told.contains(wanted)
-            || told.contains("hush")
+            || !reported.contains(wanted)
+            || reported.contains("hush")
             || is_named != (code == 5)
         {
-            faults.push(format!("{rule}: {ended}\n{told}"));
+            faults.push(format!("{rule}: {ended}\n{reported}"));
         }
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
@@ -285,8 +285,8 @@ fn errors_name_the_file_of_a_policy_as_it_was_given() {
         ("rules", "rules/one.cue:2:4"),
         ("rules/one.cue", "rules/one.cue:2:4"),
     ] {
-        let told = estate.ends(6, &format!("plan --policy {path}"));
-        has(&told, &format!("\n    {position}\n"));
+        let reported = estate.ends(6, &format!("plan --policy {path}"));
+        has(&reported, &format!("\n    {position}\n"));
     }
 }
 

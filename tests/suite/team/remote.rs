@@ -157,7 +157,10 @@ fn the_admins_of_a_sealed_bucket_come_from_the_checkout_or_the_first_use() {
     let lines = net.world.read(READERS);
     let others = lines.replace("role:admin", "role:reader");
     estate.world.write(TRUSTED, others);
-    has(&estate.ends(1, "plan"), "no admin that this checkout knows");
+    has(
+        &estate.ends(1, "plan"),
+        "not an admin that this checkout knows",
+    );
     estate.world.write(TRUSTED, lines.lines().next().unwrap());
     assert!(!estate.by("dan").ends(0, "plan").contains("Warning"));
 }

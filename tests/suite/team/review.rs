@@ -21,7 +21,7 @@ fn a_delete_names_who_created_the_object_and_warns_of_a_colleagues_recent_work()
     let hash = commit(&estate);
     estate.ends(0, "apply -auto-approve --actor ann");
     edit(&estate, "a: T");
-    let told = estate.ends(0, "plan -out saved --actor bob");
+    let reported = estate.ends(0, "plan -out saved --actor bob");
     for wanted in [
         "// created by ann at ",
         "// written by ann at ",
@@ -29,7 +29,7 @@ fn a_delete_names_who_created_the_object_and_warns_of_a_colleagues_recent_work()
         "Warning: this plan destroys b, created by ann at ",
         "Warning: this plan removes the policy p, written by ann at ",
     ] {
-        has(&told, wanted);
+        has(&reported, wanted);
         has(&estate.ends(0, "show saved"), wanted);
     }
     let plan = estate.json("plan --actor ann");
@@ -102,9 +102,9 @@ fn the_policies_in_force_are_listed_whatever_the_checkout_declares() {
     edit(&estate, CAREFUL);
     estate.apply();
     edit(&estate, "");
-    let told = estate.ends(0, "policy list");
-    has(&told, "careful@1\n  written by ann at ");
-    has(&told, "summary: destroy: >0");
+    let reported = estate.ends(0, "policy list");
+    has(&reported, "careful@1\n  written by ann at ");
+    has(&reported, "summary: destroy: >0");
     let listed = estate.json("policy list");
     assert_eq!(listed["policies"].as_array().unwrap().len(), 1);
 }
@@ -171,8 +171,8 @@ fn a_job_takes_its_identity_from_the_environment_and_tells_nobody() {
         has(&run(value, &["plan"]), "No changes");
     }
     for value in ["AGE-SECRET-KEY-hush", "hush", &"hush".repeat(2000)] {
-        let told = run(value, &["plan"]);
-        assert!(told.contains("PRAVO_IDENTITY") && !told.contains("hush"));
+        let reported = run(value, &["plan"]);
+        assert!(reported.contains("PRAVO_IDENTITY") && !reported.contains("hush"));
     }
 }
 

@@ -152,15 +152,17 @@ fn work_that_stops_at_any_write_goes_on() {
             });
             let (code, _) = ended(estate.start(line));
             server.store().faults = None;
-            let (read, told) = ended(estate.start("state list"));
+            let (read, reported) = ended(estate.start("state list"));
             assert!(
-                told.starts_with("t0\nt1\n") || read == 1 && line != REKEY,
-                "{told}"
+                reported.starts_with("t0\nt1\n") || read == 1 && line != REKEY,
+                "{reported}"
             );
-            let (again, told) = ended(estate.start(line));
+            let (again, reported) = ended(estate.start(line));
             assert!(
-                again == 0 || told.contains("sealed already") || told.contains("is not sealed"),
-                "{told}"
+                again == 0
+                    || reported.contains("sealed already")
+                    || reported.contains("is not sealed"),
+                "{reported}"
             );
             assert_eq!(
                 estate.json("state query resources"),

@@ -73,8 +73,8 @@ fn a_message_of_a_provider_is_escaped_and_gets_no_flags() {
     estate.rules = json!([{"call": "apply", "error": error}]);
     let here = estate.world.dir.display().to_string();
     for words in [&["apply", "-auto-approve"][..], &["state", "log"]] {
-        let told = printed(&estate, &[&["-C", &here], words].concat());
-        has(&told, r#"see "pravo plan" \u001b[2J"#);
+        let reported = printed(&estate, &[&["-C", &here], words].concat());
+        has(&reported, r#"see "pravo plan" \u001b[2J"#);
     }
 }
 
@@ -84,6 +84,6 @@ fn the_description_of_a_policy_is_escaped_and_gets_no_flags() {
     let policy = format!("{{description: {description}, rule: summary: destroy: 0}}");
     let estate = standing(&format!("a: T; p: pravo.#Policy & {policy}"));
     let here = estate.world.dir.display().to_string();
-    let told = printed(&estate, &["-C", &here, "plan", "-destroy"]);
-    has(&told, &format!("No \"pravo apply\" {ESCAPED}\n"));
+    let reported = printed(&estate, &["-C", &here, "plan", "-destroy"]);
+    has(&reported, &format!("No \"pravo apply\" {ESCAPED}\n"));
 }

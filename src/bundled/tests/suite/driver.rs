@@ -216,8 +216,8 @@ impl Run<'_> {
         self.complaints(place, step, "diagnostics", found);
         let (changed, gone) = (state != resource.state, state.is_null());
         let got = json!({"changed": changed, "gone": gone});
-        let told = |name: &str| step.get(name).is_none_or(|told| *told == got[name]);
-        let right = told("gone") && told("changed");
+        let reported = |name: &str| step.get(name).is_none_or(|reported| *reported == got[name]);
+        let right = reported("gone") && reported("changed");
         self.check(place, right, || got.to_string());
         self.state(place, step, "state", &state);
         self.check(place, private.is_empty(), || "private data is kept".into());
@@ -337,7 +337,7 @@ impl Run<'_> {
                 let right = step["exists"].as_bool() == Some(mode.is_some())
                     && step
                         .get("mode")
-                        .is_none_or(|told| told.as_str() == mode.as_deref());
+                        .is_none_or(|reported| reported.as_str() == mode.as_deref());
                 self.check(place, right, || format!("mode {mode:?}"));
             }
             other => panic!("{place}: no operation {other}"),

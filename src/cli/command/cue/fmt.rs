@@ -169,7 +169,7 @@ impl Formatter<'_, '_> {
             return Err(Failed);
         };
         if let Some(at) = decoded.bad {
-            // Written back, other characters would stand in the place of these bytes.
+            // Writing the file back would replace these bytes with other characters.
             let pos = Pos::new(self.ev.sources.get(id).base() + at as u32, Rel::None);
             let text = "illegal UTF-8 encoding; save the file as UTF-8".to_owned();
             return Err(self.report(vec![Report::of_syntax(&SyntaxError { pos, text })]));

@@ -17,7 +17,7 @@ pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Fai
         return documents(&mut plan, flags, context);
     }
     let packages = plan.build(flags, context)?;
-    let (mut failed, mut told) = (false, false);
+    let (mut failed, mut reported) = (false, false);
     for built in packages {
         let root = built.root;
         plan.ev.finalize(root);
@@ -33,8 +33,8 @@ pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Fai
             plan.report_error(context, root, e, true);
         } else if let Some(e) = plan.fatal(root) {
             plan.report_error(context, root, e, true);
-        } else if !told {
-            told = true;
+        } else if !reported {
+            reported = true;
             context.report(INCOMPLETE);
         }
     }

@@ -1,13 +1,14 @@
-//! Texts of data formats to trees with places in a source of their own.
+//! Decodes strings in data formats to trees. Each gets a source of its own, for positions.
+
+use std::sync::Arc;
 
 use crate::builtin::host::Format;
-use crate::builtin::json_reader::{read_json, read_json_stream};
+use crate::data::json_reader::{read_json, read_json_stream};
 use crate::decode::{DecodeError, toml, yaml};
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::syntax::parser::{Options, parse_documents, parse_expr};
 use crate::syntax::source::Pos;
 use crate::syntax::tree::Tree;
-use std::sync::Arc;
 
 fn plain(text: impl ToString) -> DecodeError {
     DecodeError {
@@ -16,7 +17,7 @@ fn plain(text: impl ToString) -> DecodeError {
     }
 }
 
-/// Reads the documents of a text.
+/// Reads the documents of a string.
 pub(super) fn read(
     ev: &mut Evaluator,
     format: Format,

@@ -1,4 +1,4 @@
-//! Errors of calls: texts, places, and values that are no data.
+//! Builds the errors of calls.
 
 use super::EvaluatorHost;
 use crate::builtin::host::{ErrorHandle, Failure, Place};
@@ -10,7 +10,7 @@ use crate::print::{Profile, deeper, print_value};
 use crate::syntax::format::Style;
 use crate::syntax::source::Pos;
 
-/// An error as functions see it.
+/// Returns the handle by which functions refer to an error.
 pub(super) fn told(e: ErrId) -> ErrorHandle {
     ErrorHandle(u64::from(e.0))
 }
@@ -24,13 +24,13 @@ pub(super) fn code_of(incomplete: bool) -> Code {
 }
 
 impl EvaluatorHost<'_> {
-    /// An error with nothing but a text.
+    /// Returns an error that has only a message.
     pub(super) fn fail(&mut self, code: Code, text: String) -> Val {
         let args = vec![Arg::Text(text.into())];
         Val::bare(Of::Err(self.push_fault(code, "{}", args, Vec::new())))
     }
 
-    /// An error that says nothing of where it was found: the call does.
+    /// Creates an error without a path, which the call will provide.
     fn push_fault(
         &mut self,
         code: Code,
@@ -38,7 +38,7 @@ impl EvaluatorHost<'_> {
         args: Vec<Arg>,
         more: Vec<Pos>,
     ) -> ErrId {
-        let message = self.ev.push_message(Message {
+        let message = self.ev.reporter().push_message(Message {
             template,
             args,
             pos: Pos::NONE,
@@ -47,10 +47,10 @@ impl EvaluatorHost<'_> {
             no_path: true,
             cause: Vec::new(),
         });
-        self.ev.error_at(code, message, VId::NONE)
+        self.ev.reporter().error_at(code, message, VId::NONE)
     }
 
-    /// An error with a text and places.
+    /// Returns an error with a string and places.
     pub(super) fn fault_at(&mut self, code: Code, text: String, places: &[Pos]) -> ErrorHandle {
         let args = vec![Arg::Text(text.into())];
         told(self.push_fault(code, "{}", args, places.to_vec()))
@@ -66,46 +66,48 @@ impl EvaluatorHost<'_> {
         let mut places = Vec::new();
         for place in at {
             match place {
-                Place::Value(h) => places.push(self.ev.pos_of(self.plain(*h))),
+                Place::Value(h) => places.push(self.ev.vertices.pos_of(self.plain(*h))),
                 Place::Parts(h) => {
-                    self.ev.positions_of(self.val(*h), &mut places);
+                    self.ev.view().positions_of(self.val(*h), &mut places);
                 }
             }
         }
         self.push_fault(code, template, args, places)
     }
 
-    /// The error of one message.
+    /// Returns the error of one message.
     pub(super) fn error_of(&mut self, message: MsgId) -> ErrorHandle {
-        told(self.ev.error_at(Code::Eval, message, VId::NONE))
+        told(self.ev.reporter().error_at(Code::Eval, message, VId::NONE))
     }
 
-    /// An error for each value inside of one that is no data.
+    /// Adds an error for each part of a value that is not concrete data.
     pub(super) fn no_data(&mut self, v: Val, out: &mut Vec<ErrorHandle>) {
-        let plain = self.ev.plain_default(v);
+        let plain = self.ev.view().plain_default(v);
         let base = match plain.data {
-            Of::Vertex(x) => self.ev.vx(x).base,
+            Of::Vertex(x) => self.ev.vertices[x].base,
             _ => plain,
         };
         match (plain.data, base.data) {
             (Of::Vertex(x), Of::Struct | Of::List(_)) => {
                 for a in self.ev.printed_arcs(x) {
-                    let arc = self.ev.vx(a);
+                    let arc = &self.ev.vertices[a];
                     let field = arc.label.is_string() || arc.label.is_int();
                     if field && arc.arc == ArcType::Member {
                         deeper(|| self.no_data(Val::bare(Of::Vertex(a)), out));
                     }
                 }
             }
-            (_, Of::Err(e)) if !self.ev.incomplete(e) => out.push(told(e)),
-            (_, data) if !matches!(data, Of::Err(_)) && self.ev.is_concrete(base) => {}
+            (_, Of::Err(e)) if !self.ev.errors.incomplete(e) => out.push(told(e)),
+            (_, data) if !matches!(data, Of::Err(_)) && self.ev.vertices.is_concrete(base) => {}
             _ => {
                 let mut places = Vec::new();
                 if let Of::Vertex(x) = v.data {
-                    self.ev.conjunct_positions(self.ev.deref(x), &mut places);
+                    self.ev
+                        .view()
+                        .conjunct_positions(self.ev.deref(x), &mut places);
                 }
                 let pos = places.first().copied();
-                let pos = pos.unwrap_or_else(|| self.ev.pos_of(v));
+                let pos = pos.unwrap_or_else(|| self.ev.vertices.pos_of(v));
                 let text = format!("cannot convert non-concrete value {}", self.shown(plain));
                 out.push(self.fault_at(Code::Incomplete, text, &[pos]));
             }
@@ -125,7 +127,7 @@ impl EvaluatorHost<'_> {
             contained: false,
             ..Profile::eval("_")
         };
-        // Without room for it the evaluation ends.
+        // If it is too large, the evaluation ends.
         let text = print_value(self.ev, v, &profile, style).unwrap_or_default();
         text.trim().to_owned()
     }

@@ -1,12 +1,5 @@
 //! `encoding/hex` and `encoding/base64`.
 
-use crate::builtin::base64_text;
-use crate::builtin::call::Call;
-use crate::builtin::host::{Data, Failure, Outcome, Scalar};
-use crate::builtin::kind::Kind;
-use crate::builtin::registry::{ANY, BYTES, INT, Member, Package, STRING, TO_BYTES, function};
-use std::fmt::Write;
-
 pub(super) static HEX: Package = Package {
     path: "encoding/hex",
     members: HEX_MEMBERS,
@@ -18,6 +11,14 @@ pub(super) static BASE64: Package = Package {
     members: BASE64_MEMBERS,
     source: "",
 };
+
+use std::fmt::Write;
+
+use crate::builtin::call::Call;
+use crate::builtin::host::{Data, Failure, Outcome, Scalar};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{ANY, BYTES, INT, Member, Package, STRING, TO_BYTES, function};
+use crate::text::base64_text;
 
 static HEX_MEMBERS: &[Member] = &[
     function("EncodedLen", &[INT], Kind::INT, |c| {
@@ -56,7 +57,8 @@ static BASE64_MEMBERS: &[Member] = &[
     }),
 ];
 
-/// The first argument chooses the encoding; only null (the standard one) is known.
+/// Checks the first argument, which chooses the encoding. Only null, the standard encoding, is
+/// supported.
 fn standard(c: &mut Call<'_>) -> Result<(), Failure> {
     let handle = c.concrete(0)?;
     if matches!(c.host.scalar(handle), Some(Scalar::Null)) {
@@ -73,7 +75,7 @@ pub(super) fn hex_text(bytes: &[u8]) -> String {
     bytes
         .iter()
         .fold(String::with_capacity(bytes.len() * 2), |mut out, byte| {
-            // writing to a string cannot fail
+            // Writing to a string cannot fail.
             let _ = write!(out, "{byte:02x}");
             out
         })
@@ -85,7 +87,7 @@ fn hex_decode(c: &mut Call<'_>) -> Outcome {
     let mut high = None;
     for byte in text.bytes() {
         let Some(digit) = char::from(byte).to_digit(16) else {
-            let shown = super::super::quote::rune_with_number(char::from(byte));
+            let shown = crate::text::quote::rune_with_number(char::from(byte));
             return Failure::fatal(format!("encoding/hex: invalid byte: {shown}"));
         };
         match high.take() {

@@ -1,16 +1,16 @@
 //! `encoding/csv`.
 
-use crate::builtin::call::Call;
-use crate::builtin::host::{Data, Failure, Handle, Outcome, Purpose, Scalar};
-use crate::builtin::json_writer::{JsonStyle, write_json};
-use crate::builtin::kind::Kind;
-use crate::builtin::registry::{ANY, BYTES, Member, Package, function};
-
 pub(super) static PACKAGE: Package = Package {
     path: "encoding/csv",
     members: MEMBERS,
     source: "",
 };
+
+use crate::builtin::call::Call;
+use crate::builtin::host::{Data, Failure, Handle, Outcome, Purpose, Scalar};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{ANY, BYTES, Member, Package, function};
+use crate::data::json_writer::{JsonStyle, write_json};
 
 static MEMBERS: &[Member] = &[
     function("Encode", &[ANY], Kind::STRING, encode),
@@ -91,7 +91,7 @@ fn decode(text: &str) -> Result<Data, String> {
     Ok(Data::List(records))
 }
 
-/// One record; `at` is moved behind its last line.
+/// Reads one record, and moves `at` past its last line.
 fn record(lines: &[String], at: &mut usize) -> Result<Vec<String>, String> {
     let mut record = Record {
         lines,
@@ -120,7 +120,7 @@ struct Record<'a> {
     lines: &'a [String],
     /// The number of its first line.
     start: usize,
-    /// The number of the line behind the current one.
+    /// The number of the line after the current one.
     next: usize,
     line: &'a str,
     offset: usize,
@@ -140,7 +140,7 @@ impl Record<'_> {
         ))
     }
 
-    /// A field without quotes, and whether a comma follows it.
+    /// Reads an unquoted field. The flag is true if a comma follows.
     fn plain(&mut self) -> Result<(String, bool), String> {
         let rest = &self.line[self.offset..];
         let body = rest.strip_suffix('\n').unwrap_or(rest);
@@ -153,7 +153,7 @@ impl Record<'_> {
         Ok((field.to_owned(), comma.is_some()))
     }
 
-    /// A field in quotes, which may go over lines, and whether a comma follows it.
+    /// Reads a quoted field, which may span lines. The flag is true if a comma follows.
     fn quoted(&mut self) -> Result<(String, bool), String> {
         let what = "extraneous or missing \" in quoted-field";
         self.offset += 1;

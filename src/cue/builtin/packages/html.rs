@@ -18,7 +18,7 @@ static MEMBERS: &[Member] = &[
     }),
 ];
 
-/// Escapes what has a meaning in HTML; templates treat NUL, too.
+/// Escapes the special characters of HTML. Templates also escape NUL.
 pub(super) fn escape(text: &str, nul: bool) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {

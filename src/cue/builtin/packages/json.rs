@@ -1,17 +1,17 @@
 //! `encoding/json`.
 
-use crate::builtin::call::Call;
-use crate::builtin::host::{Check, Data, Failure, Format, Handle, Outcome, Purpose};
-use crate::builtin::json_reader::{JsonError, is_json, read_json};
-use crate::builtin::json_writer::{JsonStyle, compact_json, indent_json, write_json};
-use crate::builtin::kind::Kind;
-use crate::builtin::registry::{ANY, BYTES, Member, Package, STRING, function, schema_function};
-
 pub(super) static PACKAGE: Package = Package {
     path: "encoding/json",
     members: MEMBERS,
     source: "",
 };
+
+use crate::builtin::call::Call;
+use crate::builtin::host::{Check, Data, Failure, Format, Handle, Outcome, Purpose};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{ANY, BYTES, Member, Package, STRING, function, schema_function};
+use crate::data::json_reader::{JsonError, is_json, read_json};
+use crate::data::json_writer::{JsonStyle, compact_json, indent_json, write_json};
 
 static MEMBERS: &[Member] = &[
     function("Valid", &[BYTES], Kind::BOOL, |c| {
@@ -48,7 +48,7 @@ static MEMBERS: &[Member] = &[
     }),
 ];
 
-/// The first argument as a text that is valid JSON.
+/// Returns the first argument as a string that is valid JSON.
 fn checked(c: &mut Call<'_>) -> Result<String, Failure> {
     let bytes = c.bytes(0)?;
     read_json(&bytes).or_else(|e| Failure::fatal(e.text))?;
@@ -58,7 +58,7 @@ fn checked(c: &mut Call<'_>) -> Result<String, Failure> {
 fn unmarshal(c: &mut Call<'_>, format: Format, file: &str) -> Result<Handle, Failure> {
     let text = c.text(0)?;
     if let Err(JsonError { text, .. }) = read_json(text.as_bytes()) {
-        // valid JSON that is no value of the language keeps its own text
+        // Valid JSON that is not a valid CUE value keeps its own message.
         let own = text.starts_with("invalid string: ") || text.contains("exponent out of range");
         return Failure::fatal(if own {
             text

@@ -16,8 +16,8 @@ pub(super) static PACKAGE: Package = Package {
     source: SOURCE,
 };
 
-/// The comparators; the `less` of each stands where the reference has it, as errors print its
-/// position.
+/// The comparators. Each `less` is on the same line as in the reference implementation, because
+/// errors print its position.
 const SOURCE: &str = "
 {
 	Comparer: {
@@ -43,7 +43,7 @@ const SOURCE: &str = "
 }
 ";
 
-/// What an element of a result takes before it is evaluated.
+/// The bytes that an element of a result takes before it is evaluated.
 const ELEMENT_BYTES: usize = 32;
 
 /// The bytes that an element of a range counts for. The default limit allows ten million of them.
@@ -133,7 +133,7 @@ fn slice(c: &mut Call<'_>) -> Outcome {
     }
 }
 
-/// The elements of a value that must be a list.
+/// Returns the elements of a value that must be a list.
 fn elements_of(c: &mut Call<'_>, value: Handle) -> Result<Vec<Handle>, Failure> {
     if let Some(elements) = c.host.elements(value).map_err(Failure::Error)? {
         return Ok(elements.items);
@@ -157,7 +157,7 @@ fn flatten(c: &mut Call<'_>) -> Outcome {
     let list = c.concrete(0)?;
     let depth = c.int(1)?;
     let mut out = Vec::new();
-    // lists still to be walked, innermost last
+    // Lists still to be walked, innermost last.
     let mut stack = vec![(elements_of(c, list)?.into_iter(), depth)];
     while let Some((items, depth)) = stack.last_mut() {
         let depth = *depth;
@@ -221,7 +221,7 @@ fn unique_items(c: &mut Call<'_>) -> Outcome {
     })
 }
 
-/// The first pair that is equal for good, else the last one that is equal so far.
+/// Returns the first pair that is certainly equal, or else the last one that is equal so far.
 fn first_equal(host: &mut dyn Host, list: &[Handle]) -> Option<(usize, usize, Equality)> {
     let scalars: Vec<Option<Scalar>> = list.iter().map(|v| host.scalar(*v)).collect();
     if scalars.iter().all(Option::is_some) {
@@ -255,7 +255,7 @@ fn first_equal_scalar(scalars: impl Iterator<Item = Scalar>) -> Option<(usize, u
     best.map(|(i, j)| (i, j, Equality::Final))
 }
 
-/// Equal for scalars that unification would take as the same value: `1` and `1.0` are not.
+/// Returns a key that is equal for scalars that unify. `1` and `1.0` do not.
 fn scalar_key(scalar: Scalar) -> Vec<u8> {
     match scalar {
         Scalar::Null => vec![0],
@@ -362,7 +362,8 @@ fn range(c: &mut Call<'_>) -> Outcome {
     Ok(Data::List(out))
 }
 
-/// Insertion-sorted blocks of 20, merged stably; stops at the first failing comparison.
+/// Sorts blocks of 20 by insertion, and merges them stably. It stops at the first comparison that
+/// fails.
 fn sort(c: &mut Call<'_>) -> Outcome {
     let list = c.list(0)?;
     let comparator = c.concrete(1)?;
@@ -417,7 +418,7 @@ fn merge_sort(
 fn is_sorted(c: &mut Call<'_>) -> Outcome {
     let list = c.list(0)?;
     let comparator = c.concrete(1)?;
-    // a comparator that fails counts as "not less", and as less right after its first error
+    // A comparator that fails counts as "not less", and as less right after its first error.
     for pair in list.windows(2).rev() {
         match c.host.less(comparator, pair[1], pair[0]) {
             Some(Ok(false)) => {}

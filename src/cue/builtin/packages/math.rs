@@ -254,7 +254,7 @@ fn order(c: &mut Call<'_>) -> Result<i32, Failure> {
     Ok(c.int(0)?.clamp(-1_000_000, 1_000_000) as i32)
 }
 
-/// The binary exponent of a float.
+/// Returns the binary exponent of a float.
 fn logb(x: f64) -> f64 {
     if x == 0.0 {
         return f64::NEG_INFINITY;
@@ -266,7 +266,7 @@ fn logb(x: f64) -> f64 {
     f64::from(exponent - 1)
 }
 
-/// An integer; infinities and NaN count as zero.
+/// Converts a float to an integer. Infinities and NaN become zero.
 fn whole(value: Option<Decimal>) -> Data {
     let mut value = value.unwrap_or(Decimal::ZERO);
     if value.is_zero() {
@@ -278,7 +278,7 @@ fn whole(value: Option<Decimal>) -> Data {
     })
 }
 
-/// Results of more than 34 digits come out as zero, like in the reference.
+/// Rounds down or up. A result of more than 34 digits is zero, as in the reference implementation.
 fn floor(x: &Decimal, down: bool) -> Outcome {
     let Some(truncated) = x.truncated() else {
         return Ok(whole(None));

@@ -1,17 +1,18 @@
 //! `net`: addresses, networks, hosts and ports, escapes of URLs.
 
-use crate::builtin::call::Call;
-use crate::builtin::host::{Data, Failure, Handle, Outcome, Scalar};
-use crate::builtin::kind::Kind;
-use crate::builtin::quote::quote_go;
-use crate::builtin::registry::{ANY, INT, Member, Package, Parameter, STRING, constant, function};
-use num_bigint::{BigInt, Sign};
-use std::net::Ipv6Addr;
-
 mod address;
 mod host;
 mod url;
 
+use std::net::Ipv6Addr;
+
+use num_bigint::{BigInt, Sign};
+
+use crate::builtin::call::Call;
+use crate::builtin::host::{Data, Failure, Handle, Outcome, Scalar};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{ANY, INT, Member, Package, Parameter, STRING, constant, function};
+use crate::text::quote::quote_go;
 use address::{Address, Prefix};
 
 const fn check(name: &'static str, run: fn(&mut Call<'_>) -> Outcome) -> Member {
@@ -137,7 +138,7 @@ fn unescape(text: &str, path: bool) -> Outcome {
     host::unescape(text, path).map_or_else(Failure::fatal, |text| Ok(text.into()))
 }
 
-/// The text of a string or bytes value.
+/// Returns the text of a string or bytes value.
 fn text_of(c: &mut Call<'_>, handle: Handle) -> Option<String> {
     match c.host.scalar(handle)? {
         Scalar::String(text) => Some(text),
@@ -146,7 +147,7 @@ fn text_of(c: &mut Call<'_>, handle: Handle) -> Option<String> {
     }
 }
 
-/// An address from a text or from a list of its bytes.
+/// Returns an address from a string or from a list of its bytes.
 fn address(c: &mut Call<'_>, i: usize) -> Result<Address, Failure> {
     let handle = c.concrete(i)?;
     if let Some(text) = text_of(c, handle) {
@@ -187,7 +188,7 @@ fn prefix(c: &mut Call<'_>, i: usize) -> Result<Prefix, Failure> {
     }
 }
 
-/// The address so many steps away.
+/// Returns the address at this offset.
 fn moved(address: &Address, offset: &BigInt) -> Result<Address, Failure> {
     let number = BigInt::from_bytes_be(Sign::Plus, &address.bytes()) + offset;
     let out_of_range = |way: &str| {
@@ -228,7 +229,7 @@ fn parse_cidr(c: &mut Call<'_>) -> Outcome {
     Ok(Data::Struct(fields))
 }
 
-/// The text of a host, its address given as a list of bytes too.
+/// Returns the text of a host, its address given as a list of bytes too.
 fn host_text(c: &mut Call<'_>) -> Result<String, Failure> {
     let host = c.concrete(0)?;
     if let Some(text) = text_of(c, host) {
@@ -267,12 +268,12 @@ fn join_host_port(c: &mut Call<'_>) -> Outcome {
     Ok(format!("{host}:{port}").into())
 }
 
-/// An IPv4 address as the IPv6 address that stands for it.
+/// Returns an IPv4 address as the IPv6 address that stands for it.
 fn mapped(bytes: [u8; 4]) -> Ipv6Addr {
     std::net::Ipv4Addr::from(bytes).to_ipv6_mapped()
 }
 
-/// A text as part of the query of a URL.
+/// Returns a string as part of the query of a URL.
 pub(super) fn query_escape(text: &str) -> String {
     host::escape(text, false)
 }

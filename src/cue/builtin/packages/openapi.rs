@@ -1,12 +1,5 @@
 //! `encoding/openapi`: its configuration, and the document of a value.
 
-use crate::builtin::call::Call;
-use crate::builtin::host::{Data, Failure, Handle, Outcome, Purpose, Scalar};
-use crate::builtin::json_writer::{JsonStyle, write_json};
-use crate::builtin::kind::Kind;
-use crate::builtin::registry::{ANY, Member, Package, schema_function};
-use crate::openapi::Request;
-
 pub(super) static PACKAGE: Package = Package {
     path: "encoding/openapi",
     members: MEMBERS,
@@ -37,6 +30,13 @@ pub(super) static PACKAGE: Package = Package {
 	}
 }"#,
 };
+
+use crate::builtin::call::Call;
+use crate::builtin::host::{Data, Failure, Handle, Outcome, Purpose, Scalar};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{ANY, Member, Package, schema_function};
+use crate::data::json_writer::{JsonStyle, write_json};
+use crate::openapi::Request;
 
 static MEMBERS: &[Member] = &[schema_function(
     "MarshalSchema",
@@ -77,7 +77,7 @@ fn marshal_schema(c: &mut Call<'_>) -> Outcome {
     Ok(Data::String(write_json(&document, JsonStyle::default())))
 }
 
-/// The information about the document that the configuration holds.
+/// Returns the information about the document that the configuration holds.
 fn info(c: &mut Call<'_>, config: Handle) -> Result<Option<Vec<(String, Data)>>, Failure> {
     let Some(info) = c.host.field(config, "info") else {
         return Ok(None);

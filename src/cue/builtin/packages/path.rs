@@ -1,4 +1,4 @@
-//! `path`: file paths as texts, for the operating system given.
+//! `path`: file paths as strings, for the operating system given.
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure};
@@ -12,7 +12,7 @@ mod system;
 
 use system::System;
 
-/// Whether a pattern of shells matches a whole name. The error is a fault of the pattern.
+/// Returns true if a shell pattern matches a whole name. Fails if the pattern is invalid.
 pub(in crate::builtin) fn unix_matches(pattern: &str, name: &str) -> Result<bool, &'static str> {
     pattern::matches(pattern, name, System::Unix)
 }

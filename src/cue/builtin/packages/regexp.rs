@@ -74,7 +74,7 @@ fn compile(pattern: &str) -> Result<Regexp, Failure> {
     Regexp::new(pattern).or_else(|e| Failure::fatal(e.to_string()))
 }
 
-/// The matches, at least one; `limit` is the third argument unless given.
+/// Returns the matches, at least one; `limit` is the third argument unless given.
 fn find(c: &mut Call<'_>, limit: Option<usize>) -> Result<(Regexp, String, Vec<Groups>), Failure> {
     let (pattern, text) = (c.string(0)?, c.string(1)?);
     let limit = match limit {
@@ -128,7 +128,7 @@ fn replace(c: &mut Call<'_>, template: bool) -> Outcome {
     Ok(replaced.into())
 }
 
-/// Writes a template: `$1`, `${1}`, `$name`, `${name}`, `$$`; what is none of them stays.
+/// Expands `$1`, `${1}`, `$name`, `${name}` and `$$` in a template. Anything else is kept.
 fn expand(
     re: &Regexp,
     template: &str,
@@ -168,7 +168,7 @@ fn expand(
     out.push_str(rest);
 }
 
-/// The name after a `$` and what follows it.
+/// Returns the name after a `$` and what follows it.
 fn reference(text: &str) -> Option<(&str, &str)> {
     let (braced, body) = match text.strip_prefix('{') {
         Some(body) => (true, body),

@@ -1,23 +1,24 @@
-//! `strconv`: numbers and quoted texts to values and back, in the syntax of Go.
-
-use crate::builtin::call::Call;
-use crate::builtin::float_format::{self, format_float};
-use crate::builtin::host::{Data, Failure, Outcome, Scalar};
-use crate::builtin::kind::Kind;
-use crate::builtin::quote::{Keep, quote_go, quote_with};
-use crate::builtin::registry::{
-    ANY, BOOL, INT, Member, NUMBER, Package, STRING, constant, function,
-};
-use crate::builtin::unicode;
-use crate::number::parse_literal;
-use crate::syntax::literal::{Content, unquote};
-use num_bigint::{BigInt, BigUint, Sign};
+//! `strconv`: numbers and quoted strings to values and back, in the syntax of Go.
 
 pub(super) static PACKAGE: Package = Package {
     path: "strconv",
     members: MEMBERS,
     source: "",
 };
+
+use num_bigint::{BigInt, BigUint, Sign};
+
+use crate::builtin::call::Call;
+use crate::builtin::float_format::{self, format_float};
+use crate::builtin::host::{Data, Failure, Outcome, Scalar};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{
+    ANY, BOOL, INT, Member, NUMBER, Package, STRING, constant, function,
+};
+use crate::number::parse_literal;
+use crate::syntax::literal::{Content, unquote};
+use crate::text::quote::{Keep, quote_go, quote_with};
+use crate::text::unicode;
 
 static MEMBERS: &[Member] = &[
     function("Unquote", &[STRING], Kind::STRING, unquoted),
@@ -91,7 +92,7 @@ fn unquoted(c: &mut Call<'_>) -> Outcome {
     }
 }
 
-/// What is wrong with the quotes of a literal that no scanner looked at.
+/// Returns the problem with the quotes of a literal that was not scanned, if there is one.
 fn fault_of_quotes(text: &str) -> Option<&'static str> {
     let (syntax, unmatched) = ("invalid syntax", "invalid string: unmatched quote");
     let rest = text.trim_start_matches('#');
@@ -201,7 +202,7 @@ fn parse_int(function: &str, text: &str, base: i64, bits: i64, signed: bool) -> 
     }
 }
 
-/// An integer in a base of 2 to 62, or with a prefix and separators where the base is 0.
+/// Returns an integer in a base of 2 to 62, or with a prefix and separators where the base is 0.
 fn read_int(text: &str, base: u32) -> Option<BigInt> {
     let (negative, digits) = match text.as_bytes().first()? {
         b'-' => (true, &text[1..]),
@@ -242,7 +243,7 @@ fn read_int(text: &str, base: u32) -> Option<BigInt> {
     any.then(|| BigInt::from_biguint(sign, value))
 }
 
-/// Separators stand between digits, or between a prefix and digits.
+/// Returns true if each separator is between digits, or between a prefix and a digit.
 fn separators_allowed(digits: &str, prefixed: bool) -> bool {
     !digits.ends_with('_') && !digits.contains("__") && (prefixed || !digits.starts_with('_'))
 }

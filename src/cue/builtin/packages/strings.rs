@@ -4,9 +4,9 @@ use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Outcome};
 use crate::builtin::kind::Kind;
 use crate::builtin::registry::{BYTES, INT, LIST, Member, Package, STRING, TO_BYTES, function};
-use crate::builtin::unicode;
+use crate::text::unicode;
 
-/// Most copies that `Repeat` makes.
+/// The most copies that `Repeat` makes.
 pub(super) const REPEAT_LIMIT: i64 = 1_000_000;
 
 pub(super) static PACKAGE: Package = Package {
@@ -136,7 +136,7 @@ fn out_of_range<T>() -> Result<T, Failure> {
     Failure::fatal("index out of range")
 }
 
-/// A length or index of things in memory as the functions return it.
+/// Converts a length or index to a result.
 pub(super) fn position(at: Option<usize>) -> Data {
     at.map_or_else(|| Data::from(-1i64), Data::from)
 }
@@ -226,7 +226,7 @@ fn count(c: &mut Call<'_>) -> Outcome {
     Ok(count.into())
 }
 
-/// At most `n` parts, the last one with the rest; all if `n` is negative.
+/// Splits into at most `n` parts, of which the last holds the rest. A negative `n` means no limit.
 fn split(text: &str, by: &str, n: i64, keep: bool) -> Data {
     let limit = match usize::try_from(n) {
         Ok(0) => return Data::List(Vec::new()),

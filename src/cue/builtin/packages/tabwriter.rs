@@ -57,7 +57,7 @@ fn line(c: &mut Call<'_>, item: Handle) -> Result<String, Failure> {
     Err(c.misfit(item, Kind(Kind::STRING.0 | Kind::BYTES.0)))
 }
 
-/// Lays out a text: cells end at tabs, a form feed also ends all columns.
+/// Lays out a string: cells end at tabs, a form feed also ends all columns.
 fn columns(text: &str) -> String {
     let mut out = String::new();
     let mut lines: Vec<Vec<&str>> = Vec::new();
@@ -99,8 +99,8 @@ fn flush(out: &mut String, lines: &[Vec<&str>]) {
     }
 }
 
-/// The width of each cell but the last of its line: the widest of the neighbouring lines that have
-/// such a cell.
+/// Returns the width of each cell but the last of its line: the widest of the neighbouring lines
+/// that have such a cell.
 fn widths(lines: &[Vec<&str>]) -> Vec<Vec<usize>> {
     let mut out: Vec<Vec<usize>> = lines.iter().map(|l| vec![0; l.len() - 1]).collect();
     let most = out.iter().map(Vec::len).max().unwrap_or(0);

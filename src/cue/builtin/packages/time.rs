@@ -1,15 +1,14 @@
-//! `time`: times and durations as texts, in the layouts of Go.
-
-use crate::builtin::call::Call;
-use crate::builtin::host::{Data, Failure, Outcome};
-use crate::builtin::kind::Kind;
-use crate::builtin::quote::quote_go;
-use crate::builtin::registry::{INT, Member, Package, STRING, constant, function};
+//! `time`: times and durations as strings, in the layouts of Go.
 
 mod civil;
 mod duration;
 mod layout;
 
+use crate::builtin::call::Call;
+use crate::builtin::host::{Data, Failure, Outcome};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{INT, Member, Package, STRING, constant, function};
+use crate::text::quote::quote_go;
 use civil::Moment;
 
 const RFC3339_NANO: &str = "2006-01-02T15:04:05.999999999Z07:00";

@@ -1,4 +1,4 @@
-//! `tool/…`: what tasks of workflows look like; under evaluation they are plain values.
+//! `tool/…`: the schemas of workflow tasks. To the evaluator they are plain values.
 
 use crate::builtin::registry::Package;
 

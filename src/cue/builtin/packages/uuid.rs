@@ -1,16 +1,5 @@
 //! `uuid`.
 
-use super::binary::hex_text;
-use crate::builtin::call::Call;
-use crate::builtin::host::{Failure, Outcome};
-use crate::builtin::kind::Kind;
-use crate::builtin::quote::quote_go;
-use crate::builtin::registry::{BYTES, INT, Member, Package, STRING, function};
-use md5::Md5;
-use num_bigint::{BigInt, Sign};
-use sha1::Sha1;
-use sha2::Digest;
-
 pub(super) static PACKAGE: Package = Package {
     path: "uuid",
     members: MEMBERS,
@@ -29,6 +18,18 @@ pub(super) static PACKAGE: Package = Package {
     variants: Future: 4
 }"#,
 };
+
+use md5::Md5;
+use num_bigint::{BigInt, Sign};
+use sha1::Sha1;
+use sha2::Digest;
+
+use super::binary::hex_text;
+use crate::builtin::call::Call;
+use crate::builtin::host::{Failure, Outcome};
+use crate::builtin::kind::Kind;
+use crate::builtin::registry::{BYTES, INT, Member, Package, STRING, function};
+use crate::text::quote::quote_go;
 
 static MEMBERS: &[Member] = &[
     function("Valid", &[STRING], Kind::BOTTOM, |c| {
@@ -71,7 +72,7 @@ fn uuid(c: &mut Call<'_>) -> Result<[u8; 16], Failure> {
     parse(&c.string(0)?, false).map_err(Failure::Fatal)
 }
 
-/// The bytes of a name in one of its four forms. Braces are looked at only where names are
+/// Returns the bytes of a name in one of its four forms. Braces are looked at only where names are
 /// validated.
 fn parse(name: &str, strict: bool) -> Result<[u8; 16], String> {
     let bytes = name.as_bytes();

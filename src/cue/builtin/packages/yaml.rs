@@ -35,7 +35,7 @@ static MEMBERS: &[Member] = &[
     }),
 ];
 
-/// Holds every document against a schema.
+/// Validates every document against a schema.
 fn validate(c: &mut Call<'_>, file: &str, check: Check) -> Outcome {
     let (text, schema) = (c.text(0)?, c.handle(1));
     for value in c.host.decode(Format::YamlStream, file, &text)? {

@@ -1,4 +1,4 @@
-//! The keywords of schemas: in which versions there are which, and what each asks for.
+//! The keywords of JSON Schema: the versions that have each, and its constraint.
 
 mod object;
 
@@ -9,7 +9,7 @@ use super::value::{ANY, BOOL, Data, INT, LIST, NULL, NUMBER, STRING, STRUCT, Val
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{LitKind, Op};
 
-/// A version of the language of schemas.
+/// A version of JSON Schema.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Version {
     Draft4,
@@ -33,7 +33,7 @@ const VERSIONS: [(&str, Version); 5] = [
 ];
 
 impl Version {
-    /// The version of an address, with or without an empty fragment.
+    /// Returns the version of an address, with or without an empty fragment.
     fn of(url: &str) -> Option<Version> {
         let bare = url.trim_end_matches('#');
         let found = VERSIONS
@@ -52,7 +52,7 @@ impl Version {
     }
 }
 
-/// How many times the keywords of a schema are gone through: some need what others found.
+/// The number of passes over the keywords of a schema. Some keywords need the results of others.
 pub(super) const PHASES: u8 = 5;
 
 /// The keywords that say something: phase, first and last version, and whether OpenAPI 3.0 has it.
@@ -107,7 +107,7 @@ const KEYWORDS: &[(&str, u8, Version, Version, bool)] = &[
     ("required", 3, Draft4, Draft2020, true),
 ];
 
-/// Keywords of OpenAPI 3.0 that say nothing of values.
+/// The keywords of OpenAPI 3.0 that do not constrain values.
 const SILENT: [&str; 8] = [
     "default",
     "discriminator",
@@ -120,7 +120,7 @@ const SILENT: [&str; 8] = [
 ];
 
 impl<'a> Decoder<'a> {
-    /// Takes a keyword into account in its phase.
+    /// Applies a keyword, if this is its phase.
     pub(super) fn keyword(
         &mut self,
         s: &mut Schema<'a>,
@@ -202,7 +202,7 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    /// The elements of a list that a keyword needs.
+    /// Returns the elements of a list that a keyword needs.
     fn elements(&mut self, key: &str, value: &'a Value, least: usize) -> &'a [Value] {
         let text = match &value.data {
             Data::List(items) if items.len() >= least => return items,
@@ -370,7 +370,7 @@ impl<'a> Decoder<'a> {
         s.add_for(STRING, value.pos, made);
     }
 
-    /// Whether a pattern can be checked; some features of other engines are left out.
+    /// Returns true if a pattern can be checked; some features of other engines are left out.
     fn is_pattern(&mut self, at: Pos, pattern: &str) -> bool {
         let Err(e) = crate::regexp::Regexp::new(pattern) else {
             return true;
@@ -411,7 +411,7 @@ impl<'a> Decoder<'a> {
     }
 
     fn of_list(&mut self, s: &mut Schema<'a>, key: &str, value: &Value) {
-        /// More elements than this are not written one by one.
+        /// The most elements that are written one by one.
         const MOST: u64 = 100;
         let made = match key {
             "uniqueItems" if !matches!(value.data, Data::Bool(true)) => return,
@@ -534,7 +534,7 @@ pub(super) fn constant(value: &Value) -> Made {
     Made::new(value.pos, what)
 }
 
-/// What a format asks for, if it can be checked, and of which kind of values.
+/// Returns the constraint of a format and the kind that it applies to, if it can be checked.
 fn format(name: &str, version: Version) -> Option<(u8, Made)> {
     let openapi = version == OpenApi;
     let from = |least| openapi || version >= least;

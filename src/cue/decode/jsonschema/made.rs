@@ -1,4 +1,4 @@
-//! Syntax that is being made, and how it becomes a tree.
+//! Generated syntax, and its conversion to a tree.
 
 use crate::syntax::literal::{is_identifier, quote_string};
 use crate::syntax::names::Names;
@@ -52,7 +52,7 @@ pub(super) struct MadeField {
     pub(super) value: Made,
     /// The text above it.
     pub(super) doc: String,
-    /// Whether an empty line stands above that.
+    /// True if an empty line stands above that.
     pub(super) apart: bool,
     pub(super) deprecated: bool,
 }
@@ -65,7 +65,7 @@ pub(super) enum Label {
     Name(String),
     /// A string with an alias.
     Alias(String, String),
-    /// What names must be like.
+    /// A pattern for field names.
     Pattern(Made),
 }
 
@@ -74,7 +74,7 @@ impl Made {
         Made { pos, what }
     }
 
-    /// At a place; a struct is where its first field is.
+    /// Sets the position. A struct has that of its first field.
     pub(super) fn placed(mut self, pos: Pos) -> Made {
         if let What::Struct(members) = &mut self.what
             && let Some(Member::Field(field)) = members.first_mut()
@@ -107,7 +107,7 @@ impl Made {
         Made::new(Pos::NONE, What::Call(Box::new(fun), args))
     }
 
-    /// What lies in a package of the standard library.
+    /// Refers to a member of a standard package.
     pub(super) fn of(package: &str, member: &str) -> Made {
         let member = Some(member.to_owned());
         Made::new(Pos::NONE, What::Of(package.to_owned(), member))
@@ -129,7 +129,7 @@ impl Made {
         Made::name("_")
     }
 
-    /// What no value is.
+    /// Returns an expression that no value matches.
     pub(super) fn nothing() -> Made {
         Made::call(Made::name("error"), vec![Made::string("disallowed")])
     }
@@ -146,7 +146,7 @@ impl Made {
     }
 }
 
-/// Makes the tree of a file of what was made; it stands on the source of the document.
+/// Builds the tree of a file from generated syntax, with the document as its source.
 pub(super) struct Writer<'a> {
     pub(super) tree: Tree,
     pub(super) names: &'a mut Names,
@@ -155,7 +155,7 @@ pub(super) struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// The tree of a file with these members, below a comment.
+    /// Returns the tree of a file with these members, below a comment.
     pub(super) fn file(mut self, members: &[Member], doc: &str) -> Tree {
         let decls = self.members(members);
         let mut decls = self.tree.decl_list(decls).to_vec();
@@ -297,7 +297,7 @@ impl Writer<'_> {
         }
     }
 
-    /// An operand that binds less tightly than its operator stands in parentheses.
+    /// Returns an operand that binds less tightly than its operator stands in parentheses.
     fn operand(&mut self, op: Op, made: &Made) -> ExprId {
         let x = self.expr(made);
         match &made.what {
@@ -314,7 +314,7 @@ impl Writer<'_> {
         self.tree.push_expr(Expr::Selector(x, label), pos)
     }
 
-    /// A label as an identifier if it can be one.
+    /// Returns a label as an identifier if it can be one.
     fn label_text(&mut self, label: &str) -> ExprId {
         if is_identifier(label) {
             self.ident(label, Pos::NONE)

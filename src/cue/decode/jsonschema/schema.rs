@@ -1,5 +1,4 @@
-//! One schema: what its keywords ask for, gathered by the kind of value they speak of, and the
-//! expression it comes to.
+//! Collects the constraints of one schema by kind, and builds its expression.
 
 use super::Decoder;
 use super::keywords::{self, Version};
@@ -11,34 +10,34 @@ use crate::syntax::tree::{LitKind, Op};
 /// The kinds that keywords speak of.
 const KINDS: [Kinds; 6] = [NULL, BOOL, NUMBER, STRING, LIST, STRUCT];
 
-/// Which fields a struct may have beside those that are named.
+/// The fields that a struct may have besides the named ones.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) enum Others {
     #[default]
     Any,
     None,
-    /// A pattern says what they are.
+    /// A pattern constrains them.
     Covered,
 }
 
-/// What is known of a schema while its keywords are read.
+/// The state of a schema while its keywords are read.
 #[derive(Debug)]
 pub(super) struct Schema<'a> {
     pub(super) value: &'a Value,
     pub(super) pointer: String,
     pub(super) version: Version,
     pub(super) info: Info,
-    /// What holds for values of one kind, in the order of [`KINDS`].
+    /// The constraints for values of each kind, in the order of [`KINDS`].
     by_kind: [Vec<Made>; 6],
-    /// What holds for all values.
+    /// The constraints for all values.
     pub(super) all: Vec<Made>,
     pub(super) nullable: Option<Pos>,
     pub(super) exclusive_minimum: bool,
     pub(super) exclusive_maximum: bool,
-    /// The struct that fields are gathered in, with its place.
+    /// The struct that fields are gathered in, with its position.
     pub(super) members: Option<(Vec<Member>, Pos)>,
     pub(super) others: Others,
-    /// What names are not like that patterns speak of.
+    /// The constraints that exclude the names which patterns match.
     pub(super) patterns: Vec<Made>,
     /// The first elements of a list one by one, and what follows them.
     pub(super) tuple: Option<(Vec<Made>, Option<Made>, Pos)>,
@@ -49,10 +48,10 @@ pub(super) struct Schema<'a> {
     pub(super) has_ref: bool,
 }
 
-/// What others need to know of a schema.
+/// The facts about a schema that its parent needs.
 #[derive(Clone, Debug)]
 pub(super) struct Info {
-    /// The kinds of values it lets pass.
+    /// The kinds of values that it accepts.
     pub(super) allowed: Kinds,
     /// The kinds that its constraints name anyway.
     pub(super) known: Kinds,
@@ -65,7 +64,7 @@ pub(super) struct Info {
 }
 
 impl Info {
-    /// The text of a comment above it.
+    /// Returns the text of a comment above it.
     pub(super) fn doc(&self) -> String {
         let (title, more) = (self.title.trim(), &self.description);
         match (title.is_empty(), more.is_empty()) {
@@ -107,14 +106,14 @@ impl<'a> Schema<'a> {
         }
     }
 
-    /// Adds what holds for all values; what lets everything pass says nothing.
+    /// Adds a constraint for all values, unless it accepts everything.
     pub(super) fn add(&mut self, at: Pos, made: Made) {
         if !made.is_top() {
             self.all.push(made.placed(at));
         }
     }
 
-    /// Adds what holds for values of a kind.
+    /// Adds a constraint for the values of one kind.
     pub(super) fn add_for(&mut self, kind: Kinds, at: Pos, made: Made) {
         let slot = KINDS.iter().position(|k| k & kind != 0);
         if let Some(slot) = slot
@@ -124,7 +123,7 @@ impl<'a> Schema<'a> {
         }
     }
 
-    /// The members of the struct, which is there from now on.
+    /// Returns the members of the struct, and creates it if needed.
     pub(super) fn members(&mut self, at: Pos) -> &mut Vec<Member> {
         &mut self.members.get_or_insert((Vec::new(), at)).0
     }
@@ -160,7 +159,7 @@ impl<'a> Schema<'a> {
         self.by_kind[5].sort_by_key(|made| matches!(made.what, What::Struct(..)));
     }
 
-    /// What values of each kind have to be; nothing if that is said already.
+    /// Returns the constraint for each kind, unless it is already implied.
     fn by_kinds(&self) -> Vec<Made> {
         let Info { allowed, known, .. } = self.info;
         let kinds = || KINDS.iter().zip(&self.by_kind);
@@ -195,7 +194,7 @@ fn any_of(kind: Kinds) -> Made {
 }
 
 impl<'a> Decoder<'a> {
-    /// The expression of the schema that a value is, for values of these kinds.
+    /// Returns the expression of the schema that a value is, for values of these kinds.
     pub(super) fn schema(
         &mut self,
         value: &'a Value,
@@ -261,7 +260,7 @@ impl<'a> Decoder<'a> {
         (made, s.info)
     }
 
-    /// `if`, `then` and `else`, which mean something together only.
+    /// Handles `if`, `then` and `else`, which only have a meaning together.
     fn choose(&mut self, s: &mut Schema<'a>) {
         let [Some(cond), then, other] = s.choice else {
             return;
@@ -283,7 +282,7 @@ impl<'a> Decoder<'a> {
         s.add(s.value.pos, made);
     }
 
-    /// The expression of everything that was gathered.
+    /// Returns the expression of everything that was gathered.
     fn finish(&mut self, s: &mut Schema<'a>) -> Made {
         if s.info.allowed == 0 {
             return Made::nothing();

@@ -1,4 +1,4 @@
-//! Documents and the files of the language that they come to: `tests/cue/schemas.txtar`.
+//! Documents and the files of CUE that they come to: `tests/cue/schemas.txtar`.
 
 use super::{kind_of, read};
 use crate::builtin::StandardLibrary;
@@ -11,7 +11,7 @@ use crate::syntax::parser::{Options, parse_data};
 use pravo_archive::Archive;
 use std::sync::Arc;
 
-/// What `cue def` prints of a document, or what is wrong with it.
+/// Returns what `cue def` prints for a document, or its errors.
 fn described(text: &str) -> String {
     let mut ev = Evaluator::new(Arc::new(StandardLibrary));
     let file = ev.sources.add("schema.json", text).unwrap();

@@ -1,4 +1,4 @@
-//! The data of a document, with the place of each value.
+//! The data of a document, with the position of each value.
 
 use crate::syntax::literal::unquote_string;
 use crate::syntax::names::Names;
@@ -17,7 +17,7 @@ pub(super) const LIST: Kinds = 32;
 pub(super) const STRUCT: Kinds = 64;
 pub(super) const ANY: Kinds = 127;
 
-/// A value of the document. One of a field is where its name is.
+/// A value of the document. The value of a field has the position of its name.
 #[derive(Debug)]
 pub(super) struct Value {
     pub(super) pos: Pos,
@@ -28,7 +28,7 @@ pub(super) struct Value {
 pub(super) enum Data {
     Null,
     Bool(bool),
-    /// A number as the language writes it, without sign; whether it is negative, and whole.
+    /// A number as CUE writes it, without sign; whether it is negative, and whole.
     Number(String, bool, bool),
     String(String),
     List(Vec<Value>),
@@ -36,9 +36,9 @@ pub(super) enum Data {
 }
 
 impl Value {
-    /// The value of a file of data.
+    /// Returns the value of a file of data.
     pub(super) fn of_file(tree: &Tree, names: &Names) -> Value {
-        let reader = Reader { tree, names };
+        let reader = TreeReader { tree, names };
         if let [only] = *tree.decl_list(tree.decls)
             && let Decl::Embed(x) = tree.decl(only)
         {
@@ -63,7 +63,7 @@ impl Value {
         }
     }
 
-    /// The kind as messages name it.
+    /// Returns the kind as messages name it.
     pub(super) fn kind_name(&self) -> &'static str {
         match &self.data {
             Data::Null => "null",
@@ -83,7 +83,7 @@ impl Value {
         }
     }
 
-    /// A number that counts something.
+    /// Returns a number that counts something.
     pub(super) fn count(&self) -> Option<u64> {
         match &self.data {
             Data::Number(text, false, true) => text.parse().ok(),
@@ -105,13 +105,13 @@ impl Value {
         }
     }
 
-    /// The value of a field.
+    /// Returns the value of a field.
     pub(super) fn get(&self, name: &str) -> Option<&Value> {
         let mut fields = self.fields().iter();
         fields.find(|(n, _)| n == name).map(|(_, value)| value)
     }
 
-    /// The value that a JSON pointer leads to.
+    /// Returns the value that a JSON pointer leads to.
     pub(super) fn at(&self, pointer: &str) -> Option<&Value> {
         let mut value = self;
         for part in pointer.split('/').skip(1) {
@@ -125,17 +125,17 @@ impl Value {
     }
 }
 
-/// A pointer to a field of what another pointer leads to.
+/// Returns a pointer to a field of what another pointer leads to.
 pub(super) fn below(pointer: &str, name: &str) -> String {
     format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"))
 }
 
-struct Reader<'a> {
+struct TreeReader<'a> {
     tree: &'a Tree,
     names: &'a Names,
 }
 
-impl Reader<'_> {
+impl TreeReader<'_> {
     fn value(&self, x: ExprId) -> Value {
         let data = stacker::maybe_grow(64 << 10, 2 << 20, || self.data(x));
         let pos = self.tree.pos(x);

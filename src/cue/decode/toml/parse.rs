@@ -9,7 +9,7 @@ pub(super) struct Key {
     pub(super) at: usize,
 }
 
-/// A value; the place is that of its first byte.
+/// A value; the position is that of its first byte.
 #[derive(Clone, Debug)]
 pub(super) enum Value {
     String(String, usize),
@@ -24,7 +24,7 @@ pub(super) enum Value {
     Table(Vec<(Vec<Key>, Value)>, usize),
 }
 
-/// A line that says something.
+/// A line that is not empty or a comment.
 #[derive(Clone, Debug)]
 pub(super) enum Line {
     Table(Vec<Key>),
@@ -124,7 +124,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The next line that says something.
+    /// Returns the next line that is not empty or a comment.
     pub(super) fn line(&mut self) -> Result<Option<Line>, Bad> {
         loop {
             if self.pos >= self.text.len() {

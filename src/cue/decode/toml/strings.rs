@@ -20,7 +20,7 @@ impl Parser<'_> {
         Ok(self.text[start..i].to_owned())
     }
 
-    /// Where a text in triple quotes ends: the end of its content.
+    /// Returns the end of the content of a triple-quoted string.
     fn end_of_lines(&mut self, quote: u8) -> Result<(usize, bool), Bad> {
         let bytes = self.text.as_bytes();
         let triple = [quote; 3];
@@ -65,7 +65,7 @@ impl Parser<'_> {
         bad(bytes.len(), text)
     }
 
-    /// A line break right after the quotes does not count.
+    /// Returns a line break right after the quotes does not count.
     fn begin_of_lines(&self, start: usize) -> usize {
         let rest = &self.text[start..];
         if rest.starts_with('\n') {
@@ -141,7 +141,7 @@ impl Parser<'_> {
     }
 }
 
-/// Where the text goes on after a backslash at the end of a line.
+/// Returns the offset at which a string continues after a backslash at the end of a line.
 fn joined(text: &str, backslash: usize) -> Option<usize> {
     let after = &text[backslash + 1..];
     let blanks = after.trim_start_matches([' ', '\t']);

@@ -1,4 +1,6 @@
-//! Lines to a struct: where tables go, and which keys may come again.
+//! Builds the struct from the lines: places tables, and rejects duplicate keys.
+
+use rustc_hash::FxHashSet;
 
 use super::parse::{Key, Line, Parser, Value};
 use super::{Bad, bad};
@@ -7,18 +9,17 @@ use crate::syntax::literal::quote_label;
 use crate::syntax::names::Names;
 use crate::syntax::source::{FileId, Sources};
 use crate::syntax::tree::{ExprId, LitKind, Tree};
-use rustc_hash::FxHashSet;
 
-/// What a field holds before all lines are read.
+/// The content of a field while lines are being read.
 #[derive(Clone, Copy)]
-enum Part {
+enum Content {
     Done(ExprId),
     Table(usize),
     /// An array of tables.
     List(usize),
 }
 
-type Fields = Vec<(String, usize, Part)>;
+type Fields = Vec<(String, usize, Content)>;
 
 /// An array of tables to which headers may still add.
 struct Open {
@@ -85,9 +86,9 @@ impl<'a> Decoder<'a> {
             let mut out = Vec::with_capacity(fields.len());
             for (name, at, part) in fields {
                 let value = match part {
-                    Part::Done(x) => x,
-                    Part::Table(table) => self.finish(table),
-                    Part::List(list) => {
+                    Content::Done(x) => x,
+                    Content::Table(table) => self.finish(table),
+                    Content::List(list) => {
                         let items = std::mem::take(&mut self.lists[list]);
                         let ids: Vec<ExprId> = items.iter().map(|t| self.finish(*t)).collect();
                         self.data.list(&ids, NOWHERE)
@@ -106,14 +107,14 @@ impl<'a> Decoder<'a> {
 
     /// Puts a value under a dotted key: every part but the last becomes a table of its own, which
     /// unifies with others of its name.
-    fn insert(&mut self, table: usize, key: &[Key], part: Part) {
+    fn insert(&mut self, table: usize, key: &[Key], part: Content) {
         let mut table = table;
         for (i, k) in key.iter().enumerate() {
             if i + 1 == key.len() {
                 self.tables[table].push((k.name.clone(), k.at, part));
             } else {
                 let inner = self.new_table();
-                self.tables[table].push((k.name.clone(), k.at, Part::Table(inner)));
+                self.tables[table].push((k.name.clone(), k.at, Content::Table(inner)));
                 table = inner;
             }
         }
@@ -127,7 +128,7 @@ impl<'a> Decoder<'a> {
         let new = self.new_table();
         match self.array_before(&rooted) {
             Some(i) if self.arrays[i].key == rooted => {
-                let quoted = crate::builtin::quote_go(&rooted);
+                let quoted = crate::text::quote::quote_go(&rooted);
                 return bad(
                     at,
                     format!("cannot redeclare table array {quoted} as a table"),
@@ -135,9 +136,9 @@ impl<'a> Decoder<'a> {
             }
             Some(i) => {
                 let (level, last) = (self.arrays[i].level, self.arrays[i].last);
-                self.insert(last, &key[level..], Part::Table(new));
+                self.insert(last, &key[level..], Content::Table(new));
             }
-            None => self.insert(0, key, Part::Table(new)),
+            None => self.insert(0, key, Content::Table(new)),
         }
         self.current = new;
         self.current_key = rooted;
@@ -147,7 +148,7 @@ impl<'a> Decoder<'a> {
     fn array_table(&mut self, key: &[Key]) -> Result<(), Bad> {
         let (rooted, at) = (rooted("", key), key[0].at);
         if self.seen.contains(&rooted) {
-            let quoted = crate::builtin::quote_go(&rooted);
+            let quoted = crate::text::quote::quote_go(&rooted);
             return bad(
                 at,
                 format!("cannot redeclare key {quoted} as a table array"),
@@ -166,10 +167,10 @@ impl<'a> Decoder<'a> {
         self.lists.push(vec![new]);
         let list = self.lists.len() - 1;
         match array {
-            None => self.insert(0, key, Part::List(list)),
+            None => self.insert(0, key, Content::List(list)),
             Some(i) => {
                 let (level, last) = (self.arrays[i].level, self.arrays[i].last);
-                self.insert(last, &key[level..], Part::List(list));
+                self.insert(last, &key[level..], Content::List(list));
             }
         }
         self.current_key = format!("{rooted}.0");
@@ -182,8 +183,8 @@ impl<'a> Decoder<'a> {
         Ok(())
     }
 
-    /// The array of tables with a key, or the longest one the key leads through. A new element of
-    /// an array forgets what was said of the one before.
+    /// Returns the array of tables with a key, or the longest one the key leads through. A new
+    /// element of an array forgets what was said of the one before.
     fn array_before(&mut self, key: &str) -> Option<usize> {
         if self.arrays.iter().any(|a| a.key == key) {
             let inside = format!("{key}.");
@@ -202,10 +203,15 @@ impl<'a> Decoder<'a> {
         best
     }
 
-    fn field(&mut self, base: &str, key: Vec<Key>, value: Value) -> Result<(Vec<Key>, Part), Bad> {
+    fn field(
+        &mut self,
+        base: &str,
+        key: Vec<Key>,
+        value: Value,
+    ) -> Result<(Vec<Key>, Content), Bad> {
         let (rooted, at) = (rooted(base, &key), key[0].at);
         if self.arrays.iter().any(|a| a.key == rooted) {
-            let quoted = crate::builtin::quote_go(&rooted);
+            let quoted = crate::text::quote::quote_go(&rooted);
             return bad(
                 at,
                 format!("cannot redeclare table array {quoted} as a table"),
@@ -215,7 +221,7 @@ impl<'a> Decoder<'a> {
             return bad(at, format!("duplicate key: {rooted}"));
         }
         let value = self.value(&rooted, value)?;
-        Ok((key, Part::Done(value)))
+        Ok((key, Content::Done(value)))
     }
 
     fn value(&mut self, key: &str, value: Value) -> Result<ExprId, Bad> {
@@ -257,7 +263,7 @@ impl<'a> Decoder<'a> {
     }
 }
 
-/// A dotted key from the root, its parts quoted where they need it.
+/// Returns a dotted key from the root, its parts quoted where they need it.
 fn rooted(base: &str, key: &[Key]) -> String {
     let mut out = base.to_owned();
     for part in key {

@@ -1,15 +1,17 @@
-//! Nodes to expressions of the language.
+//! Converts YAML nodes to CUE expressions.
 
-use super::node::{Bad, Kind, Node, NodeId, bad};
+use rustc_hash::FxHashMap;
+
+use super::node::{Bad, Node, NodeId, NodeKind, bad};
 use super::scalar::{Number, Plain, number, resolve};
-use crate::builtin::{base64_text, quote_go};
 use crate::syntax::data::{DataBuilder, DataField};
 use crate::syntax::names::Names;
 use crate::syntax::source::{FileId, Sources};
 use crate::syntax::tree::{ExprId, Tree};
-use rustc_hash::FxHashMap;
+use crate::text::base64_text;
+use crate::text::quote::quote_go;
 
-/// How many nodes aliases may expand to.
+/// The most nodes that aliases may expand to.
 const MAX_ALIAS_NODES: usize = 50_000;
 
 const NO_MERGE: &str = "map merge requires map or sequence of maps as the value";
@@ -36,7 +38,7 @@ pub(super) struct Build<'a> {
     /// Comments for the next field, and whether an empty line stands before them.
     docs: Vec<String>,
     apart: bool,
-    /// The line of what was built last.
+    /// The line of the most recent node.
     last: usize,
 }
 
@@ -62,8 +64,8 @@ impl<'a> Build<'a> {
         }
     }
 
-    /// The tree of a document, and the last line it holds something on; `last` is that of the
-    /// documents before.
+    /// Returns the tree of a document, and the last line it holds something on; `last` is that of
+    /// the documents before.
     pub(super) fn document(
         mut self,
         root: NodeId,
@@ -76,7 +78,7 @@ impl<'a> Build<'a> {
         Ok((self.data.finish(root), self.last))
     }
 
-    /// What a text without documents is.
+    /// Returns the tree for input without documents.
     pub(super) fn empty(mut self) -> Tree {
         let root = self.data.nothing(self.names, 0);
         self.data.finish(root)
@@ -97,7 +99,7 @@ impl<'a> Build<'a> {
         }
         self.note_head(id);
         let value = self.content(id)?;
-        // comments of a value that is no field are lost
+        // Comments of a value that is not a field are lost.
         self.docs.clear();
         Ok(value)
     }
@@ -116,24 +118,24 @@ impl<'a> Build<'a> {
 
     fn content(&mut self, id: NodeId) -> Result<ExprId, Bad> {
         let node = &self.nodes[id];
-        if matches!(node.kind, Kind::Scalar { .. } | Kind::List(_)) {
+        if matches!(node.kind, NodeKind::Scalar { .. } | NodeKind::List(_)) {
             self.last = self.last.max(node.line);
         }
         match &node.kind {
-            Kind::Scalar { text, plain, tag } => self.scalar(text, *plain, tag, node),
-            Kind::List(items) => {
+            NodeKind::Scalar { text, plain, tag } => self.scalar(text, *plain, tag, node),
+            NodeKind::List(items) => {
                 let mut ids = Vec::with_capacity(items.len());
                 for item in items {
                     ids.push(self.value(*item)?);
                 }
                 Ok(self.data.list(&ids, node.at))
             }
-            Kind::Map(fields) => {
+            NodeKind::Map(fields) => {
                 let mut out = Fields::default();
                 self.fields(fields, &mut out, false)?;
                 Ok(self.data.structure(&out.list, node.at))
             }
-            Kind::Alias { name, target } => self.alias(id, name, *target),
+            NodeKind::Alias { name, target } => self.alias(id, name, *target),
         }
     }
 
@@ -196,51 +198,51 @@ impl<'a> Build<'a> {
         let nodes = self.nodes;
         let node = &nodes[id];
         match &node.kind {
-            Kind::Map(fields) => {
+            NodeKind::Map(fields) => {
                 stacker::maybe_grow(64 << 10, 2 << 20, || self.fields(fields, out, true))
             }
-            Kind::Alias { target, .. } => match &nodes[*target].kind {
-                Kind::Map(fields) if !self.merging.contains(&id) => {
+            NodeKind::Alias { target, .. } => match &nodes[*target].kind {
+                NodeKind::Map(fields) if !self.merging.contains(&id) => {
                     self.merging.push(id);
                     let r =
                         stacker::maybe_grow(64 << 10, 2 << 20, || self.fields(fields, out, true));
                     self.merging.pop();
                     r
                 }
-                Kind::Map(_) => bad(node.line, "anchor value contains itself"),
+                NodeKind::Map(_) => bad(node.line, "anchor value contains itself"),
                 _ => bad(node.line, NO_MERGE),
             },
-            Kind::List(items) => {
+            NodeKind::List(items) => {
                 for item in items.iter().rev() {
                     stacker::maybe_grow(64 << 10, 2 << 20, || self.merge(*item, out))?;
                 }
                 Ok(())
             }
-            Kind::Scalar { .. } => bad(node.line, NO_MERGE),
+            NodeKind::Scalar { .. } => bad(node.line, NO_MERGE),
         }
     }
 
     fn is_merge(&self, id: NodeId) -> bool {
         match &self.nodes[id].kind {
-            Kind::Scalar { text, plain, tag } if text == "<<" => {
+            NodeKind::Scalar { text, plain, tag } if text == "<<" => {
                 *plain && matches!(tag.as_str(), "" | "!") || tag == "!!merge"
             }
             _ => false,
         }
     }
 
-    /// A key as the name of a field.
+    /// Returns a key as the name of a field.
     fn key(&mut self, id: NodeId) -> Result<(String, usize), Bad> {
         let node = &self.nodes[id];
         let target = match node.kind {
-            Kind::Alias { target, .. } => &self.nodes[target],
+            NodeKind::Alias { target, .. } => &self.nodes[target],
             _ => node,
         };
         let (text, plain, tag) = match &target.kind {
-            Kind::Scalar { text, plain, tag } => (text, *plain, tag),
-            Kind::List(_) => return bad(node.line, "invalid map key: !!seq"),
-            Kind::Map(_) => return bad(node.line, "invalid map key: !!map"),
-            Kind::Alias { .. } => return bad(node.line, "invalid map key: "),
+            NodeKind::Scalar { text, plain, tag } => (text, *plain, tag),
+            NodeKind::List(_) => return bad(node.line, "invalid map key: !!seq"),
+            NodeKind::Map(_) => return bad(node.line, "invalid map key: !!map"),
+            NodeKind::Alias { .. } => return bad(node.line, "invalid map key: "),
         };
         let name = match meaning(text, plain, tag, target.line)? {
             Plain::Null => "null".to_owned(),
@@ -274,7 +276,7 @@ impl<'a> Build<'a> {
     }
 }
 
-/// Comments as the language writes them.
+/// Comments as CUE writes them.
 fn comments(text: &str) -> impl Iterator<Item = String> + '_ {
     text.split('\n')
         .filter_map(|line| line.strip_prefix('#').map(|rest| format!("//{rest}")))
@@ -284,7 +286,7 @@ fn decoded(text: &str, line: usize) -> Result<Vec<u8>, Bad> {
     base64_text::decode(text).or_else(|_| bad(line, "!!binary value contains invalid base64 data"))
 }
 
-/// What a scalar means, by its tag or else its form.
+/// Resolves a scalar by its tag, or else by its form.
 fn meaning(text: &str, plain: bool, tag: &str, line: usize) -> Result<Plain, Bad> {
     let implicit = matches!(tag, "" | "!");
     let tag = match tag {

@@ -1,11 +1,11 @@
-//! Documents before they are trees.
+//! The nodes of a YAML document.
 
 /// A node of a document by number.
 pub(super) type NodeId = usize;
 
-/// What a node is.
+/// The kind of a node.
 #[derive(Clone, Debug)]
-pub(super) enum Kind {
+pub(super) enum NodeKind {
     Scalar {
         text: String,
         /// Neither quoted nor a block.
@@ -21,13 +21,13 @@ pub(super) enum Kind {
     },
 }
 
-/// A node with its place: line counted from one, byte offset.
+/// A node with its position: line counted from one, byte offset.
 #[derive(Clone, Debug)]
 pub(super) struct Node {
-    pub(super) kind: Kind,
+    pub(super) kind: NodeKind,
     pub(super) line: usize,
     pub(super) at: usize,
-    /// The comments before and behind it.
+    /// The comments before and after it.
     pub(super) comments: Option<Box<Comments>>,
 }
 
@@ -38,7 +38,7 @@ pub(super) struct Comments {
     pub(super) foot: String,
 }
 
-/// What is wrong, and the line; zero when it is not told.
+/// An error message and its line, which is 0 if it is not shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Bad {
     pub(super) line: usize,

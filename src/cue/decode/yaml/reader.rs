@@ -1,8 +1,8 @@
-//! Tokens to documents.
+//! Parses tokens into documents.
 
 mod comments;
 
-use super::node::{Bad, Kind, Node, NodeId, bad};
+use super::node::{Bad, Node, NodeId, NodeKind, bad};
 use super::scan::{Mark, Scanner, Tok};
 use rustc_hash::FxHashMap;
 use std::mem::take;
@@ -11,12 +11,12 @@ use std::mem::take;
 const STANDARD: &str = "tag:yaml.org,2002:";
 
 /// Reads documents one by one. The nodes of all of them stay: anchors hold on across documents.
-pub(super) struct Reader<'a> {
+pub(super) struct DocumentReader<'a> {
     scanner: Scanner<'a>,
     pub(super) nodes: Vec<Node>,
     anchors: FxHashMap<String, NodeId>,
     tags: Vec<(String, String)>,
-    /// Whether the next document needs no `---`.
+    /// True if the next document needs no `---`.
     first: bool,
     /// A character that no document may hold.
     control: bool,
@@ -26,7 +26,7 @@ pub(super) struct Reader<'a> {
     pub(super) head: String,
 }
 
-/// A fault that the parser finds.
+/// Returns a fault that the parser finds.
 fn fault(context: Mark, problem: Mark, text: &str) -> Bad {
     Bad {
         line: if context.line > 0 {
@@ -42,9 +42,9 @@ fn is_allowed(c: char) -> bool {
     matches!(c, '\t' | '\n' | '\r' | ' '..='~' | '\u{85}' | '\u{a0}'..='\u{fffd}' | '\u{10000}'..)
 }
 
-impl<'a> Reader<'a> {
-    pub(super) fn new(text: &'a str) -> Reader<'a> {
-        Reader {
+impl<'a> DocumentReader<'a> {
+    pub(super) fn new(text: &'a str) -> DocumentReader<'a> {
+        DocumentReader {
             scanner: Scanner::new(text),
             nodes: Vec::new(),
             anchors: FxHashMap::default(),
@@ -64,12 +64,12 @@ impl<'a> Reader<'a> {
         Ok(self.scanner.peek()?.start)
     }
 
-    /// Skips a token; where it ended.
+    /// Skips a token, and returns its end.
     fn skip(&mut self) -> Result<Mark, Bad> {
         Ok(self.scanner.next()?.end)
     }
 
-    /// The root of the next document.
+    /// Returns the root of the next document.
     pub(super) fn document(&mut self) -> Result<Option<NodeId>, Bad> {
         if self.control {
             return bad(0, "control characters are not allowed");
@@ -153,7 +153,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn add(&mut self, kind: Kind, at: Mark) -> NodeId {
+    fn add(&mut self, kind: NodeKind, at: Mark) -> NodeId {
         self.nodes.push(Node {
             kind,
             line: at.line + 1,
@@ -163,9 +163,9 @@ impl<'a> Reader<'a> {
         self.nodes.len() - 1
     }
 
-    /// A scalar that is not there.
+    /// Returns a scalar that is not there.
     fn empty(&mut self, at: Mark) -> NodeId {
-        let scalar = Kind::Scalar {
+        let scalar = NodeKind::Scalar {
             text: String::new(),
             plain: true,
             tag: String::new(),
@@ -184,7 +184,7 @@ impl<'a> Reader<'a> {
             return match self.anchors.get(&name) {
                 Some(target) => {
                     let target = *target;
-                    let id = self.add(Kind::Alias { name, target }, start);
+                    let id = self.add(NodeKind::Alias { name, target }, start);
                     self.comment(id);
                     self.skip()?;
                     Ok(id)
@@ -207,10 +207,10 @@ impl<'a> Reader<'a> {
         let has_tag = tag.is_some();
         let tag = tag.unwrap_or_default();
         let id = self.nodes.len();
-        let none = Kind::List(Vec::new());
+        let none = NodeKind::List(Vec::new());
         let kind = match self.tok()?.clone() {
             Tok::Scalar { text, plain } => {
-                self.add(Kind::Scalar { text, plain, tag }, start);
+                self.add(NodeKind::Scalar { text, plain, tag }, start);
                 self.comment(id);
                 self.skip()?;
                 None
@@ -220,7 +220,7 @@ impl<'a> Reader<'a> {
             t @ (Tok::BlockSequence | Tok::BlockMapping) if block => Some(t),
             _ if anchor.is_some() || has_tag => {
                 let (text, plain) = (String::new(), true);
-                self.add(Kind::Scalar { text, plain, tag }, start);
+                self.add(NodeKind::Scalar { text, plain, tag }, start);
                 None
             }
             _ => {
@@ -240,7 +240,7 @@ impl<'a> Reader<'a> {
         Ok(id)
     }
 
-    /// The members of a collection that begins with a token.
+    /// Returns the members of a collection that begins with a token.
     fn collection(&mut self, id: NodeId, tok: Tok) -> Result<(), Bad> {
         let flow = matches!(tok, Tok::FlowSequence | Tok::FlowMapping);
         if flow {
@@ -252,11 +252,11 @@ impl<'a> Reader<'a> {
             }
         }
         self.nodes[id].kind = match tok {
-            Tok::BlockEntry => Kind::List(self.indentless()?),
-            Tok::BlockSequence => Kind::List(self.block_sequence()?),
-            Tok::BlockMapping => Kind::Map(self.block_mapping()?),
-            Tok::FlowSequence => Kind::List(self.flow_sequence()?),
-            _ => Kind::Map(self.flow_mapping()?),
+            Tok::BlockEntry => NodeKind::List(self.indentless()?),
+            Tok::BlockSequence => NodeKind::List(self.block_sequence()?),
+            Tok::BlockMapping => NodeKind::Map(self.block_mapping()?),
+            Tok::FlowSequence => NodeKind::List(self.flow_sequence()?),
+            _ => NodeKind::Map(self.flow_mapping()?),
         };
         if flow {
             let foot = take(&mut self.flow_foot);
@@ -344,7 +344,7 @@ impl<'a> Reader<'a> {
                     return Err(fault(began, self.start()?, text));
                 }
             };
-            // the foot of a key is what stands behind the field before it
+            // The foot of a key is what stands after the field before it.
             if let Some((before, _)) = fields.last() {
                 let (before, foot) = (*before, self.take_foot(key));
                 self.set_foot(before, foot);
@@ -361,7 +361,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A key or value of a block mapping.
+    /// Returns a key or value of a block mapping.
     fn block_part(&mut self, end: Mark) -> Result<NodeId, Bad> {
         match self.tok()? {
             Tok::Key | Tok::Value | Tok::BlockEnd => Ok(self.empty(end)),
@@ -386,7 +386,7 @@ impl<'a> Reader<'a> {
                     let at = self.start()?;
                     let end = self.skip()?;
                     let pair = self.flow_pair(end)?;
-                    items.push(self.add(Kind::Map(vec![pair]), at));
+                    items.push(self.add(NodeKind::Map(vec![pair]), at));
                 }
                 Tok::FlowSequenceEnd => break,
                 _ => items.push(self.node(false, false)?),
@@ -397,7 +397,7 @@ impl<'a> Reader<'a> {
         Ok(items)
     }
 
-    /// A mapping of one pair inside a sequence.
+    /// Returns a mapping of one pair inside a sequence.
     fn flow_pair(&mut self, end: Mark) -> Result<(NodeId, NodeId), Bad> {
         let key = match self.tok()? {
             Tok::Value | Tok::FlowEntry | Tok::FlowSequenceEnd => self.empty(end),

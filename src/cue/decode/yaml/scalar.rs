@@ -1,4 +1,4 @@
-//! What a scalar without quotes means.
+//! Resolves the type of an unquoted scalar.
 
 use crate::number::parse_literal;
 use crate::syntax::tree::LitKind;
@@ -21,15 +21,15 @@ pub(super) struct Literal {
     pub(super) negative: bool,
 }
 
-/// What a scalar with the tag of a number is.
+/// The value of a scalar that has a number tag.
 pub(super) enum Number {
     Is(Literal),
     String,
-    /// No number; the text looked at, and why.
+    /// Not a number. It holds the text and the reason.
     Wrong(String, String),
 }
 
-/// The tag of a scalar without one: the rules of YAML 1.1 that the reference keeps.
+/// Returns the tag of a scalar without one: the rules of YAML 1.1 that the reference keeps.
 pub(super) fn resolve(text: &str) -> &'static str {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return "!!null",
@@ -95,7 +95,7 @@ fn float(text: &str) -> bool {
     mantissa_fits && exponent_fits && body.parse::<f64>().is_ok_and(f64::is_finite)
 }
 
-/// A leading zero in base 8, as the language writes it.
+/// Returns a leading zero in base 8, as CUE writes it.
 fn octal(text: &str, least: u8) -> String {
     match text.as_bytes() {
         [b'0', second, ..] if (least..=b'9').contains(second) => format!("0o{}", &text[1..]),
@@ -103,7 +103,7 @@ fn octal(text: &str, least: u8) -> String {
     }
 }
 
-/// A scalar whose tag says that it is a number.
+/// Returns a scalar whose tag says that it is a number.
 pub(super) fn number(text: &str, int: bool, implicit: bool) -> Number {
     let digits = |t: &str| t.bytes().all(|b| b.is_ascii_digit() || b == b'_');
     let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);

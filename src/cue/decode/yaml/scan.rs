@@ -1,4 +1,5 @@
-//! Text to tokens. Where a key, a collection or a document begins is found here, from columns.
+//! Splits YAML into tokens. It finds the start of each key, collection and document from its
+//! column.
 
 mod collections;
 mod comments;
@@ -11,7 +12,7 @@ use std::collections::VecDeque;
 
 /// Deepest nesting of collections.
 const MAX_DEPTH: usize = 10_000;
-/// How far from its beginning a key may have its colon, in characters.
+/// The most characters between the start of a key and its colon.
 const MAX_KEY: usize = 1024;
 
 /// A place; line and column count characters from zero.
@@ -25,7 +26,7 @@ pub(super) struct Mark {
     pub(super) line_start: usize,
 }
 
-/// What a token is.
+/// The kind of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Tok {
     StreamEnd,
@@ -61,7 +62,7 @@ pub(super) struct Token {
 }
 
 impl Token {
-    /// A token that takes no room.
+    /// Creates an empty token.
     fn at(tok: Tok, mark: Mark) -> Token {
         Token {
             tok,
@@ -72,7 +73,7 @@ impl Token {
     }
 }
 
-/// Where a key may have begun whose colon is still to come.
+/// The possible start of a key whose colon is still to come.
 #[derive(Clone, Copy, Debug, Default)]
 struct SimpleKey {
     possible: bool,
@@ -89,7 +90,7 @@ pub(super) struct Scanner<'a> {
     tokens: VecDeque<Token>,
     /// Tokens taken so far.
     taken: usize,
-    /// Column of the innermost block; -1 outside of any.
+    /// The column of the innermost block, or -1 outside of any.
     indent: isize,
     indents: Vec<isize>,
     flow_level: usize,
@@ -97,9 +98,9 @@ pub(super) struct Scanner<'a> {
     keys: Vec<SimpleKey>,
     ended: bool,
     comments: Vec<Comment>,
-    /// How many of the comments were handed over.
+    /// The number of comments that were handed over.
     unfolded: usize,
-    /// What was handed over and not taken yet.
+    /// The comments that were handed over and not taken yet.
     pub(super) pending: Pending,
     /// Line breaks since the last character that is none and no blank.
     newlines: usize,
@@ -107,7 +108,7 @@ pub(super) struct Scanner<'a> {
     gone: [(Sort, Mark); 2],
 }
 
-/// A fault that the scanner finds: its own place counts only if what it happened in began on the
+/// Creates a scanner error. It has its own position only if the enclosing construct began on the
 /// first line.
 fn fault(context: Mark, problem: Mark, text: &str) -> Bad {
     let line = if context.line > 0 {
@@ -169,7 +170,7 @@ impl<'a> Scanner<'a> {
         self.text[self.pos..].chars().next().unwrap_or('\0')
     }
 
-    /// The character some characters on; only used after ASCII ones.
+    /// Returns the character `n` ahead. The ones before it must be ASCII.
     fn ahead(&self, n: usize) -> char {
         self.text
             .get(self.pos + n..)
@@ -217,7 +218,7 @@ impl<'a> Scanner<'a> {
         self.mark.line_start = self.pos;
     }
 
-    /// Whether a `---` or `...` stands here as a line of its own.
+    /// Returns true if a `---` or `...` stands here as a line of its own.
     fn at_document_mark(&self) -> bool {
         self.mark.column == 0
             && (self.text[self.pos..].starts_with("---")
@@ -225,7 +226,7 @@ impl<'a> Scanner<'a> {
             && is_blank_or_end(self.ahead(3))
     }
 
-    /// The next token.
+    /// Returns the next token.
     pub(super) fn peek(&mut self) -> Result<&Token, Bad> {
         self.fetch_more()?;
         self.unfold();

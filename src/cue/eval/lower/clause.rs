@@ -1,9 +1,9 @@
-//! Comprehensions.
+//! Lowers comprehensions.
 
 use super::scope::{Frame, Step, Target};
 use super::{Lowerer, label};
-use crate::eval::label::Label;
-use crate::eval::program::{CId, Clause, Comprehension, Expr, Run, XId};
+use crate::eval::model::label::Label;
+use crate::eval::model::program::{CId, Clause, Comprehension, Expr, Run, XId};
 use crate::syntax::tree::{self, ExprId, Ident};
 
 impl Lowerer<'_> {
@@ -24,7 +24,7 @@ impl Lowerer<'_> {
         self.stack.push(frame);
     }
 
-    /// Lowers an expression; whether it looks at a loop variable.
+    /// Lowers an expression. The flag is true if it refers to a loop variable.
     fn tracked(&mut self, x: ExprId) -> (XId, bool) {
         let saved = std::mem::replace(&mut self.uses_loop, false);
         let out = self.expr(x);

@@ -1,12 +1,12 @@
-//! Expressions.
+//! Lowers expressions.
 
 use super::Lowerer;
 use super::scope::Frame;
-use crate::eval::error::Arg;
-use crate::eval::kind::Code;
-use crate::eval::program::{Elem, Expr, Op, Run, XId};
-use crate::eval::source_text;
-use crate::eval::value::{Data, Val};
+use crate::eval::model::error::Arg;
+use crate::eval::model::kind::Code;
+use crate::eval::model::program::{Elem, Expr, Op, Run, XId};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::view::source_text;
 use crate::syntax::literal::{self, Content, Quotes};
 use crate::syntax::tree::{self, ExprId, LitKind, Text};
 
@@ -65,7 +65,7 @@ impl Lowerer<'_> {
         }
     }
 
-    /// Selectors, indexes, slices and calls.
+    /// Lowers a selector, index, slice or call.
     fn postfix(&mut self, x: ExprId) -> XId {
         let pos = self.tree.pos(x);
         match self.tree.expr(x) {
@@ -122,7 +122,7 @@ impl Lowerer<'_> {
 
     fn bottom(&mut self, x: ExprId) -> XId {
         let pos = self.tree.pos(x);
-        let m = crate::eval::error::Message {
+        let m = crate::eval::model::error::Message {
             template: "explicit error (_|_ literal) in source",
             args: vec![],
             pos,
@@ -131,10 +131,11 @@ impl Lowerer<'_> {
             no_path: true,
             cause: Vec::new(),
         };
-        let m = self.e.push_message(m);
+        let m = self.e.reporter().push_message(m);
         let e = self
             .e
-            .error_at(Code::Literal, m, crate::eval::vertex::VId::NONE);
+            .reporter()
+            .error_at(Code::Literal, m, crate::eval::model::vertex::VId::NONE);
         self.val(Data::Err(e), x)
     }
 
@@ -287,7 +288,7 @@ impl Lowerer<'_> {
     }
 
     fn binary(&mut self, x: ExprId, op: Op, a: ExprId, b: ExprId) -> XId {
-        // Long chains of one operator lean to the left: walk them in a loop.
+        // A long chain of one operator nests to the left, so use a loop instead of recursion.
         let mut spine = vec![(x, op, b)];
         let mut left = a;
         while let tree::Expr::Binary(op, a, b, _) = self.tree.expr(left)
@@ -312,7 +313,7 @@ impl Lowerer<'_> {
     }
 
     fn must_be_concrete(&mut self, source: ExprId, op: Op, x: XId) {
-        if self.e.can_be_concrete(x) {
+        if self.e.view().can_be_concrete(x) {
             return;
         }
         let text = source_text::text(&self.tree, source, &self.e.names);

@@ -1,15 +1,15 @@
-//! Members of structs and files.
+//! Lowers the members of structs and files.
 
 use super::scope::{Frame, Step, Target};
 use super::{Lowerer, label};
-use crate::eval::kind::ArcType;
-use crate::eval::label::Label;
-use crate::eval::program::{DId, Decl, Expr, Op, XId};
+use crate::eval::model::kind::ArcType;
+use crate::eval::model::label::Label;
+use crate::eval::model::program::{DId, Decl, Expr, Op, XId};
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{self, Constraint, DeclId, ExprId, Field};
 
 impl Lowerer<'_> {
-    /// The label of a field without its alias, and the alias.
+    /// Splits the label of a field into the label itself and its alias.
     fn split_label(&self, x: ExprId) -> (ExprId, Option<tree::Alias>) {
         match self.tree.expr(x) {
             tree::Expr::Alias(a) => (a.expr, Some(a)),
@@ -17,7 +17,8 @@ impl Lowerer<'_> {
         }
     }
 
-    /// Binds the names that a member declares in its struct. Whether any is an alias or a let.
+    /// Binds the names that a member declares in its struct. Returns true if one is an alias or a
+    /// `let`.
     pub(super) fn declare(&mut self, d: DeclId) -> bool {
         match self.tree.decl(d) {
             tree::Decl::Field(f) => {
@@ -54,7 +55,7 @@ impl Lowerer<'_> {
         }
     }
 
-    /// Notes the aliases and lets of a struct, to find those that nothing uses.
+    /// Records the aliases and `let` clauses of a struct, so that unused ones can be reported.
     pub(super) fn mark_alias(&mut self, d: DeclId) {
         match self.tree.decl(d) {
             tree::Decl::Field(f) => {
@@ -147,7 +148,7 @@ impl Lowerer<'_> {
         self.e.program.add_decl(decl, pos, origin)
     }
 
-    /// Lowers a member; true if it embeds something.
+    /// Lowers a member. The flag is true if it embeds something.
     pub(super) fn member(&mut self, d: DeclId) -> Option<(DId, bool)> {
         let pos = self.tree.decl_pos(d);
         match self.tree.decl(d) {
@@ -252,7 +253,7 @@ impl Lowerer<'_> {
                     named,
                 }
             }
-            // A number with an alias is read, but is no field.
+            // A number with an alias parses, but is not a valid field.
             (tree::Expr::Literal(tree::LitKind::Int | tree::LitKind::Float, _), _)
                 if alias.is_some() =>
             {
@@ -270,7 +271,7 @@ impl Lowerer<'_> {
         Some(self.add_decl(decl, pos, d))
     }
 
-    /// The names that the value of a pattern sees.
+    /// Opens the scope with the names that the value of a pattern constraint can use.
     fn pattern_scope(
         &self,
         d: DeclId,
@@ -329,7 +330,8 @@ impl Lowerer<'_> {
         value
     }
 
-    /// Lowers the value of a pattern: the frame below the names of the pattern is the field's.
+    /// Lowers the value of a pattern constraint. The field's own frame is inside that of the
+    /// pattern's names.
     fn below(&mut self, d: DeclId, label: ExprId, x: ExprId) -> XId {
         let k = self.stack.len() - 2;
         let saved = (
@@ -341,7 +343,7 @@ impl Lowerer<'_> {
         out
     }
 
-    /// A value given from outside is unified with the one written.
+    /// Unifies the written value of a field with the one that was injected, if any.
     fn injected(&mut self, d: DeclId, value: XId) -> XId {
         let mut value = value;
         for v in self.inject.get(&d).cloned().unwrap_or_default() {

@@ -1,11 +1,11 @@
-//! Resolving identifiers.
+//! Resolves identifiers.
 
 use super::scope::{Alias, Step, Target};
 use super::{Lowerer, label};
-use crate::eval::error::Arg;
-use crate::eval::label::Label;
-use crate::eval::program::{Expr, Import, XId};
-use crate::eval::value::{Data, Val};
+use crate::eval::model::error::Arg;
+use crate::eval::model::label::Label;
+use crate::eval::model::program::{Expr, Import, XId};
+use crate::eval::model::value::{Data, Val};
 use crate::syntax::binding::import_name;
 use crate::syntax::names::Name;
 use crate::syntax::source::Pos;
@@ -32,7 +32,7 @@ impl Lowerer<'_> {
         self.e.names.is_blank(name)
     }
 
-    /// Adds an alias to the frame on top.
+    /// Adds an alias to the innermost frame.
     pub(super) fn add_alias(
         &mut self,
         name: Name,
@@ -73,12 +73,13 @@ impl Lowerer<'_> {
         None
     }
 
-    /// Frames at evaluation between the current place and frame `k`.
+    /// Returns the number of run-time frames between the current scope and scope `k`.
     fn up_to(&self, k: usize) -> u32 {
         self.stack[k + 1..].iter().map(|f| f.up).sum()
     }
 
-    /// Frames between the current place and the frame in which a field is being lowered.
+    /// Returns the number of run-time frames between the current scope and that of a field that is
+    /// being lowered.
     fn up_to_field(&self, d: DeclId) -> u32 {
         let k = self
             .stack
@@ -101,7 +102,7 @@ impl Lowerer<'_> {
         let pos = self.tree.pos(x);
         let found = self.find(name);
         if self.is_blank(name) {
-            return self.val(Data::Kind(crate::eval::kind::Kind::TOP), x);
+            return self.val(Data::Kind(crate::eval::model::kind::Kind::TOP), x);
         }
         let Some((k, target)) = found else {
             return self.unbound(x, name, pos);
@@ -250,7 +251,7 @@ impl Lowerer<'_> {
         self.add(Expr::Let { up, label }, pos, x)
     }
 
-    /// Lowers the value of a let of frame `k` as if from there.
+    /// Lowers the value of a `let` clause in its own scope, `k`.
     pub(super) fn lower_let(&mut self, k: usize, name: Name, value: ExprId) -> XId {
         let above = self.stack.split_off(k + 1);
         let hidden = self.hidden.clone();
@@ -324,9 +325,9 @@ impl Lowerer<'_> {
                     x,
                 );
             }
-            if let Some(p) = crate::builtin::by_short_name(&text) {
+            if let Some(path) = self.e.library.import_path(&text) {
                 let import = Import {
-                    path: p.path.to_owned(),
+                    path: path.to_owned(),
                     package: None,
                 };
                 return self.import_expr(x, pos, own, import);
@@ -343,7 +344,7 @@ impl Lowerer<'_> {
             }
             return self.add(Expr::ValueRef { up: 1, label: own }, pos, x);
         }
-        match self.e.predeclared(&text, pos) {
+        match self.e.expressions().predeclared(&text, pos) {
             Some(v) => {
                 if let Some(x) = self.too_new(v, pos) {
                     return x;
@@ -357,13 +358,14 @@ impl Lowerer<'_> {
         }
     }
 
-    /// Whether a value has a field of that name; lets are of its files alone.
-    fn in_scope(&self, v: crate::eval::vertex::VId, own: Label) -> bool {
+    /// Returns true if a value has a field with this label. A `let` does not count, because it is
+    /// local to its file.
+    fn in_scope(&self, v: crate::eval::model::vertex::VId, own: Label) -> bool {
         let arcs = self.e.arcs(v);
-        arcs.iter().any(|a| self.e.vx(*a).label == own)
+        arcs.iter().any(|a| self.e.vertices[*a].label == own)
     }
 
-    /// An error if the language version of the file has no such function.
+    /// Returns an error if the function is newer than the language version of the file.
     fn too_new(&mut self, v: Val, pos: Pos) -> Option<XId> {
         let Data::Func(f) = v.data else { return None };
         let f = self.e.func(f);
@@ -379,7 +381,7 @@ impl Lowerer<'_> {
         Some(self.fail(pos, template, args))
     }
 
-    /// The label of a field that is an identifier or a literal.
+    /// Returns the label of a field that is an identifier or a literal.
     pub(super) fn fixed_label(&mut self, x: ExprId) -> Label {
         match self.tree.expr(x) {
             tree::Expr::Ident(name) => {

@@ -1,48 +1,48 @@
-//! Scopes while lowering: which frames there are, and the names they declare.
+//! The scopes during lowering, and the names that each declares.
 
 use rustc_hash::FxHashMap;
 
-use crate::eval::label::Label;
-use crate::eval::program::XId;
+use crate::eval::model::label::Label;
+use crate::eval::model::program::XId;
 use crate::syntax::names::Name;
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{DeclId, ExprId, SpecId};
 
-/// What a name stands for.
+/// The thing that a name refers to.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum Target {
     /// A field with an identifier as label.
     Field,
     /// `X=f`, `f~X`: another name of a field.
     Alias(DeclId),
-    /// `f~(K,V)`: K, the label of a field.
+    /// The `K` in `f~(K,V)`, which is the label of a field.
     FieldLabel(DeclId),
     Let,
     Import(SpecId),
     /// A variable of a clause.
     Variable,
-    /// `[X=p]`, `[p]~(X,V)`: the label matched.
+    /// `[X=p]` or `[p]~(X,V)`: the label that matched.
     PatternLabel(DeclId),
-    /// `X=[p]: v`, `[p]~X`: the field matched.
+    /// `X=[p]: v` or `[p]~X`: the field that matched.
     PatternField(DeclId),
     /// `f: X=v`.
     Value(DeclId),
 }
 
-/// A let or alias: whether it is used, and what it was lowered to.
+/// A `let` clause or an alias.
 #[derive(Clone, Debug)]
 pub(super) struct Alias {
     pub(super) pos: Pos,
     pub(super) used: bool,
     /// The label of a let.
     pub(super) label: Label,
-    /// The value of a let, until a reference takes it.
+    /// The value of a `let`, until the first reference lowers it.
     pub(super) source: Option<ExprId>,
-    /// A let that a reference looked at.
+    /// True if something refers to it.
     pub(super) seen: bool,
-    /// What the value of a let, or the label of a dynamic field, was lowered to.
+    /// The lowered value of a `let`, or the lowered label of a dynamic field.
     pub(super) lowered: XId,
-    /// Whether the value looks at a loop variable.
+    /// True if the value refers to a loop variable.
     pub(super) uses_loop: bool,
 }
 
@@ -55,9 +55,9 @@ pub(super) enum Step {
 
 #[derive(Debug)]
 pub(super) struct Frame {
-    /// Frames this adds at evaluation: 0 or 1.
+    /// The number of run-time frames that this scope adds: 0 or 1.
     pub(super) up: u32,
-    /// What is being lowered: the label of a field, or the words for what has none.
+    /// The step that this scope adds to the path of an error.
     pub(super) label: Option<Step>,
     pub(super) field: Option<DeclId>,
     pub(super) is_loop: bool,

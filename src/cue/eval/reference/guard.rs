@@ -1,18 +1,18 @@
-//! Which comprehension a declaration stands in, for the whole program.
+//! Maps each declaration to the comprehension around it.
 
 use rustc_hash::FxHashMap;
 
-use crate::eval::program::{CId, Clause, DId, Decl, Expr, Op, Program, XId};
+use crate::eval::model::program::{CId, Clause, DId, Decl, Expr, Op, Program, XId};
 
-/// The innermost comprehension around a declaration or comprehension, and how many frames of
-/// struct literals lie between the frame it is evaluated in and the body's.
+/// The innermost comprehension around a declaration, and the number of frames between its body and
+/// the declaration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Guard {
     pub(super) comprehension: CId,
     pub(super) frames: u32,
 }
 
-/// The comprehensions of a program and what stands in their bodies. Made once per program.
+/// An index of the comprehensions of a program and their bodies. Build it once for each program.
 #[derive(Clone, Debug, Default)]
 pub struct Guards {
     decls: FxHashMap<DId, Guard>,
@@ -20,7 +20,7 @@ pub struct Guards {
 }
 
 impl Guards {
-    /// Looks through all comprehensions of a program.
+    /// Indexes all comprehensions of a program.
     pub fn new(program: &Program) -> Guards {
         let mut guards = Guards::default();
         for index in 1..program.comprehensions.len() {
@@ -78,7 +78,7 @@ impl Guards {
     }
 }
 
-/// Whether a clause opens a frame for what follows it.
+/// Returns true if a clause opens a frame for what follows it.
 pub(super) fn opens_frame(clause: &Clause) -> bool {
     match clause {
         Clause::For { .. } | Clause::Let { .. } => true,

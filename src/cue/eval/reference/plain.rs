@@ -2,11 +2,11 @@
 //! out to be.
 
 use super::walk::evaluate;
-use crate::eval::context::Evaluator;
-use crate::eval::kind::Kind;
-use crate::eval::program::{Decl, Elem, Expr, Op, XId};
-use crate::eval::value::{Data, Val};
-use crate::eval::vertex::{EnvId, VId};
+use crate::eval::Evaluator;
+use crate::eval::model::kind::Kind;
+use crate::eval::model::program::{Decl, Elem, Expr, Op, XId};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::{EnvId, VId};
 
 /// The most expressions that one proof looks at. References can form cycles.
 const MAX_STEPS: u32 = 200;
@@ -25,14 +25,14 @@ impl Evaluator {
 }
 
 impl Proof<'_> {
-    /// A value is the unification of its conjuncts, so one plain conjunct is enough.
+    /// Returns a value is the unification of its conjuncts, so one plain conjunct is enough.
     fn vertex(&mut self, v: VId) -> bool {
         let target = self.ev.deref(v);
-        let conjuncts = self.ev.vx(target).conjuncts.clone();
+        let conjuncts = self.ev.vertices[target].conjuncts.clone();
         self.is_scalar(self.ev.base(target))
             || conjuncts
                 .iter()
-                .any(|c| self.expression(self.ev.conjunct_expr(c), Some(c.env)))
+                .any(|c| self.expression(self.ev.program.conjunct_expr(c), Some(c.env)))
     }
 
     fn is_scalar(&self, value: Val) -> bool {
@@ -131,14 +131,14 @@ impl Proof<'_> {
         let ev = &*self.ev;
         let (holder, label) = match ev.program.expr(x) {
             Expr::Field { up, label, .. } | Expr::Let { up, label } => {
-                (ev.envs[ev.env_up(env, up).i()].vertex, label)
+                (ev.frames[ev.frames.outer(env, up)].vertex, label)
             }
             Expr::Selector { x, sel, .. } => (self.target(x, env)?, sel),
             _ => return None,
         };
         holder
             .is_some()
-            .then(|| ev.arc_raw(ev.deref(holder), label))?
+            .then(|| ev.vertices.arc_raw(ev.deref(holder), label))?
     }
 }
 

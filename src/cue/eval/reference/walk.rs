@@ -1,4 +1,4 @@
-//! The walk over the expressions of conjuncts, without recursion.
+//! Walks the expressions of conjuncts, without recursion.
 
 mod around;
 mod names;
@@ -8,40 +8,39 @@ use std::collections::HashSet;
 use super::guard::{Guards, opens_frame};
 use super::undecided::{Part, Undecided};
 use super::{Extent, Reference};
-use crate::eval::context::Evaluator;
-use crate::eval::kind::ArcType;
-use crate::eval::program::{CId, Clause, DId, Decl, Elem, Expr, Op, SId, XId};
-use crate::eval::value::{Data, Val};
-use crate::eval::vertex::{Conjunct, EnvId, Item, VId};
+use crate::eval::Evaluator;
+use crate::eval::model::kind::ArcType;
+use crate::eval::model::program::{CId, Clause, DId, Decl, Elem, Expr, Op, SId, XId};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
 
 pub(super) use names::evaluate;
 
-/// Where names are looked up.
+/// The scope in which names are looked up.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Scope {
-    /// In a frame of the evaluation.
+    /// A frame of the evaluation.
     Frame(EnvId),
-    /// In a literal or clause that was not evaluated by itself; the number is that of the scope
-    /// around it.
+    /// A literal or clause that has no frame of its own, by its index.
     Local(u32),
 }
 
-/// A literal or clause that was not evaluated by itself.
+/// A literal or clause that has no frame of its own, because it was not evaluated.
 struct Local {
     outer: Scope,
     /// The clause that opens it: its names stand for parts of other expressions.
     clause: Option<Clause>,
 }
 
-/// An expression to look at.
+/// An expression to visit.
 #[derive(Clone, Copy)]
 struct Work {
     x: XId,
     scope: Scope,
     own: bool,
-    /// Whether only the names of its fields count.
+    /// True if only the names of its fields matter.
     shape: bool,
-    /// The vertex the expression is a conjunct of; 0 inside other expressions.
+    /// The vertex that the expression is a conjunct of. It is 0 inside other expressions.
     at: VId,
 }
 
@@ -53,11 +52,11 @@ pub(super) struct Walk<'a> {
     guarded: HashSet<(CId, EnvId)>,
     pub(super) out: Vec<Reference>,
     pub(super) pathless: Pathless,
-    /// Whether fields and elements count as what a value is built from.
+    /// True if a value counts as built from its fields and elements.
     deep: bool,
     /// True below a definition or hidden field, where a value that uses it may set optional fields.
     is_template: bool,
-    /// Whether loops count by what their rounds read, not by all that they range over.
+    /// True if a loop counts by what its iterations read, and not by its whole source.
     pub(super) by_round: bool,
     /// True if `len(x)` and `x != _|_` count as reads of the shape of `x`.
     pub(super) counts_are_shapes: bool,
@@ -65,21 +64,21 @@ pub(super) struct Walk<'a> {
     calls: Vec<Work>,
 }
 
-/// References without a path that a value itself is, or is built from.
+/// The sources without a path that a value is built from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Pathless {
-    /// Into an imported package.
+    /// True if one is in an imported package.
     pub import: bool,
-    /// To a variable of a loop.
+    /// True if one is a loop variable.
     pub variable: bool,
-    /// To a part of one.
+    /// True if one is a part of a loop variable.
     pub part: bool,
 }
 
 /// Returns the reference in `len(x)`, `x == _|_` or `x != _|_`.
 fn counted(ev: &Evaluator, x: XId) -> Option<XId> {
     let operand = match ev.program.expr(x) {
-        Expr::Binary(Op::Equal | Op::NotEqual, a, b) if ev.is_literal_bottom(b) => a,
+        Expr::Binary(Op::Equal | Op::NotEqual, a, b) if ev.view().is_literal_bottom(b) => a,
         Expr::Call(function, run) => match (ev.program.expr(function), ev.program.arg_list(run)) {
             (
                 Expr::Val(Val {
@@ -92,7 +91,7 @@ fn counted(ev: &Evaluator, x: XId) -> Option<XId> {
         },
         _ => return None,
     };
-    ev.is_reference(operand).then_some(operand)
+    ev.program.is_reference(operand).then_some(operand)
 }
 
 impl<'a> Walk<'a> {
@@ -124,7 +123,7 @@ impl<'a> Walk<'a> {
         };
         let mut stack = vec![top];
         while let Some(v) = stack.pop() {
-            let conjuncts = ev.vx(v).conjuncts.clone();
+            let conjuncts = ev.vertices[v].conjuncts.clone();
             for c in &conjuncts {
                 self.conjunct(ev, c, v, self.deep || v == top);
             }
@@ -132,14 +131,14 @@ impl<'a> Walk<'a> {
             if extent == Extent::Own {
                 return;
             }
-            let holder = ev.deref_disjunct(v);
+            let holder = ev.vertices.deref_disjunct(v);
             if extent == Extent::Shape {
                 self.names(ev, holder);
                 return;
             }
-            let arcs = ev.vx(holder).arcs.iter().rev().copied();
+            let arcs = ev.vertices[holder].arcs.iter().rev().copied();
             let below = arcs.filter(|a| {
-                let arc = ev.vx(*a);
+                let arc = &ev.vertices[*a];
                 (extent == Extent::All || arc.label.is_regular()) && arc.arc <= last_kind
             });
             stack.extend(below);
@@ -158,8 +157,8 @@ impl<'a> Walk<'a> {
 
     /// Walks what decides the names of the fields of a vertex.
     fn names(&mut self, ev: &mut Evaluator, v: VId) {
-        for arc in ev.vx(v).arcs.clone() {
-            for c in ev.vx(arc).conjuncts.clone() {
+        for arc in ev.vertices[v].arcs.clone() {
+            for c in ev.vertices[arc].conjuncts.clone() {
                 self.label(ev, &c);
             }
         }
@@ -222,7 +221,7 @@ impl<'a> Walk<'a> {
     }
 
     fn conjunct(&mut self, ev: &Evaluator, c: &Conjunct, at: VId, own: bool) {
-        let x = ev.conjunct_expr(c);
+        let x = ev.program.conjunct_expr(c);
         self.label(ev, c);
         if x.is_some() {
             self.work.push(Work {
@@ -235,7 +234,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// The computed label of a conjunct, and the comprehensions that it stands in.
+    /// Walks the computed label of a conjunct, and the comprehensions around it.
     fn label(&mut self, ev: &Evaluator, c: &Conjunct) {
         if let Item::Decl(d) = c.item {
             self.decl_guards(ev, d, c.env);
@@ -251,7 +250,7 @@ impl<'a> Walk<'a> {
 
     /// Walks the computed labels of the conjuncts of a vertex.
     pub(super) fn computed_labels(&mut self, ev: &mut Evaluator, v: VId) {
-        for c in ev.vx(v).conjuncts.clone() {
+        for c in ev.vertices[v].conjuncts.clone() {
             if let Item::Decl(d) = c.item {
                 self.computed_label(ev, d, c.env);
             }
@@ -259,16 +258,16 @@ impl<'a> Walk<'a> {
         self.run(ev);
     }
 
-    /// The sources and conditions of the comprehensions a declaration stands in.
+    /// Walks the sources and conditions of the comprehensions around a declaration.
     fn decl_guards(&mut self, ev: &Evaluator, d: DId, env: EnvId) {
         let mut next = self.guards.of_decl(d);
         let mut env = env;
         while let Some(guard) = next {
-            env = ev.env_up(env, guard.frames);
+            env = ev.frames.outer(env, guard.frames);
             let clauses = ev.program.comprehension(guard.comprehension).clauses;
             for clause in ev.program.clause_list(clauses).to_vec().iter().rev() {
                 if opens_frame(clause) {
-                    env = ev.env_up(env, 1);
+                    env = ev.frames.outer(env, 1);
                 }
                 let new = self.guarded.insert((guard.comprehension, env)) || !opens_frame(clause);
                 if new {
@@ -304,7 +303,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// The value of a field or element of a literal.
+    /// Walks the value of a field or element of a literal.
     fn part(&mut self, x: XId, scope: Scope, own: bool) {
         if self.deep && own {
             self.value(x, scope)
@@ -326,7 +325,7 @@ impl<'a> Walk<'a> {
 
     fn expression(&mut self, ev: &mut Evaluator, work: Work) {
         let Work { x, scope, .. } = work;
-        if ev.is_reference(x) {
+        if ev.program.is_reference(x) {
             self.reference(ev, work);
             return;
         }
@@ -380,7 +379,8 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// A struct literal. Its fields are walked as arcs where it is a conjunct of a vertex.
+    /// Walks a struct literal. If it is a conjunct of a vertex, its fields are walked as arcs
+    /// instead.
     fn structure(&mut self, ev: &mut Evaluator, s: SId, work: Work) {
         let decls = ev.program.struct_decls(s).to_vec();
         let mut inner = None;
@@ -414,33 +414,35 @@ impl<'a> Walk<'a> {
     fn literal_scope(&mut self, ev: &mut Evaluator, work: Work) -> Scope {
         match work.scope {
             Scope::Frame(env) if work.at.is_some() => {
-                Scope::Frame(ev.new_env(env, ev.deref_disjunct(work.at)))
+                Scope::Frame(ev.new_env(env, ev.vertices.deref_disjunct(work.at)))
             }
             scope => self.local(scope, None),
         }
     }
 
-    /// Whether a declaration is an arc of the vertex, so that its value is walked there.
+    /// Returns true if a declaration is an arc of the vertex, so that its value is walked there.
     fn is_arc(&self, ev: &Evaluator, at: VId, decl: Decl) -> bool {
-        let holder = ev.deref_disjunct(at);
+        let holder = ev.vertices.deref_disjunct(at);
         match decl {
             Decl::Field { label, arc, .. } => {
                 !label.is_regular()
                     || arc == ArcType::Optional && !self.is_template
                     || ev
+                        .vertices
                         .arc_raw(holder, label)
-                        .is_some_and(|a| !ev.vx(a).conjuncts.is_empty())
+                        .is_some_and(|a| !ev.vertices[a].conjuncts.is_empty())
             }
-            Decl::Dynamic { .. } => !ev.vx(holder).arcs.is_empty(),
+            Decl::Dynamic { .. } => !ev.vertices[holder].arcs.is_empty(),
             _ => false,
         }
     }
 
-    /// Whether a comprehension brought arcs to a vertex: then these are walked, in their frames.
+    /// Returns true if a comprehension added arcs to a vertex. These are then walked in their own
+    /// frames.
     fn fired(&self, ev: &Evaluator, at: VId, c: CId) -> bool {
-        let holder = ev.deref_disjunct(at);
-        ev.vx(holder).arcs.iter().any(|a| {
-            ev.vx(*a)
+        let holder = ev.vertices.deref_disjunct(at);
+        ev.vertices[holder].arcs.iter().any(|a| {
+            ev.vertices[*a]
                 .conjuncts
                 .iter()
                 .any(|conjunct| match conjunct.item {
@@ -470,7 +472,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Conditions and sources; the answer is the scope of the body.
+    /// Walks the conditions and sources of a comprehension. Returns the scope of its body.
     fn clauses(&mut self, ev: &Evaluator, c: CId, mut scope: Scope) -> Scope {
         let clauses = ev.program.comprehension(c).clauses;
         for clause in ev.program.clause_list(clauses).to_vec() {
@@ -482,10 +484,11 @@ impl<'a> Walk<'a> {
         scope
     }
 
-    /// A list literal. Its elements are walked as arcs where it is a conjunct of a vertex.
-    fn list(&mut self, ev: &mut Evaluator, run: crate::eval::program::Run, work: Work) {
-        let holder = ev.deref_disjunct(work.at);
-        let arcs = work.at.is_some() && !ev.vx(holder).arcs.is_empty();
+    /// Walks a list literal. If it is a conjunct of a vertex, its elements are walked as arcs
+    /// instead.
+    fn list(&mut self, ev: &mut Evaluator, run: crate::eval::model::program::Run, work: Work) {
+        let holder = ev.vertices.deref_disjunct(work.at);
+        let arcs = work.at.is_some() && !ev.vertices[holder].arcs.is_empty();
         let scope = self.local(work.scope, None);
         let own = self.deep && work.own;
         let inner = Work {

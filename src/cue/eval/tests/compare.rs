@@ -1,13 +1,13 @@
-//! Sorting by what can be read off comes to what evaluating the comparing struct comes to.
+//! Sorting on the fast path gives the same result as evaluating the comparing struct.
 
 use std::sync::Arc;
 
 use super::load_with;
 use crate::builtin::StandardLibrary;
-use crate::eval::validate::Config;
-use crate::eval::value::{Data, Val};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::solve::validate::Config;
 
-/// The sorted list or its error, and how many vertices there are then.
+/// Returns the sorted list or its error, and how many vertices there are then.
 fn sorted(list: &str, by: &str) -> (String, usize) {
     let text = format!("import \"list\"\na: list.Sort({list}, {by})\n");
     let (mut e, p) = load_with(Arc::new(StandardLibrary), &[&text]);
@@ -73,7 +73,7 @@ fn settled_comparisons() {
     assert!(read_off > 30, "{read_off}");
 }
 
-/// What is sorted, and not how often it is compared, is what takes room.
+/// Memory grows with the list, and not with the number of comparisons.
 #[test]
 fn sorting_makes_no_copies() {
     let numbers: Vec<String> = (0..500u32).map(|i| (i * 7919 % 1009).to_string()).collect();

@@ -1,14 +1,15 @@
-//! What single questions cost on a large value, by counters.
+//! Checks with counters that small queries on a large value are cheap.
+
+use std::fmt::Write;
+use std::sync::Arc;
 
 use super::{load, load_with};
 use crate::builtin::StandardLibrary;
-use crate::eval::context::Evaluator;
-use crate::eval::label::Label;
-use crate::eval::units::{UnitFill, Units};
-use crate::eval::validate::Config;
-use crate::eval::value::{Data, Val};
-use std::fmt::Write;
-use std::sync::Arc;
+use crate::eval::Evaluator;
+use crate::eval::edit::units::{UnitFill, Units};
+use crate::eval::model::label::Label;
+use crate::eval::model::value::{Data, Val};
+use crate::eval::solve::validate::Config;
 
 /// Zones of ten: a network, three subnets that read it, six machines that read a subnet.
 pub(super) fn estate(zones: usize) -> String {

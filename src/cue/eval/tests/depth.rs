@@ -1,8 +1,8 @@
-//! Input of any depth neither overflows the stack nor takes more than linear time to speak of.
+//! Input of any depth neither overflows the stack nor takes much more than linear time.
 
 use super::{eval, load};
 
-/// How many steps a text takes for each of so many lines or rounds.
+/// Returns the steps that a text takes for each of its `count` lines or iterations.
 fn steps(text: &str, count: u64) -> u64 {
     let (mut e, p) = load(&[text]);
     let root = e.root(p);
@@ -69,7 +69,7 @@ fn long_selectors() {
     assert!(eval(&text).starts_with("x: invalid operand a[0]"));
 }
 
-/// A name, how many times as many steps one may take of eight times as many, and the text.
+/// A name, the factor by which the steps per item may grow at eight times the size, and the text.
 type Form<'a> = (&'a str, u64, &'a dyn Fn(u64) -> String);
 
 /// Each line adds to the same struct, as the definitions of a provider do, or each round of a loop.

@@ -1,4 +1,4 @@
-//! Cases of the language as data: `name.cue` and what becomes of it in `name.out`.
+//! Language cases as data: each `name.cue` has its expected output in `name.out`.
 
 use std::path::{Path, PathBuf};
 

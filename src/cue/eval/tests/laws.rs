@@ -9,12 +9,13 @@ use pravo_programs::program::{Program, program};
 use super::load_with;
 use super::properties::canonical_with;
 use crate::builtin::StandardLibrary;
-use crate::eval::limit::Limits;
+use crate::eval::solve::limit::Limits;
+use crate::eval::validate::Config;
 
-/// What a law is tried on.
+/// The number of programs that each law is checked on.
 const PROGRAMS: u64 = 150;
 
-/// Programs that take more are left out.
+/// A program that exceeds these limits is skipped.
 const LIMITS: Limits = Limits {
     steps: 3_000_000,
     bytes: 128 << 20,
@@ -22,7 +23,7 @@ const LIMITS: Limits = Limits {
     depth: 500,
 };
 
-/// The value of some files; nothing if it takes too long.
+/// Returns the value of some files, or `None` if it exceeds a limit.
 fn whole(files: &[String]) -> Option<String> {
     let files: Vec<&str> = files.iter().map(String::as_str).collect();
     let (mut e, p) = load_with(Arc::new(StandardLibrary), &files);
@@ -34,7 +35,7 @@ fn whole(files: &[String]) -> Option<String> {
     (!e.over_limit().is_some()).then_some(value)
 }
 
-/// A file with those imports that its declarations need.
+/// Returns a file with those imports that its declarations need.
 fn file(program: &Program, declarations: &[String]) -> String {
     let body = declarations.concat();
     let used = |line: &&str| {
@@ -58,7 +59,7 @@ fn fields(programs: &[Program], text: impl Fn(&[String]) -> String) -> Vec<Strin
     vec![format!("{}\n{}", imports.join("\n"), text(&bodies))]
 }
 
-/// Tries a law: two forms of the same thing.
+/// Checks a law, which is given as two forms of the same program.
 fn holds(law: impl Fn(u64) -> [Vec<String>; 2]) {
     let (mut left_out, mut wrong) = (0, Vec::new());
     for seed in 0..PROGRAMS {
@@ -84,7 +85,7 @@ fn holds(law: impl Fn(u64) -> [Vec<String>; 2]) {
     assert!(left_out * 20 <= PROGRAMS, "{left_out} left out");
 }
 
-/// Other declarations than those of the same seed.
+/// Returns programs that differ from each other, for one seed.
 fn programs<const N: usize>(seed: u64) -> [Program; N] {
     std::array::from_fn(|i| program(seed * 7 + i as u64 * 100_003))
 }
@@ -151,4 +152,52 @@ fn unification_is_idempotent() {
             fields(&one, |b| format!("x: {}\nx: {}\n", b[0], b[0])),
         ]
     });
+}
+
+/// Returns the value of a file as text, with its defaults, the paths of its errors, and the
+/// steps that it took. It is `None` if the evaluation exceeds a limit.
+fn answer(text: &str, has_fast_paths: bool) -> Option<(String, Vec<Vec<String>>, u64)> {
+    let (mut e, p) = load_with(Arc::new(StandardLibrary), &[text]);
+    e.set_limits(LIMITS);
+    e.has_fast_paths = has_fast_paths;
+    let root = e.root(p);
+    e.finalize(root);
+    let error = e.validate(
+        root,
+        Config {
+            all: true,
+            ..Config::default()
+        },
+    );
+    let mut paths = Vec::from_iter(e.reports(error).into_iter().map(|report| report.path));
+    paths.dedup();
+    let value = canonical_with(&mut e, root, "*");
+    (!e.over_limit().is_some()).then(|| (value, paths, e.counters().steps))
+}
+
+#[test]
+fn fast_paths_change_no_answer() {
+    let (mut compared, mut saved_steps) = (0, 0);
+    for seed in 0..1000 {
+        let program = program(seed);
+        let text = file(&program, &program.declarations);
+        let (Some(fast), Some(general)) = (answer(&text, true), answer(&text, false)) else {
+            continue;
+        };
+        assert_eq!(
+            (fast.0, fast.1),
+            (general.0, general.1),
+            "seed {seed}:\n{text}"
+        );
+        compared += 1;
+        saved_steps += u32::from(fast.2 < general.2);
+    }
+    assert!(
+        compared >= 990,
+        "only {compared} programs stayed within the limits"
+    );
+    assert!(
+        saved_steps >= 500,
+        "only {saved_steps} programs took a fast path"
+    );
 }

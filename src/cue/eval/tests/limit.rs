@@ -7,15 +7,15 @@ use pravo_archive::Archive;
 
 use super::{load, load_with};
 use crate::builtin::StandardLibrary;
-use crate::eval::counters::Counters;
-use crate::eval::error::ErrId;
-use crate::eval::limit::Limits;
-use crate::eval::validate::Config;
-use crate::eval::value::{Data, Val};
+use crate::eval::model::error::ErrId;
+use crate::eval::model::value::{Data, Val};
+use crate::eval::solve::limit::Limits;
+use crate::eval::solve::validate::Config;
+use crate::eval::view::counters::Counters;
 use crate::print::{Profile, print_value};
 use crate::syntax::format::Style;
 
-/// The error of a text that may not take more than what is given.
+/// Returns the error of a text that exceeds the limits.
 fn refused(text: &str, limits: Limits) -> String {
     let (mut e, p) = load(&[text]);
     e.set_limits(limits);
@@ -26,7 +26,7 @@ fn refused(text: &str, limits: Limits) -> String {
     e.error_text(found)
 }
 
-/// Every combination of twelve choices is one of its own.
+/// Returns every combination of twelve choices is one of its own.
 fn product() -> String {
     let choices = (0..12).map(|i| format!("p: ({{a{i}: 1}} | {{b{i}: 1}})\n"));
     format!("x: 1\nq: r: {{\n{}}}\n", choices.collect::<String>())
@@ -95,7 +95,7 @@ fn what_ends_in_time_has_a_value() {
     assert!(!e.validate(root, Config::default()).is_some());
 }
 
-/// What a text has instead of a value, or of a text, and how much was spent until then.
+/// Returns the error of a text, and the work that was done until then.
 fn end(text: &str, limits: Limits) -> (String, Counters) {
     let (mut e, p) = load_with(Arc::new(StandardLibrary), &[text]);
     e.set_limits(limits);
@@ -110,8 +110,8 @@ fn end(text: &str, limits: Limits) -> (String, Counters) {
     (e.error_text(found), e.counters())
 }
 
-/// An error without the field that the stack ended at: that depends on how large frames are, which
-/// differs between builds.
+/// Returns an error without the field that the stack ended at: that depends on how large frames
+/// are, which differs between builds.
 fn told(text: &str) -> &str {
     let text = text.trim();
     let stack = text.split_once(": ");
@@ -119,8 +119,8 @@ fn told(text: &str) -> &str {
     stack.map_or(text, |(_, rest)| rest)
 }
 
-/// Every case of `tests/cue/limit` ends in an error, and little is done after a limit was reached.
-/// That all work is counted is seen by the fuzzer: it tells an input that takes long.
+/// Every case of `tests/cue/limit` ends in an error, and little is done after the limit. The fuzzer
+/// checks that all work is counted, by reporting slow inputs.
 #[test]
 fn what_runs_away_is_refused() {
     let limits = Limits {

@@ -1,4 +1,5 @@
-//! Expressions that evaluate what they can read say what they say beside the whole package.
+//! An expression has the same value whether the whole package or only the needed fields are
+//! evaluated.
 
 use std::sync::Arc;
 
@@ -7,8 +8,8 @@ use proptest::prelude::*;
 use super::counters::estate;
 use super::load;
 use super::properties::{canonical, program};
-use crate::eval::context::Evaluator;
-use crate::eval::package::PackageId;
+use crate::eval::Evaluator;
+use crate::eval::lower::package::PackageId;
 use crate::syntax::parser::{Options, parse_expr};
 use crate::syntax::tree::Tree;
 
@@ -19,7 +20,7 @@ fn tree(e: &mut Evaluator, text: &str) -> Arc<Tree> {
     Arc::new(parsed.tree)
 }
 
-/// What an expression comes to, with the texts of its errors, and how many vertices were begun.
+/// Returns the value of an expression with its errors, and the number of vertices that were begun.
 fn asked(files: &[&str], text: &str, by_need: bool) -> (String, u64) {
     let (mut e, p) = load(files);
     let x = tree(&mut e, text);
@@ -85,7 +86,7 @@ fn what_stands_beside_shows_as_in_the_whole() {
             &["b: h\na: {for v in h if v == _|_ {d: 1}}\nc: h.a == _|_\nh: {a: a[0], a: {}}\n"],
             &["a", "b", "c", "h"],
         ),
-        // What a package asks of its fields as a whole.
+        // Constraints on the fields of a package as a whole.
         (&["#D: {a: int}\n#D\na: 1\nb: 2\n"], &["a", "b"]),
         (&["{a: 1} | {b: 1}\nb: 2\n"], &["a", "b"]),
         (&["{a: 1}\n5\n"], &["a"]),

@@ -3,18 +3,18 @@
 use proptest::prelude::*;
 
 use super::load;
-use crate::eval::context::Evaluator;
-use crate::eval::kind::ArcType;
-use crate::eval::units::{UnitFill, Units};
-use crate::eval::value::{Data, Val};
-use crate::eval::vertex::VId;
+use crate::eval::Evaluator;
+use crate::eval::edit::units::{UnitFill, Units};
+use crate::eval::model::kind::ArcType;
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::VId;
 
-/// A value without order of fields, order of alternatives and texts of errors.
+/// Returns a value without order of fields, order of alternatives and texts of errors.
 pub(super) fn canonical(e: &mut Evaluator, v: VId) -> String {
     canonical_with(e, v, "*")
 }
 
-/// The same with another mark of defaults.
+/// Like [`canonical`], with another mark for defaults.
 pub(super) fn canonical_with(e: &mut Evaluator, v: VId, default: &str) -> String {
     let v = e.deref(v);
     let base = e.base(v);
@@ -125,7 +125,7 @@ fn choice() -> impl Strategy<Value = String> {
     ]
 }
 
-/// Fields that refer to each other, each to those before it only, so that no knots arise.
+/// Fields that refer only to earlier ones, so that there are no cycles.
 pub(super) fn program() -> impl Strategy<Value = Vec<String>> {
     prop::collection::vec((plain(), 0usize..6, 0usize..8), 2..6).prop_map(|list| {
         list.into_iter()

@@ -1,4 +1,4 @@
-//! Results that depend on what is not settled are noted, and only those.
+//! Exactly the results that depend on a value that is not final are recorded.
 
 use super::load;
 

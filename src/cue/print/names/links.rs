@@ -1,42 +1,43 @@
-//! Names that would lead elsewhere where they are printed.
+//! Renames references that would resolve to something else in the output.
 //!
-//! A package that a field hides is imported by another name; a field that another declaration hides
-//! gets an alias. The reference tells fields apart by their printed values: a name of a field that
-//! shares the value of another one, is printed twice, or has an alias for its value, seems to lead
-//! elsewhere, and gets a `let` of its own at the end of the file. The new names are drawn by lot.
+//! A package that a field shadows is imported under another name, and a shadowed field gets an
+//! alias. The reference implementation identifies fields by their printed values. So a field that
+//! shares another's value, is printed twice or has a value alias counts as shadowed too, and gets a
+//! `let` at the end of the file. The new names are pseudo-random.
+
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::super::imports::Entry;
 use super::super::printer::Printer;
-use super::lots::Lots;
+use super::lots::NameGenerator;
 use super::walk::each_name;
 use crate::eval::label::Label;
 use crate::eval::value::Data;
 use crate::eval::vertex::{EnvId, VId};
 use crate::syntax::source::Rel;
 use crate::syntax::tree::{Decl, DeclId, Expr, ExprId};
-use rustc_hash::{FxHashMap, FxHashSet};
 
-/// What is known of a vertex that may be printed as a field, or referred to.
+/// The printed form of a vertex, and the references to it.
 #[derive(Default)]
 struct Link {
     /// The value of the field, if it was printed before anything referred to it.
     printed: Option<ExprId>,
-    /// What referred to it since it was printed last.
+    /// The references to it since it was last printed.
     waiting: Vec<ExprId>,
 }
 
-/// Which names lead where.
+/// Maps the printed references to their targets.
 #[derive(Default)]
 pub(in crate::print) struct Links {
     known: FxHashMap<VId, Link>,
-    /// The values of the fields that names lead to.
+    /// The value of the field that each reference points to.
     values: FxHashMap<ExprId, ExprId>,
-    /// Names that lead to packages.
+    /// The references to packages.
     pub(in crate::print) packages: FxHashMap<ExprId, Entry>,
 }
 
 impl Printer<'_> {
-    /// Notes that a field is printed, with its value.
+    /// Records that a field is printed with this value.
     pub(in crate::print) fn link_field(&mut self, v: VId, value: ExprId) {
         if v == VId::default() {
             return;
@@ -52,30 +53,30 @@ impl Printer<'_> {
         }
     }
 
-    /// Notes that a field of the literal that is being printed is printed there, with its value.
+    /// Records that a field of the current literal is printed with this value.
     pub(in crate::print) fn link_member(&mut self, label: Label, value: ExprId) {
         if let Some(field) = self.field_of(self.node(), label) {
             self.link_field(field, value);
         }
     }
 
-    /// The vertex that a field of another one is or shares.
+    /// Returns the vertex of a field, following shared structure.
     fn field_of(&self, owner: VId, label: Label) -> Option<VId> {
         if owner == VId::default() {
             return None;
         }
-        let arc = self.ev.arc_raw(owner, label)?;
-        match self.ev.vx(arc).base.data {
+        let arc = self.ev.vertices.arc_raw(owner, label)?;
+        match self.ev.vertices[arc].base.data {
             Data::Vertex(_) => Some(self.ev.deref(arc)),
             _ => Some(arc),
         }
     }
 
-    /// Notes that a name leads to a field.
+    /// Records that a reference points to a field.
     pub(in crate::print) fn link_name(&mut self, env: EnvId, up: u32, label: Label, name: ExprId) {
-        let frame = self.ev.env_up(env, up);
-        let owner = self.ev.envs[frame.i()].vertex;
-        if self.ev.vx(owner).dynamic() {
+        let frame = self.ev.frames.outer(env, up);
+        let owner = self.ev.frames[frame].vertex;
+        if self.ev.vertices[owner].dynamic() {
             return;
         }
         let Some(field) = self.field_of(owner, label) else {
@@ -88,8 +89,9 @@ impl Printer<'_> {
         }
     }
 
-    /// Gives names that lead elsewhere new ones, and declares those of fields behind all others.
-    pub(in crate::print) fn rename_astray(&mut self, decls: &mut Vec<DeclId>) {
+    /// Renames the references that would resolve to something else, and declares the new names of
+    /// fields last.
+    pub(in crate::print) fn rename_shadowed(&mut self, decls: &mut Vec<DeclId>) {
         let Links {
             values, packages, ..
         } = std::mem::take(&mut self.links);
@@ -100,40 +102,40 @@ impl Printer<'_> {
         each_name(&self.out.tree, decls, |x, name, scopes| {
             if let Some(entry) = packages.get(&x) {
                 match scopes.find(name) {
-                    Some(_) => found.push((x, name, Astray::Package(entry))),
+                    Some(_) => found.push((x, name, Shadowed::Package(entry))),
                     None => _ = direct.insert(entry),
                 }
             } else if let Some(value) = values.get(&x).copied()
                 && scopes.find(name).is_some_and(|leads| leads != Some(value))
             {
                 let hidden = scopes.find_field(name, value);
-                found.push((x, name, hidden.map_or(Astray::Field, Astray::Hidden)));
+                found.push((x, name, hidden.map_or(Shadowed::Field, Shadowed::Hidden)));
             }
         });
-        let mut lots = Lots::default();
+        let mut lots = NameGenerator::default();
         let mut packages: FxHashMap<&Entry, String> = FxHashMap::default();
         let mut fields: FxHashMap<DeclId, String> = FxHashMap::default();
         for (x, name, astray) in found {
             let base = self.ev.names.get(name).to_owned();
             let known = match astray {
-                Astray::Package(entry) => packages.get(entry).cloned(),
-                Astray::Hidden(field) => {
+                Shadowed::Package(entry) => packages.get(entry).cloned(),
+                Shadowed::Hidden(field) => {
                     (fields.get(&field).cloned()).or_else(|| self.alias_of(field))
                 }
-                Astray::Field => None,
+                Shadowed::Field => None,
             };
             let is_new = known.is_none();
             let drawn = known.unwrap_or_else(|| lots.any(&base, |name| self.take_name(name)));
             self.out.tree.exprs[x.0 as usize] = Expr::Ident(self.ev.names.intern(&drawn));
             match astray {
-                Astray::Package(entry) => _ = packages.insert(entry, drawn),
-                Astray::Hidden(field) => {
+                Shadowed::Package(entry) => _ = packages.insert(entry, drawn),
+                Shadowed::Hidden(field) => {
                     if is_new {
                         self.out.alias_label(&mut self.ev.names, field, &drawn);
                     }
                     fields.insert(field, drawn);
                 }
-                Astray::Field => {
+                Shadowed::Field => {
                     let value = self.ident(&base);
                     let names = &mut self.ev.names;
                     decls.push(self.out.let_clause(names, &drawn, value, Rel::NewSection));
@@ -147,7 +149,7 @@ impl Printer<'_> {
         }
     }
 
-    /// The alias that the label of a printed field has already.
+    /// Returns the alias that the label of a printed field has already.
     fn alias_of(&self, field: DeclId) -> Option<String> {
         let Decl::Field(f) = self.out.tree.decl(field) else {
             return None;
@@ -159,13 +161,13 @@ impl Printer<'_> {
     }
 }
 
-/// Why a name leads elsewhere.
+/// The reason why a reference would resolve to something else.
 #[derive(Clone, Copy)]
-enum Astray<'a> {
-    /// A field hides the package.
+enum Shadowed<'a> {
+    /// A field shadows the package.
     Package(&'a Entry),
-    /// Another declaration hides the field, which stands around it.
+    /// Another declaration shadows the enclosing field.
     Hidden(DeclId),
-    /// The field is not where the name is looked up.
+    /// The field is not in scope.
     Field,
 }

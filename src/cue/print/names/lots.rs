@@ -1,17 +1,17 @@
-//! Names drawn by lot, as the reference draws them: from a permuted congruential generator of 128
-//! bits (O'Neill 2014; variant DXSM) that begins alike for each file.
+//! Generates the same pseudo-random names as the reference implementation. It uses a 128-bit
+//! permuted congruential generator (O'Neill 2014, variant DXSM) with the same seed for each file.
 
-/// The generator: state, multiplier and increment are those the reference begins with.
+/// The generator. Its seed, multiplier and increment are those of the reference implementation.
 #[derive(Debug)]
-pub(super) struct Lots(u128);
+pub(super) struct NameGenerator(u128);
 
-impl Default for Lots {
+impl Default for NameGenerator {
     fn default() -> Self {
         Self(123 << 64 | 456)
     }
 }
 
-impl Lots {
+impl NameGenerator {
     const MULTIPLIER: u128 = 2_549_297_995_355_413_924 << 64 | 4_865_540_595_714_422_341;
     const INCREMENT: u128 = 6_364_136_223_846_793_005 << 64 | 1_442_695_040_888_963_407;
     const OUTPUT: u64 = 0xda94_2042_e4dd_58b5;
@@ -26,7 +26,7 @@ impl Lots {
         high.wrapping_mul(low | 1)
     }
 
-    /// A number below another one, each as likely as the others (Lemire 2019).
+    /// Returns a uniformly distributed number below `n` (Lemire 2019).
     fn below(&mut self, n: u32) -> u32 {
         let mut product = (self.draw() >> 32) * u64::from(n);
         while (product as u32) < n.wrapping_neg() % n {
@@ -35,7 +35,7 @@ impl Lots {
         (product >> 32) as u32
     }
 
-    /// A name with a number behind it that is free; the number gets longer where it is not.
+    /// Returns a free name with a random suffix, which grows until the name is free.
     pub(super) fn any(&mut self, base: &str, mut free: impl FnMut(&str) -> bool) -> String {
         let mut digits = 1;
         loop {
@@ -48,8 +48,8 @@ impl Lots {
         }
     }
 
-    /// A name that is free: the wished one, or one with a small number, or a drawn one, which is
-    /// not zero and is written with all its digits.
+    /// Returns a free name: `base`, or else `base` with a small number, or else with a random
+    /// non-zero number of full width.
     pub(super) fn first(&mut self, base: &str, mut free: impl FnMut(&str) -> bool) -> String {
         let small = (1..5).map(|i| format!("{base}_{i:X}"));
         if let Some(name) = std::iter::once(base.to_owned())

@@ -1,4 +1,4 @@
-//! The names that declarations refer to, with what is declared around them.
+//! Walks the references in declarations, with the scopes around them.
 
 use crate::syntax::names::Name;
 use crate::syntax::tree::{Clause, Decl, DeclId, Expr, ExprId, Tree};
@@ -12,13 +12,13 @@ enum Work {
     Leave,
 }
 
-/// What declares names.
+/// A construct that declares names.
 enum Around<'a> {
     Decls(&'a [DeclId], OnceCell<FxHashMap<Name, Declared>>),
     Name(Name),
 }
 
-/// What gives a name.
+/// The declaration of a name.
 #[derive(Clone, Copy)]
 struct Declared {
     decl: DeclId,
@@ -26,15 +26,15 @@ struct Declared {
     value: Option<ExprId>,
 }
 
-/// What is declared around a name.
+/// The scopes around a reference.
 pub(in crate::print) struct Scopes<'a> {
     tree: &'a Tree,
     stack: Vec<Around<'a>>,
 }
 
 impl<'a> Scopes<'a> {
-    /// Where a name leads, if it is declared in one of them: to the value of a field, or to
-    /// something else.
+    /// Resolves a name. Returns `Some(Some(value))` for a field, and `Some(None)` for any other
+    /// declaration.
     pub(in crate::print) fn find(&self, name: Name) -> Option<Option<ExprId>> {
         self.stack.iter().rev().find_map(|around| match around {
             Around::Name(n) => (*n == name).then_some(None),
@@ -42,7 +42,7 @@ impl<'a> Scopes<'a> {
         })
     }
 
-    /// The field of that name and value in any of them.
+    /// Returns the field of that name and value in any of them.
     pub(in crate::print) fn find_field(&self, name: Name, value: ExprId) -> Option<DeclId> {
         let mut found = self.stack.iter().rev();
         found.find_map(|around| {
@@ -51,7 +51,7 @@ impl<'a> Scopes<'a> {
         })
     }
 
-    /// Of several declarations of a name the last one counts.
+    /// Finds the declaration of a name in one scope. The last one wins.
     fn declared(&self, around: &Around<'a>, name: Name) -> Option<Declared> {
         let Around::Decls(decls, known) = around else {
             return None;
@@ -68,7 +68,7 @@ impl<'a> Scopes<'a> {
     }
 }
 
-/// Goes through the names that declarations refer to, in order.
+/// Visits the references in declarations, in order.
 pub(in crate::print) fn each_name(
     tree: &Tree,
     decls: &[DeclId],
@@ -99,7 +99,8 @@ pub(in crate::print) fn each_name(
     }
 }
 
-/// The names that a declaration gives: its label, if it stands without quotes, and its alias.
+/// Returns the names that a declaration gives: its label, if it stands without quotes, and its
+/// alias.
 fn declared(tree: &Tree, decl: DeclId) -> [Option<(Name, Declared)>; 2] {
     let other = |name: Name| Some((name, Declared { decl, value: None }));
     let label = |x: ExprId, value: ExprId| match tree.expr(x) {
@@ -122,7 +123,7 @@ fn declared(tree: &Tree, decl: DeclId) -> [Option<(Name, Declared)>; 2] {
     }
 }
 
-/// What a clause holds; how many names it declares.
+/// Adds the expressions of a clause to `work`. Returns the number of names that it declares.
 fn parts_of_clause(clause: Clause, work: &mut Vec<Work>) -> usize {
     let mark = work.len();
     match clause {

@@ -1,18 +1,20 @@
-//! Orders of fields that follow from few literals without a graph.
+//! Finds the order of fields without a graph, where there are few literals.
+
+use std::cmp::Ordering;
+
+use smallvec::SmallVec;
 
 use super::Arcs;
-use crate::eval::context::Evaluator;
 use crate::eval::label::Label;
 use crate::eval::program::{Decl, Expr, Op, SId, XId};
 use crate::eval::vertex::{Item, VId};
+use crate::print::origin::Origins;
 use crate::syntax::source::Pos;
-use smallvec::SmallVec;
-use std::cmp::Ordering;
 
-impl Evaluator {
-    /// The order of the only literal that declares fields, if all are declared in it.
+impl Origins<'_> {
+    /// Returns the order of the only literal that declares fields, if all are declared in it.
     pub(super) fn declared_order(&self, v: VId) -> Option<Arcs> {
-        let vertex = &self.v[v.i()];
+        let vertex = &self.ev.vertices[v];
         let mut declaring = vertex
             .structs
             .iter()
@@ -25,21 +27,21 @@ impl Evaluator {
         }
         let arcs = vertex.arcs.as_slice();
         let mut placed = 0;
-        for d in self.program.struct_decls(info.lit) {
-            let label = match self.program.decl(*d) {
+        for d in self.ev.program.struct_decls(info.lit) {
+            let label = match self.ev.program.decl(*d) {
                 Decl::Field { label, .. } => label,
                 Decl::Ellipsis | Decl::Pattern { .. } => continue,
                 _ => return None,
             };
             if arcs
                 .get(placed)
-                .is_some_and(|a| self.v[a.i()].label == label)
+                .is_some_and(|a| self.ev.vertices[*a].label == label)
             {
                 placed += 1;
             } else if !arcs[..placed]
                 .iter()
                 .rev()
-                .any(|a| self.v[a.i()].label == label)
+                .any(|a| self.ev.vertices[*a].label == label)
             {
                 return None;
             }
@@ -47,20 +49,20 @@ impl Evaluator {
         (placed == arcs.len()).then(|| Arcs::from_slice(arcs))
     }
 
-    /// The order of the first of two literals, if it declares all fields, and the other one some of
-    /// them in the same order: what it adds to the graph is there already.
+    /// Returns the order of the first of two literals, if it declares all fields and the second
+    /// declares some of them in the same order. The second then adds nothing to the graph.
     pub(super) fn led_order(&self, v: VId) -> Option<Arcs> {
-        let vertex = &self.v[v.i()];
+        let vertex = &self.ev.vertices[v];
         let [one, other] = vertex.structs.as_slice() else {
             return None;
         };
-        let plain = |lit| !self.program.struct_lit(lit).embeds;
+        let plain = |lit| !self.ev.program.struct_lit(lit).embeds;
         let repeat = one.repeats + other.repeats > 0 || one.lit == other.lit;
         if repeat || !plain(one.lit) || !plain(other.lit) {
             return None;
         }
         let (a, b) = (self.place_of(v, one.lit)?, self.place_of(v, other.lit)?);
-        let (first, second) = match self.sources.compare(a.pos, b.pos) {
+        let (first, second) = match self.ev.sources.compare(a.pos, b.pos) {
             Ordering::Less => (a, b),
             Ordering::Greater => (b, a),
             Ordering::Equal => return None,
@@ -68,7 +70,7 @@ impl Evaluator {
         if a.reference.is_some() && a.reference == b.reference {
             return None;
         }
-        // One that is joined by itself would come behind all of the first.
+        // If only the second is joined, it would come after all fields of the first.
         if self.is_joined(v, second) && !self.is_joined(v, first) {
             return None;
         }
@@ -77,31 +79,32 @@ impl Evaluator {
         let mut later = self.labels(second).peekable();
         for label in self.labels(first) {
             let label = label?;
-            if arcs.iter().any(|a| self.v[a.i()].label == label) {
+            if arcs.iter().any(|a| self.ev.vertices[*a].label == label) {
                 return None;
             }
             if later.peek() == Some(&Some(label)) {
                 later.next();
             }
-            arcs.extend(self.arc_raw(v, label));
+            arcs.extend(self.ev.vertices.arc_raw(v, label));
         }
         let all = later.next().is_none() && arcs.len() == vertex.arcs.len();
         all.then_some(arcs)
     }
 
-    /// Whether a literal, or the reference to it, is joined by an explicit `&`.
-    fn is_joined(&self, v: VId, place: Place) -> bool {
-        let mut work: SmallVec<[XId; 8]> = self.v[v.i()]
+    /// Returns true if a literal, or the reference to it, is joined by an explicit `&`.
+    fn is_joined(&self, v: VId, place: LiteralPosition) -> bool {
+        let mut work: SmallVec<[XId; 8]> = self.ev.vertices[v]
             .conjuncts
             .iter()
-            .map(|c| self.conjunct_expr(c))
+            .map(|c| self.ev.program.conjunct_expr(c))
             .collect();
         while let Some(x) = work.pop() {
-            let Expr::Binary(Op::And, a, b) = self.program.expr(x) else {
+            let Expr::Binary(Op::And, a, b) = self.ev.program.expr(x) else {
                 continue;
             };
             let is = |side| {
-                self.program.expr(side) == Expr::Struct(place.lit) || place.reference == Some(side)
+                self.ev.program.expr(side) == Expr::Struct(place.lit)
+                    || place.reference == Some(side)
             };
             if is(a) || is(b) {
                 return true;
@@ -111,23 +114,24 @@ impl Evaluator {
         false
     }
 
-    /// The labels of the fields of a literal, none for one that is computed.
+    /// Returns the labels of the fields of a literal, none for one that is computed.
     fn labels(&self, lit: SId) -> impl Iterator<Item = Option<Label>> {
-        let decls = self.program.struct_decls(lit).iter();
-        decls.filter_map(|d| match self.program.decl(*d) {
+        let decls = self.ev.program.struct_decls(lit).iter();
+        decls.filter_map(|d| match self.ev.program.decl(*d) {
             Decl::Field { label, .. } => Some(Some(label)),
             Decl::Dynamic { .. } => Some(None),
             _ => None,
         })
     }
 
-    /// Where a literal stands, if all its fields came through one reference, or through none.
-    fn place_of(&self, v: VId, lit: SId) -> Option<Place> {
-        let mut place: Option<Place> = None;
-        for a in &self.v[v.i()].arcs {
-            for c in &self.v[a.i()].conjuncts {
+    /// Returns the position of a literal, if all its fields came through the same reference or
+    /// through none.
+    fn place_of(&self, v: VId, lit: SId) -> Option<LiteralPosition> {
+        let mut place: Option<LiteralPosition> = None;
+        for a in &self.ev.vertices[v].arcs {
+            for c in &self.ev.vertices[*a].conjuncts {
                 let Item::Decl(d) = c.item else { continue };
-                if self.program.decl_struct(d) != lit {
+                if self.ev.program.decl_struct(d) != lit {
                     continue;
                 }
                 let reference = self.outermost(c.info.refs);
@@ -135,13 +139,13 @@ impl Evaluator {
                     return None;
                 }
                 let pos = match reference {
-                    Some(x) => self.program.pos(x),
-                    None => self.program.decl_pos(d),
+                    Some(x) => self.ev.program.pos(x),
+                    None => self.ev.program.decl_pos(d),
                 };
                 if !pos.is_valid() {
                     return None;
                 }
-                place = Some(Place {
+                place = Some(LiteralPosition {
                     lit,
                     pos,
                     reference,
@@ -151,19 +155,19 @@ impl Evaluator {
         place
     }
 
-    /// Whether a literal has no fields of its own: patterns and `...` have no place among them.
+    /// Returns true if a literal has no fields of its own. Patterns and `...` do not count.
     fn declares_nothing(&self, lit: SId) -> bool {
-        let decls = self.program.struct_decls(lit);
-        let mut decls = decls.iter().map(|d| self.program.decl(*d));
+        let decls = self.ev.program.struct_decls(lit);
+        let mut decls = decls.iter().map(|d| self.ev.program.decl(*d));
         decls.all(|d| matches!(d, Decl::Pattern { .. } | Decl::Ellipsis))
     }
 }
 
-/// Where a literal stands.
+/// The position by which a literal is ordered.
 #[derive(Clone, Copy)]
-struct Place {
+struct LiteralPosition {
     lit: SId,
-    /// Where the reference to it stands, or its last field.
+    /// The position of the reference to it, or of its last field.
     pos: Pos,
     /// The outermost reference that led to it.
     reference: Option<XId>,

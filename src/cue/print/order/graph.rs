@@ -1,5 +1,4 @@
-//! A graph of labels, sorted so that edges point forward; labels on a circle stand together by
-//! name.
+//! Sorts a graph of labels topologically. The labels of a cycle stay together, sorted by name.
 
 use super::Sorted;
 use super::short::Short;
@@ -22,16 +21,16 @@ pub(super) struct Graph {
     vertices: Short<Label, Vertex>,
 }
 
-/// Of so many labels the next ready one is looked for among all that are ready.
+/// With at most this many labels, the next one is found by a linear search.
 const FEW: usize = 16;
 
 impl Graph {
-    /// The node of a label, made if it is new.
+    /// Returns the node of a label, and adds it if it is new.
     pub(super) fn add(&mut self, label: Label) -> u32 {
         self.vertices.entry(label, Vertex::default)
     }
 
-    /// The contribution that placed a label, if one did.
+    /// Returns the contribution that placed a label, if one did.
     pub(super) fn placed(&self, node: u32) -> Option<usize> {
         self.vertices.at(node).placed
     }
@@ -47,7 +46,7 @@ impl Graph {
         }
     }
 
-    /// How many edges lead to each node.
+    /// Returns the number of edges that lead to each node.
     fn waiting(&self) -> SmallVec<[u32; FEW]> {
         let mut waiting: SmallVec<[u32; FEW]> = SmallVec::from_elem(0, self.vertices.len());
         for to in self.vertices.values().flat_map(|v| &v.out) {
@@ -56,28 +55,28 @@ impl Graph {
         waiting
     }
 
-    /// All nodes: always the ready component with the smallest labels next.
+    /// Returns all nodes in order. The next is always the ready component with the smallest labels.
     pub(super) fn sorted(&self, compare: impl Fn(Label, Label) -> Ordering) -> Sorted {
         let key = |node: u32| self.vertices.key(node);
         if self.vertices.len() <= FEW
-            && let Some(out) = self.few_without_circles(|a, b| compare(key(a), key(b)))
+            && let Some(out) = self.few_without_cycles(|a, b| compare(key(a), key(b)))
         {
             return out;
         }
-        // ranks by name make components comparable as lists of numbers
+        // Ranks by name let components be compared as lists of numbers.
         let mut by_name: Vec<u32> = (0..self.vertices.len() as u32).collect();
         by_name.sort_by(|a, b| compare(key(*a), key(*b)));
         let mut rank = vec![0u32; by_name.len()];
         for (i, node) in by_name.iter().enumerate() {
             rank[*node as usize] = i as u32;
         }
-        self.without_circles(&by_name, &rank)
+        self.without_cycles(&by_name, &rank)
             .unwrap_or_else(|| self.with_circles(&by_name, &rank))
     }
 
-    /// Like [`Graph::without_circles`]: where there are few, names are compared only where
-    /// several are ready.
-    fn few_without_circles(&self, compare: impl Fn(u32, u32) -> Ordering) -> Option<Sorted> {
+    /// Like [`Graph::without_cycles`], for few labels. Names are only compared if several labels
+    /// are ready.
+    fn few_without_cycles(&self, compare: impl Fn(u32, u32) -> Ordering) -> Option<Sorted> {
         let mut waiting = self.waiting();
         let mut ready: SmallVec<[u32; FEW]> = (0..waiting.len() as u32)
             .filter(|node| waiting[*node as usize] == 0)
@@ -96,8 +95,8 @@ impl Graph {
         (out.len() == waiting.len()).then_some(out)
     }
 
-    /// The order if no label must follow itself: every label is a component of its own.
-    fn without_circles(&self, by_name: &[u32], rank: &[u32]) -> Option<Sorted> {
+    /// Returns the order if the graph has no cycle.
+    fn without_cycles(&self, by_name: &[u32], rank: &[u32]) -> Option<Sorted> {
         let mut waiting = self.waiting();
         let mut ready: BinaryHeap<Reverse<u32>> = (0..by_name.len())
             .filter(|node| waiting[*node] == 0)
@@ -160,7 +159,7 @@ impl Graph {
         out
     }
 
-    /// The strongly connected component of each node (Tarjan, without recursion).
+    /// Returns the strongly connected component of each node (Tarjan, without recursion).
     fn components(&self) -> Vec<u32> {
         const NEW: u32 = u32::MAX;
         let n = self.vertices.len();
@@ -168,7 +167,7 @@ impl Graph {
         let mut component = vec![NEW; n];
         let (mut counter, mut count) = (0u32, 0u32);
         let mut open: Vec<u32> = Vec::new();
-        // a node and how many of its edges were followed
+        // A node and how many of its edges were followed.
         let mut walk: Vec<(u32, usize)> = Vec::new();
         for start in 0..n as u32 {
             if index[start as usize] != NEW {

@@ -1,16 +1,16 @@
-//! A table that is a list while it is short, as most tables here are.
+//! A map that is a plain list while it is short, as most are here.
 
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 use std::hash::Hash;
 
 /// More entries than this are found through an index.
-const LINEAR: usize = 16;
+const MAX_LINEAR: usize = 16;
 
 /// Entries by key, numbered in the order in which they came.
 pub(super) struct Short<K, V> {
     entries: SmallVec<[(K, V); 8]>,
-    /// Where each key is, once there are many.
+    /// The index of each key, once there are many.
     index: FxHashMap<K, u32>,
 }
 
@@ -49,23 +49,23 @@ impl<K: Copy + Eq + Hash, V> Short<K, V> {
     }
 
     pub(super) fn find(&self, key: K) -> Option<u32> {
-        if self.entries.len() <= LINEAR {
+        if self.entries.len() <= MAX_LINEAR {
             let at = self.entries.iter().position(|(k, _)| *k == key)?;
             return Some(at as u32);
         }
         self.index.get(&key).copied()
     }
 
-    /// The number of a key, made if it is new.
+    /// Returns the number of a key, and adds it if it is new.
     pub(super) fn entry(&mut self, key: K, make: impl FnOnce() -> V) -> u32 {
         if let Some(at) = self.find(key) {
             return at;
         }
         let at = self.entries.len() as u32;
         self.entries.push((key, make()));
-        if self.entries.len() == LINEAR + 1 {
+        if self.entries.len() == MAX_LINEAR + 1 {
             self.index = self.entries.iter().map(|(k, _)| *k).zip(0..).collect();
-        } else if self.entries.len() > LINEAR {
+        } else if self.entries.len() > MAX_LINEAR {
             self.index.insert(key, at);
         }
         at

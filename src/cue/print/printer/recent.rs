@@ -1,16 +1,16 @@
-//! What was printed a while ago: most of what comes again comes again soon.
+//! A small cache of recently printed nodes. Most repeats come soon.
 
 use crate::syntax::tree::ExprId;
 use rustc_hash::FxBuildHasher;
 use std::hash::{BuildHasher, Hash};
 
-/// How many are remembered, as a power of two; each has but one place.
+/// The base-2 logarithm of the number of slots. Each key has exactly one slot.
 const PLACES: u32 = 12;
 
-/// The nodes of what looks alike wherever it stands.
+/// Caches the nodes that print the same wherever they are.
 #[derive(Debug)]
 pub(in crate::print) struct Recent<K> {
-    /// Empty until there is a first one.
+    /// The slots, which are allocated on first use.
     places: Vec<Option<(K, ExprId)>>,
 }
 

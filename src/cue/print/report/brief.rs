@@ -1,21 +1,22 @@
-//! Errors for people who wrote one wrong value: what does not fit, and where they wrote it.
+//! Shortens errors for a person who wrote one wrong value: what conflicts, and where they wrote it.
 
 use std::fmt::Write;
 
 use super::{Report, ReportStyle, position_text};
 use crate::syntax::source::{Pos, Sources};
 
-/// No more messages than this are told of one place.
-const MOST_MESSAGES: usize = 3;
+/// The most messages that are shown for one position.
+const MAX_MESSAGES: usize = 3;
 
-/// No more places than this are named with them.
-const MOST_PLACES: usize = 3;
+/// The most other positions that are shown with them.
+const MAX_POSITIONS: usize = 3;
 
-/// The text of a list of errors with one block for each place in somebody's own text: what is wrong
-/// at the shortest path that leads there, then the place, and what of their text it does not fit. A
-/// value that does not fit a definition is an error wherever the definition leads it, and in each
-/// alternative. `is_own` tells by its name whether a file is theirs. The number says how many lines
-/// more [`super::write_reports`] has.
+/// Formats errors with one block for each position in the user's own files.
+///
+/// A value that conflicts with a definition is an error wherever the definition uses it, and in
+/// each alternative. The block shows only the error with the shortest path, the position, and the
+/// user's other positions that it conflicts with. `is_own` says whether a file name is the user's.
+/// Also returns how many more lines [`super::write_reports`] would print.
 pub fn write_brief(
     reports: &[Report],
     sources: &Sources,
@@ -30,7 +31,7 @@ pub fn write_brief(
             None => blocks.push((place, vec![report])),
         }
     }
-    // A list of errors of alternatives says nothing that the errors do not say.
+    // The summary of a failed disjunction adds nothing to the errors of its alternatives.
     let in_place = |r: &Report| blocks.iter().any(|(_, l)| l.iter().any(|o| told_by(r, o)));
     let heads: Vec<bool> = blocks
         .iter()
@@ -57,8 +58,8 @@ fn write_block(
     let nearest = list.iter().filter(|r| r.path.len() == shortest);
     let mut lines: Vec<String> = nearest.map(|r| r.headline()).collect();
     lines.retain(|line| !line.ends_with(" errors in empty disjunction:") || list.len() == 1);
-    let more = lines.len().saturating_sub(MOST_MESSAGES);
-    lines.truncate(MOST_MESSAGES);
+    let more = lines.len().saturating_sub(MAX_MESSAGES);
+    lines.truncate(MAX_MESSAGES);
     if more > 0 {
         lines.push(format!("(and {more} more alternatives)"));
     }
@@ -72,7 +73,7 @@ fn write_block(
     text.push('\n');
 }
 
-/// The place of a block, and others in somebody's own files that its errors name.
+/// Returns the position of a block, and others in somebody's own files that its errors name.
 fn own_places(
     place: Pos,
     list: &[&Report],
@@ -83,22 +84,22 @@ fn own_places(
     let named = list.iter().flat_map(|r| r.more.iter().copied());
     let mut places: Vec<Pos> = Vec::new();
     for place in std::iter::once(place).chain(named.filter(own)) {
-        if place.is_valid() && !places.contains(&place) && places.len() < MOST_PLACES {
+        if place.is_valid() && !places.contains(&place) && places.len() < MAX_POSITIONS {
             places.push(place);
         }
     }
     places
 }
 
-/// Whether a report only counts the errors of alternatives, of which the other is one.
+/// Returns true if `report` only summarises failed alternatives, and `other` is one of them.
 fn told_by(report: &Report, other: &Report) -> bool {
     report.message.ends_with(" errors in empty disjunction:")
         && report.path == other.path
         && report.message != other.message
 }
 
-/// The first place of an error that lies in somebody's own files: that of the value first, if there
-/// is one that does not fit.
+/// Returns the first position of an error in the user's own files. That of a conflicting value
+/// comes first.
 fn own_place(report: &Report, sources: &Sources, is_own: &impl Fn(&str) -> bool) -> Pos {
     let own = |p: &Pos| sources.locate(*p).is_some_and(|at| is_own(&at.name));
     let places = std::iter::once(report.primary).chain(report.more.iter().copied());

@@ -1,4 +1,4 @@
-//! Interpolations to syntax.
+//! Converts interpolations to syntax.
 
 use crate::eval::program::{Expr, Run, XId};
 use crate::eval::vertex::EnvId;
@@ -47,7 +47,7 @@ impl Printer<'_> {
         self.out.expr(tree::Expr::Interpolation(items))
     }
 
-    /// The content of a literal piece of an interpolation.
+    /// Returns the content of a literal piece of an interpolation.
     fn piece(&self, x: XId) -> Vec<u8> {
         let Expr::Val(v) = self.ev.program.expr(x) else {
             return Vec::new();
@@ -60,7 +60,8 @@ impl Printer<'_> {
     }
 }
 
-/// Text inside an interpolation; in the triple form lines are indented and quotes stay.
+/// Escapes text for an interpolation. In a multi-line string, lines are indented and quotes are
+/// kept.
 fn escaped(text: &[u8], quote: &str, multi: bool, indent: &str) -> String {
     let line = |text: &[u8]| {
         let quoted = if quote == "'" {

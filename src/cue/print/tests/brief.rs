@@ -1,4 +1,4 @@
-//! One block for each wrong value, at the place where somebody wrote it.
+//! Each wrong value gets one block, at the position where it was written.
 
 use crate::builtin::StandardLibrary;
 use crate::eval::Evaluator;

@@ -1,5 +1,4 @@
-//! Whole sources and what is printed or told of them, as recorded: `tests/cue/library` and
-//! `tests/cue/print`.
+//! Compares the output for whole sources with that in `tests/cue/library` and `tests/cue/print`.
 
 use crate::builtin::StandardLibrary;
 use crate::eval::Evaluator;
@@ -23,7 +22,7 @@ fn told(ev: &Evaluator, mut reports: Vec<Report>) -> String {
     write_reports(&reports, &ev.sources, style)
 }
 
-/// The root of a source, or what is wrong with it.
+/// Returns the root of a source, or what is wrong with it.
 pub(super) fn evaluated(text: &str) -> Result<(Evaluator, VId), String> {
     let mut ev = Evaluator::new(Arc::new(StandardLibrary));
     let file = ev.sources.add("/dir/t.cue", text).expect("a short source");
@@ -45,7 +44,7 @@ pub(super) fn evaluated(text: &str) -> Result<(Evaluator, VId), String> {
     Ok((ev, root))
 }
 
-/// What `eval` prints of a source, or the errors it tells.
+/// Returns what `eval` prints for a source, or its errors.
 pub(super) fn shown(text: &str) -> String {
     let (mut ev, root) = match evaluated(text) {
         Ok(root) => root,

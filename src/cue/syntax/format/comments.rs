@@ -1,4 +1,4 @@
-//! Comments between tokens.
+//! Prints the comments between tokens.
 
 use super::space::{blank, declcomma, formfeed, newline, newsection, nooverride, vtab};
 use super::{Formatter, Frame, space};
@@ -59,8 +59,8 @@ impl<'a> Formatter<'a> {
         }
     }
 
-    /// Takes the comments of an element that were written behind its start, to print them behind
-    /// its comma; the others are not due any more.
+    /// Takes the comments that were written after the start of an element, to print them after its
+    /// comma. Its other comments are no longer due.
     pub(super) fn comments_behind(&mut self, id: ExprId) -> Vec<&'a CommentGroup> {
         let tree = self.tree;
         if !tree.has_comments() || !tree.pos(id).is_valid() {
@@ -125,28 +125,28 @@ impl<'a> Formatter<'a> {
         self.out.wish(ws);
     }
 
-    /// A token that counts.
+    /// Prints a token, and counts it for the placement of comments.
     pub(super) fn token(&mut self, pos: Pos, text: &str) {
         self.out.pos(pos);
         self.out.text(text, last(text));
         self.current.pos += 1;
     }
 
-    /// The end of something in brackets. It is no node that begins here.
+    /// Prints a closing bracket, which does not begin a node.
     pub(super) fn closing(&mut self, pos: Pos, text: &str) {
         let flat = std::mem::replace(&mut self.out.flat, false);
         self.token(pos, text);
         self.out.flat = flat;
     }
 
-    /// A keyword that must not touch what is before it.
+    /// Prints a keyword, separated from the text before it.
     pub(super) fn keyword(&mut self, pos: Pos, text: &str) {
         self.out.pos(pos);
         self.out.separate();
         self.token(Pos::NONE, text);
     }
 
-    /// Text that does not count: a name or literal whose node counts for itself.
+    /// Prints a name or literal without counting it, because its own node does.
     pub(super) fn word(&mut self, pos: Pos, text: &str) {
         self.out.pos(pos);
         self.out.text(text, last(text));

@@ -1,4 +1,4 @@
-//! Declarations to tokens.
+//! Prints declarations as tokens.
 
 use super::Formatter;
 use super::place::{starts_line, unpositioned_or_starts_line};
@@ -21,7 +21,7 @@ impl Formatter<'_> {
         self.out.end();
     }
 
-    /// How many fields nest in each other, one member each; 0 for what is no such chain.
+    /// Returns the length of a chain of fields with one member each, or 0 for anything else.
     fn depth(&self, id: DeclId) -> u32 {
         let mut depth = 0;
         let mut id = id;
@@ -69,7 +69,7 @@ impl Formatter<'_> {
         }
     }
 
-    /// A field whose name is neither a definition nor hidden.
+    /// Returns true for a field that is neither a definition nor hidden.
     fn is_regular(&self, f: &Field) -> bool {
         let label = match self.tree.expr(f.label) {
             Expr::Alias(a) => a.expr,
@@ -128,7 +128,7 @@ impl Formatter<'_> {
         ellipsis
     }
 
-    /// What follows a member of a list.
+    /// Returns the separator after a member of a list.
     fn separator(&self, list: &[DeclId], i: usize) -> u32 {
         let next = list.get(i + 1);
         if next.is_some_and(|next| self.is_block_field(*next)) {
@@ -138,7 +138,7 @@ impl Formatter<'_> {
         }
     }
 
-    /// `...`, or a pattern that says the same.
+    /// Returns true for `...`, or a pattern that means the same.
     fn is_ellipsis(&self, id: DeclId) -> bool {
         let name = |x: ExprId| match self.tree.expr(x) {
             Expr::Ident(name) => self.names.get(name),
@@ -157,7 +157,7 @@ impl Formatter<'_> {
         }
     }
 
-    /// A field whose value is a list, or a struct that is not the rest of a chain.
+    /// Returns true for a field whose value is a list, or a struct that does not continue a chain.
     fn is_block_field(&self, id: DeclId) -> bool {
         let Decl::Field(f) = self.tree.decl(id) else {
             return false;
@@ -307,7 +307,7 @@ impl Formatter<'_> {
         self.after();
     }
 
-    /// The member of a value that prints in the short form `a: b: 1`.
+    /// Returns the member of a value that prints in the short form `a: b: 1`.
     fn short_form(&self, f: &Field, id: DeclId) -> Option<DeclId> {
         let tree = self.tree;
         let simplify = self.style.simplify;

@@ -1,4 +1,4 @@
-//! Expressions to tokens.
+//! Prints expressions as tokens.
 
 use super::Formatter;
 use super::place::starts_line;
@@ -14,7 +14,7 @@ use crate::syntax::tree::{
 };
 use std::borrow::Cow;
 
-/// Binds tighter than every binary operator.
+/// The precedence of unary operators, which is above that of all binary ones.
 const UNARY: u8 = 8;
 const HIGHEST: u8 = 9;
 
@@ -23,7 +23,7 @@ impl Formatter<'_> {
         self.expr_at(id, 0, 1);
     }
 
-    /// An expression as an operand of an operator of precedence `least`, `depth` levels deep.
+    /// Prints an operand of an operator with precedence `least`, `depth` levels deep.
     pub(super) fn expr_at(&mut self, id: ExprId, least: u8, depth: u32) {
         let alone = matches!(self.tree.expr(id), Expr::Ident(_) | Expr::Literal(..));
         if alone && !self.tree.has_comments() {
@@ -149,8 +149,8 @@ impl Formatter<'_> {
         }
     }
 
-    /// The pieces and expressions of an interpolation. In a literal on one line it does not count
-    /// that something inside begins a line.
+    /// Prints the pieces and expressions of an interpolation. In a single-line literal, line breaks
+    /// inside the expressions are ignored.
     fn interpolation(&mut self, parts: &[ExprId], depth: u32) {
         let multi = parts.first().is_some_and(|p| match self.tree.expr(*p) {
             Expr::Literal(_, text) => {
@@ -174,7 +174,7 @@ impl Formatter<'_> {
         self.out.flat = flat;
     }
 
-    /// Whether a line must end before a part, because one ends on the other side of the
+    /// Returns true if a line must end before a part, because one ends on the other side of the
     /// expression.
     fn breaks_alone(&self, parts: &[ExprId], i: usize) -> bool {
         let x = if i % 2 == 1 { i } else { i.wrapping_sub(1) };
@@ -205,7 +205,7 @@ impl Formatter<'_> {
         }
     }
 
-    /// Says whether the selector is on a line of its own.
+    /// Prints a selector. Returns true if it is on a line of its own.
     fn selector(&mut self, x: ExprId, sel: ExprId, depth: u32) -> bool {
         self.expr_at(x, HIGHEST, depth);
         if self.out.last == Last::Int {
@@ -307,7 +307,7 @@ impl Formatter<'_> {
         self.closing(rbrace, "}");
     }
 
-    /// Whether a literal has comments between its brackets.
+    /// Returns true if a literal has comments between its brackets.
     fn comment_inside(&self, id: ExprId) -> bool {
         let mut comments = self.tree.comments(NodeId::Expr(id)).iter();
         comments.any(|c| c.position == 1)
@@ -334,7 +334,7 @@ impl Formatter<'_> {
         self.closing(rbrack, "]");
     }
 
-    /// An element; the comments behind its start come after its comma.
+    /// Prints an element. The comments after its start follow its comma.
     fn element(&mut self, id: ExprId, commas: ListCommas) {
         let tree = self.tree;
         self.before(Some(NodeId::Expr(id)), self.struct_on_one_line(id));
@@ -453,7 +453,7 @@ impl Formatter<'_> {
         }
     }
 
-    /// `name = value`.
+    /// Prints `name = value`.
     pub(super) fn bound(&mut self, name: crate::syntax::tree::Ident, equal: Pos, value: ExprId) {
         self.name(name);
         self.wish(nooverride | blank);
@@ -463,7 +463,7 @@ impl Formatter<'_> {
     }
 }
 
-/// Whether two operators read as something else without a blank between them.
+/// Returns true if two operators read as something else without a space between them.
 fn merges(before: Op, op: Op) -> bool {
     match op {
         Op::Add => before == op,
@@ -473,7 +473,7 @@ fn merges(before: Op, op: Op) -> bool {
     }
 }
 
-/// A multi-line literal with the indentation of its place.
+/// Returns a multi-line literal with the indentation of its position.
 fn reindent(text: &str, level: usize) -> Cow<'_, str> {
     if level >= 6 || !text.contains('\n') {
         return Cow::Borrowed(text);

@@ -1,4 +1,4 @@
-//! Blanks around operators.
+//! Decides the spaces around operators.
 
 use super::Formatter;
 use super::place::starts_line;
@@ -6,17 +6,17 @@ use super::space::{Last, blank, formfeed, nooverride};
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{Expr, ExprId, Op};
 
-/// Which operators are reached without parentheses.
+/// The operators in an expression that are not inside parentheses.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Mix {
     sum: bool,
     product: bool,
-    /// Precedence above which blanks are needed to keep operators apart.
+    /// The precedence above which spaces are needed to keep operators apart.
     problem: u8,
 }
 
 impl Mix {
-    /// Operators of this precedence and above have no blanks.
+    /// Returns the precedence from which operators get no spaces.
     fn cutoff(self, depth: u32) -> u8 {
         if self.problem > 0 {
             return self.problem + 1;
@@ -36,7 +36,7 @@ impl Mix {
 }
 
 impl Formatter<'_> {
-    /// An expression without the parentheses around others, which are not shown.
+    /// Strips the redundant parentheses around an expression.
     fn shown(&self, id: ExprId) -> ExprId {
         let mut id = id;
         while let Expr::Paren(x, _) = self.tree.expr(id)
@@ -54,7 +54,8 @@ impl Formatter<'_> {
         }
     }
 
-    /// What a binary expression mixes; chains are walked in a loop and remembered.
+    /// Returns the operators that a binary expression mixes. Chains are walked in a loop, and
+    /// cached.
     fn mix(&mut self, id: ExprId) -> Mix {
         let mut chain = Vec::new();
         let mut x = id;
@@ -113,7 +114,7 @@ impl Formatter<'_> {
         if blanks {
             self.wish(blank);
         }
-        // A comment behind the operator moves to the end.
+        // A comment after the operator moves to the end.
         self.word(op_pos, op.as_str());
         self.out.last = Last::Operator(op);
         if starts_line(self.tree.pos(self.shown(y))) && !self.out.flat {
@@ -129,7 +130,7 @@ impl Formatter<'_> {
     }
 }
 
-/// Operators that would read as something else side by side.
+/// Returns the precedence for operators that would merge without a space.
 fn problem(op: Op, unary: Op) -> u8 {
     match (op, unary) {
         (Op::Divide, Op::Multiply) => 7,

@@ -1,21 +1,21 @@
-//! Where nodes lie in their source.
+//! Finds where nodes begin and end in their source.
 
 use super::Formatter;
 use crate::syntax::source::{Pos, Rel};
 use crate::syntax::tree::{Decl, DeclId, Expr, ExprId, LitKind};
 
-/// A token was on a new line in its source.
+/// Returns true if a token was on a new line in its source.
 pub(super) fn starts_line(pos: Pos) -> bool {
     pos.rel() >= Rel::Newline
 }
 
-/// Nothing is known of the token, or it was on a new line.
+/// Returns true if a token has no position, or was on a new line.
 pub(super) fn unpositioned_or_starts_line(pos: Pos) -> bool {
     pos.rel() == Rel::None || starts_line(pos)
 }
 
 impl Formatter<'_> {
-    /// The place after an expression; 0 if it is not known.
+    /// Returns the offset after an expression, or 0 if it is not known.
     fn end(&self, id: ExprId) -> u32 {
         let tree = self.tree;
         let mut id = id;
@@ -83,7 +83,7 @@ impl Formatter<'_> {
         }
     }
 
-    /// The source's view of the white space behind an expression that something follows directly.
+    /// Returns the white space that the source has between an expression and what follows it.
     pub(super) fn gap_behind(&self, id: ExprId) -> Pos {
         let place = match self.tree.expr(id) {
             Expr::Bottom => self.tree.pos(id).plus(3).place(),
@@ -99,8 +99,8 @@ impl Formatter<'_> {
         }
     }
 
-    /// Whether the source has a line break between the end of an expression and the start of the
-    /// next.
+    /// Returns true if the source has a line break between the end of an expression and the start
+    /// of the next.
     pub(super) fn break_between(&self, first: ExprId, next: ExprId) -> Option<bool> {
         let tree = self.tree;
         let (end, start) = (self.end(first), tree.pos(next).place());
@@ -110,7 +110,7 @@ impl Formatter<'_> {
         Some(memchr::memchr(b'\n', gap).is_some())
     }
 
-    /// Whether an expression begins and ends on one line of the source.
+    /// Returns true if an expression begins and ends on one line of the source.
     pub(super) fn on_one_line(&self, id: ExprId) -> bool {
         let tree = self.tree;
         let (start, end) = (tree.pos(id).place(), self.end(id));
@@ -125,7 +125,7 @@ impl Formatter<'_> {
         text.is_some_and(|t| memchr::memchr(b'\n', t).is_none())
     }
 
-    /// Whether an expression ends in something that spans lines.
+    /// Returns true if an expression ends in something that spans lines.
     pub(super) fn ends_in_block(&self, id: ExprId) -> bool {
         let tree = self.tree;
         let mut id = id;

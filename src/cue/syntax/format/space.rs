@@ -1,4 +1,4 @@
-//! The white space between tokens: wishes gather and are resolved when a token comes.
+//! Collects requests for white space, and resolves them at the next token.
 
 #![allow(non_upper_case_globals, reason = "wishes read like words")]
 
@@ -9,10 +9,10 @@ use crate::syntax::source::{Pos, Rel};
 use crate::syntax::tree::Op;
 
 pub(super) const blank: u32 = 1 << 1;
-/// End of a cell of the table.
+/// Ends a cell of the table.
 pub(super) const vtab: u32 = 1 << 2;
 pub(super) const noblank: u32 = 1 << 3;
-/// The source has no say.
+/// Ignores the white space of the source.
 pub(super) const nooverride: u32 = 1 << 4;
 /// A comma.
 pub(super) const comma: u32 = 1 << 5;
@@ -32,7 +32,7 @@ const indented: u32 = 1 << 13;
 
 const breaks: u32 = newline | newsection | formfeed;
 
-/// What the last text was, as far as the next one depends on it.
+/// The kind of the last token, as far as the next one depends on it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Last {
     Other,
@@ -44,29 +44,29 @@ pub(super) enum Last {
     Operator(Op),
 }
 
-/// What the next text depends on.
+/// The state that the next token depends on.
 #[derive(Clone)]
 pub(super) struct State {
-    /// The wishes for what comes next.
+    /// The requests for white space before the next token.
     pub(super) allowed: u32,
     indents: Vec<u32>,
     pub(super) indent: usize,
     pub(super) last: Last,
-    /// A comment was printed last: the line must end.
+    /// True if a comment was printed last, so the line must end.
     pub(super) after_comment: bool,
-    /// `{` stands on the current line.
+    /// True if the current line has a `{`.
     pub(super) brace_on_line: bool,
     pub(super) written: bool,
-    /// White space was written last.
+    /// True if white space was written last.
     space_before: bool,
-    /// Breaks of the source before nodes do not count.
+    /// If true, the source's line breaks before nodes are ignored.
     pub(super) flat: bool,
 }
 
-/// The output so far and the wishes for what comes next.
+/// The output so far, and the pending requests for white space.
 pub(super) struct Space {
     state: State,
-    /// Lines begun.
+    /// The number of lines begun.
     pub(super) lines: usize,
     table: Table,
 }
@@ -86,7 +86,7 @@ impl DerefMut for Space {
 }
 
 impl Space {
-    /// Nothing yet.
+    /// Creates an empty output.
     pub(super) fn new(level: Level) -> Space {
         Space {
             state: State {
@@ -118,7 +118,7 @@ impl Space {
         self.allowed |= ws;
     }
 
-    /// The source's view of the white space before a token that a node begins with.
+    /// Returns the white space that the source has before the first token of a node.
     pub(super) fn rel(&self, pos: Pos) -> Rel {
         match pos.rel() {
             Rel::Newline | Rel::NewSection if self.flat => Rel::None,
@@ -126,7 +126,7 @@ impl Space {
         }
     }
 
-    /// Takes the source's view of the white space before a token.
+    /// Applies the white space that the source has before a token.
     pub(super) fn pos(&mut self, pos: Pos) {
         let rel = self.rel(pos);
         if rel == Rel::None || self.allowed & nooverride != 0 {
@@ -147,7 +147,7 @@ impl Space {
         self.allowed = 0;
     }
 
-    /// Writes text after the white space wished for.
+    /// Writes text after the requested white space.
     pub(super) fn text(&mut self, text: &str, last: Last) {
         let wish = self.allowed;
         self.emit(wish);
@@ -168,7 +168,7 @@ impl Space {
         }
     }
 
-    /// The end of a file: exactly one newline.
+    /// Ends a file with exactly one newline.
     pub(super) fn end(&mut self) {
         self.allowed = 0;
         self.break_line(false);

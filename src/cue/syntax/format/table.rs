@@ -1,6 +1,6 @@
-//! Columns: cells of consecutive lines get one width.
+//! Aligns columns, by giving the cells of consecutive lines one width.
 
-/// A cell: its text lies in the table's buffer.
+/// A cell, whose text is in the table's buffer.
 #[derive(Clone, Copy)]
 struct Cell {
     start: u32,
@@ -23,7 +23,7 @@ impl Line {
     }
 }
 
-/// Lines waiting for their columns, and the text that is done.
+/// The lines that wait to be aligned, and the finished text.
 pub(super) struct Table {
     pub(super) out: String,
     text: String,
@@ -38,12 +38,12 @@ pub(super) struct Table {
     level: Level,
 }
 
-/// How a level of indentation is written.
+/// The form of one level of indentation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Level {
     /// A tab, which covers eight columns.
     Tab,
-    /// Four spaces; so are tabs in the text.
+    /// Four spaces. Tabs in the text are expanded too.
     Spaces,
 }
 
@@ -55,7 +55,7 @@ impl Level {
         }
     }
 
-    /// How many levels cover so many columns.
+    /// Returns the number of levels that cover these columns.
     fn covering(self, columns: usize) -> usize {
         match self {
             Level::Tab => columns.div_ceil(8),
@@ -65,7 +65,7 @@ impl Level {
 }
 
 impl Table {
-    /// An empty table below a text.
+    /// Creates an empty table.
     pub(super) fn new(level: Level) -> Table {
         Table {
             out: String::new(),
@@ -84,12 +84,12 @@ impl Table {
         self.text.push_str(text);
     }
 
-    /// Whether nothing but indentation is on the line.
+    /// Returns true if nothing but indentation is on the line.
     pub(super) fn at_line_start(&self) -> bool {
         self.cell_start == self.text.len() && self.cells.len() == self.line_start
     }
 
-    /// Indents the line, which nothing is on yet.
+    /// Indents the line, which must still be empty.
     pub(super) fn indent(&mut self, levels: usize) {
         self.levels += levels;
     }
@@ -124,7 +124,7 @@ impl Table {
     }
 
     pub(super) fn end_line(&mut self, ends_table: bool) {
-        // Indentation before nothing is no text.
+        // An empty line is not indented.
         if self.at_line_start() {
             self.levels = 0;
         }
@@ -213,7 +213,7 @@ impl Table {
         }
     }
 
-    /// A level of indentation in a column: as far as the wider cells of other lines there reach.
+    /// Writes one level of indentation, as wide as the widest cell of its column.
     fn indentation(&mut self, column: usize) {
         let width = self.widths.get(column).copied().unwrap_or(0);
         for _ in 0..self.level.covering(width) {

@@ -1,10 +1,10 @@
-//! Number tokens.
+//! Reads number tokens.
 
 use super::Lexer;
 use crate::syntax::token::Tok;
 
 impl Lexer<'_> {
-    /// A number from its first digit or dot.
+    /// Reads a number from its first digit or dot.
     pub(super) fn number(&mut self) -> Tok {
         let start = self.at;
         if self.bytes[start] == b'0' {
@@ -73,7 +73,7 @@ impl Lexer<'_> {
         Tok::Int
     }
 
-    /// Digits with single `_` between them.
+    /// Reads digits with single `_` between them.
     fn digits(&mut self, digit: fn(u8) -> bool) {
         let mut underscore = false;
         loop {
@@ -98,7 +98,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// Digits of other scripts start a number that no base accepts.
+    /// Reads digits of other scripts, which form an invalid number.
     pub(super) fn foreign_digits(&mut self) -> Tok {
         let c = self.char_at(self.at).unwrap_or('\u{fffd}');
         self.illegal(c)

@@ -1,23 +1,23 @@
-//! String and bytes tokens, and the pieces of interpolations.
+//! Reads string and bytes tokens, and the pieces of interpolations.
 
 use super::{Lexer, Token, code_point};
 use crate::syntax::source::Rel;
 use crate::syntax::token::Tok;
 
-/// How an open string was quoted.
+/// The quotes of an open string.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Quote {
     mark: u8,
     hashes: usize,
     multi: bool,
-    /// Where the string starts.
+    /// The offset at which the string starts.
     start: usize,
     /// The longest indentation that all lines so far share: offset and length.
     indent: Option<(usize, usize)>,
 }
 
 impl Lexer<'_> {
-    /// A string from its quote on; `hashes` stood before it.
+    /// Reads a string from its opening quote, which follows `hashes` hash signs.
     pub(super) fn string_start(&mut self, hashes: usize) -> Tok {
         let mark = self.bytes[self.at];
         let start = self.at - hashes;
@@ -73,7 +73,7 @@ impl Lexer<'_> {
             .count()
     }
 
-    /// Goes on with the string whose interpolation has just ended; the last token was its `)`.
+    /// Continues the string whose interpolation has just ended with `)`.
     pub(crate) fn resume(&mut self) -> Token {
         let start = self.at.saturating_sub(1);
         let Some(quote) = self.quotes.pop() else {
@@ -95,7 +95,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// The inside of a string; problems with its end are reported at `start`.
+    /// Reads the body of a string. A missing end is reported at `start`.
     fn string(&mut self, mut quote: Quote, start: usize) -> Tok {
         let from = self.at;
         let tok = loop {
@@ -138,7 +138,8 @@ impl Lexer<'_> {
         tok
     }
 
-    /// The start of a line of a multi-line string: its indentation, and maybe the end.
+    /// Reads the indentation of a line of a multi-line string. Returns true if the string ends
+    /// there.
     fn ends_on_line(&mut self, quote: &mut Quote) -> bool {
         loop {
             let line = self.at;
@@ -183,8 +184,8 @@ impl Lexer<'_> {
         (from, a.iter().zip(b).take_while(|(x, y)| x == y).count())
     }
 
-    /// After a backslash. Says whether an interpolation begins; then the text ends before its `(`,
-    /// which the token includes.
+    /// Reads an escape after its backslash. Returns true if it begins an interpolation, whose `(`
+    /// then ends the token.
     fn escape(&mut self, quote: &Quote) -> bool {
         if self.hashes_at(self.at) < quote.hashes {
             return false;

@@ -1,4 +1,4 @@
-//! Content to quoted forms, as the value printer writes them.
+//! Quotes strings and bytes, as the value printer writes them.
 
 use crate::syntax::chars::{is_digit, is_letter, is_print};
 
@@ -17,14 +17,14 @@ impl Form {
     }
 }
 
-/// A string on one line in double quotes.
+/// Quotes a string on one line.
 pub fn quote_string(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     push_quoted(&mut out, text);
     out
 }
 
-/// Adds a string on one line in double quotes to a text.
+/// Appends a quoted string to `out`.
 pub fn push_quoted(out: &mut String, text: &str) {
     out.push('"');
     if text.bytes().all(is_plain) {
@@ -37,12 +37,12 @@ pub fn push_quoted(out: &mut String, text: &str) {
     out.push('"');
 }
 
-/// Whether a byte stands for itself in every form.
+/// Returns true if a byte stands for itself in every form.
 fn is_plain(b: u8) -> bool {
     matches!(b, b' '..=b'~') && !matches!(b, b'"' | b'\\' | b'\'')
 }
 
-/// Bytes on one line in single quotes; bytes that are no UTF-8 are escaped.
+/// Quotes bytes on one line. Invalid UTF-8 is escaped.
 pub fn quote_bytes(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len() + 2);
     out.push('\'');
@@ -51,8 +51,8 @@ pub fn quote_bytes(bytes: &[u8]) -> String {
     out
 }
 
-/// The form with three quotes, for content with newlines; `indent` stands before every line. As
-/// many `#` as it takes are put around it.
+/// Quotes content with newlines as a multi-line literal, with as many `#` as it needs. `indent`
+/// precedes every line.
 pub fn quote_multi(bytes: &[u8], form: Form, indent: &str) -> String {
     let mark = form.mark();
     let hashes = needed_hashes(bytes, mark as u8);
@@ -82,7 +82,7 @@ pub fn quote_multi(bytes: &[u8], form: Form, indent: &str) -> String {
     out
 }
 
-/// `#` needed so that three quotes inside do not end the literal.
+/// Returns the number of `#` that keep three quotes in the content from ending the literal.
 fn needed_hashes(bytes: &[u8], mark: u8) -> usize {
     let mut needed = 0;
     let mut i = 0;
@@ -152,7 +152,7 @@ fn push_char(out: &mut String, c: char, form: Form, quote: Option<char>, hashes:
     push_escape(out, hashes, short);
 }
 
-/// Whether a text can stand as a label without quotes.
+/// Returns true if a text can stand as a label without quotes.
 pub fn is_identifier(text: &str) -> bool {
     let body = text.strip_prefix('_').unwrap_or(text);
     let body = body.strip_prefix('#').unwrap_or(body);
@@ -166,7 +166,7 @@ pub fn is_identifier(text: &str) -> bool {
     chars.all(|c| is_letter(c) || is_digit(c) || c == '_' || c == '$')
 }
 
-/// A regular label: bare if it is an identifier that reads as the same label, quoted otherwise.
+/// Returns a regular label, which is quoted unless an identifier would mean the same.
 pub fn quote_label(text: &str) -> String {
     let bare = !text.is_empty() && !text.starts_with(['#', '_']) && is_identifier(text);
     if bare {

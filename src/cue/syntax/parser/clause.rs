@@ -1,4 +1,4 @@
-//! Comprehensions.
+//! Parses comprehensions.
 
 use std::num::NonZeroU32;
 
@@ -7,7 +7,7 @@ use crate::syntax::token::Tok;
 use crate::syntax::tree::{Clause, ClauseId, Else, ElseKind, Expr, ExprId, Ident, NodeId};
 
 impl Parser<'_> {
-    /// A comprehension, or its keyword as an identifier if it is used as a name.
+    /// Parses a comprehension, or its keyword as an identifier if it is used as a name.
     pub(super) fn comprehension_or_word(&mut self) -> Result<ExprId, ExprId> {
         let (tok, pos) = (self.tok(), self.pos());
         let mut clauses = Vec::new();
@@ -68,8 +68,8 @@ impl Parser<'_> {
         NonZeroU32::new(self.tree.elses.len() as u32)
     }
 
-    /// The first clause's keyword was a name after all: the node stays open. A condition may begin
-    /// with `!`.
+    /// Returns true if the keyword of the first clause is used as a name. The node then stays open.
+    /// A condition may begin with `!`.
     fn is_name(&self, keyword: Tok) -> bool {
         match self.tok() {
             Tok::Colon | Tok::Bind | Tok::Option | Tok::Comma | Tok::Eof => true,

@@ -1,8 +1,8 @@
-//! Which node a comment belongs to.
+//! Attaches comments to nodes.
 //!
-//! Every production opens a state and closes it with its node; comments read in between hang on
-//! the node, at the number of tokens taken so far. Inside lists, comments between children go to
-//! the child before.
+//! Every production opens a state, and closes it with its node. Comments in between are attached to
+//! that node, with the number of tokens before them. In a list, comments between children go to the
+//! previous child.
 
 use super::Parser;
 use crate::syntax::source::Rel;
@@ -16,7 +16,7 @@ pub(super) struct State {
     pos: i16,
     last_child: Option<NodeId>,
     last_pos: i16,
-    /// How many nested list contexts share this state; 0 if it is none.
+    /// The number of nested lists that share this state.
     lists: u32,
 }
 
@@ -25,7 +25,7 @@ fn position(pos: i16) -> u8 {
 }
 
 impl State {
-    /// The outermost state; the first token is not counted.
+    /// Returns the outermost state; the first token is not counted.
     pub(super) fn root() -> State {
         State {
             pos: -1,
@@ -82,7 +82,7 @@ impl Parser<'_> {
         self.states.push(child);
     }
 
-    /// Sets how many tokens the current node counts already.
+    /// Sets the number of tokens that the current node has so far.
     pub(super) fn count(&mut self, pos: i16) {
         if self.commented {
             self.state().pos = pos;
@@ -150,7 +150,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Takes the current token and reads the next one, with the comments before it.
+    /// Consumes the current token, and reads the next one with the comments before it.
     pub(super) fn next(&mut self) {
         if !self.commented {
             self.advance();
@@ -169,7 +169,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Whether two places lie on one line.
+    /// Returns true if two places lie on one line.
     fn same_line(&self, a: usize, b: usize) -> bool {
         let end = b.min(self.text.len());
         memchr::memchr(b'\n', &self.text.as_bytes()[a.min(end)..end]).is_none()
@@ -204,7 +204,7 @@ impl Parser<'_> {
         }
     }
 
-    /// The white space between a token before and the current one, measured in lines.
+    /// Returns the white space between a token before and the current one, measured in lines.
     fn rel_to(&self, before: Option<usize>) -> Rel {
         let above = usize::from(before.is_none());
         match above + self.newlines(before.unwrap_or(0), self.token.start) {
@@ -223,7 +223,7 @@ impl Parser<'_> {
         memchr::memchr_iter(b'\n', &self.text.as_bytes()[a.min(end)..end]).count()
     }
 
-    /// Comments whose lines are at most `apart` lines apart, and the end of the last one.
+    /// Reads comments that are at most `apart` lines apart. Also returns the end of the last one.
     fn comment_group(&mut self, apart: usize, rel: Rel) -> (CommentGroup, usize) {
         let mut list = Vec::new();
         let mut end = self.token.start;

@@ -1,4 +1,4 @@
-//! Declarations: fields, lets, embeddings, attributes.
+//! Parses declarations: fields, `let` clauses, embeddings and attributes.
 
 use super::Parser;
 use crate::syntax::source::Pos;
@@ -8,7 +8,7 @@ use crate::syntax::tree::{
     FieldExtra, LitKind, NodeId, PostfixAlias, Run,
 };
 
-/// What stands at the start of a declaration.
+/// The start of a declaration.
 enum Start {
     /// Something that can be a label.
     Label(ExprId),
@@ -27,7 +27,7 @@ struct Open {
 }
 
 impl Parser<'_> {
-    /// The node comments of a declaration hang on.
+    /// Returns the node to which the comments of a declaration are attached.
     fn decl_node(&self, id: DeclId) -> NodeId {
         match self.tree.decl(id) {
             Decl::Comprehension(e) => NodeId::Expr(e),
@@ -40,7 +40,7 @@ impl Parser<'_> {
         self.tree.push_decl(decl)
     }
 
-    /// Declarations up to `}` or the end.
+    /// Parses declarations up to `}` or the end of the file.
     pub(super) fn field_list(&mut self) {
         self.open_list();
         while !matches!(self.tok(), Tok::RBrace | Tok::Eof) {
@@ -107,7 +107,7 @@ impl Parser<'_> {
         self.push_decl(decl)
     }
 
-    /// What began with something that can be a label.
+    /// Parses the rest of a declaration that began with a possible label.
     fn labelled(&mut self, label: ExprId) -> Decl {
         let pos = self.tree.pos(label);
         let alias = self.postfix_alias();
@@ -150,7 +150,7 @@ impl Parser<'_> {
         Decl::Embed(x)
     }
 
-    /// A field from its value on; `a: b: c` makes fields of fields.
+    /// Parses a field from its value on. `a: b: c` becomes nested fields.
     fn field(&mut self, first: Open) -> Decl {
         let mut chain = Vec::new();
         let mut open = first;
@@ -247,7 +247,7 @@ impl Parser<'_> {
         constraint
     }
 
-    /// `~X` or `~(K,V)`.
+    /// Parses `~X` or `~(K,V)`.
     fn postfix_alias(&mut self) -> Option<PostfixAlias> {
         if self.tok() != Tok::Tilde {
             return None;
@@ -300,7 +300,7 @@ impl Parser<'_> {
         })
     }
 
-    /// What a declaration, or after a colon maybe a further label, begins with.
+    /// Parses the start of a declaration, or a further label after a colon.
     fn label(&mut self, rhs: bool) -> Start {
         let x = match self.tok() {
             Tok::For | Tok::If | Tok::Try if !rhs => match self.comprehension_decl() {
@@ -356,7 +356,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A comprehension as a declaration, or its keyword as a name.
+    /// Parses a comprehension declaration, or its keyword as a name.
     fn comprehension_decl(&mut self) -> Result<DeclId, ExprId> {
         self.open();
         let x = match self.comprehension_or_word() {
@@ -373,7 +373,7 @@ impl Parser<'_> {
         Ok(self.push_decl(Decl::Comprehension(x)))
     }
 
-    /// A let declaration, or `let` as a name.
+    /// Parses a `let` declaration, or `let` as a name.
     fn let_or_word(&mut self) -> Result<DeclId, ExprId> {
         let let_pos = self.pos();
         self.open();

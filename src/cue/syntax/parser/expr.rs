@@ -1,4 +1,4 @@
-//! Expressions.
+//! Parses expressions.
 
 use super::{MAX_DEPTH, Parser};
 use crate::syntax::lexer::Token;
@@ -6,7 +6,7 @@ use crate::syntax::source::Pos;
 use crate::syntax::token::Tok;
 use crate::syntax::tree::{Alias, Expr, ExprId, ListCommas, LitKind, NodeId, Op};
 
-/// The binary operator of a token.
+/// Returns the binary operator of a token.
 fn binary(tok: Tok) -> Option<Op> {
     Some(match tok {
         Tok::Or => Op::Or,
@@ -29,7 +29,7 @@ fn binary(tok: Tok) -> Option<Op> {
     })
 }
 
-/// The prefix operator of a token.
+/// Returns the prefix operator of a token.
 fn unary(tok: Tok) -> Option<Op> {
     match tok {
         Tok::Not => Some(Op::Not),
@@ -38,13 +38,13 @@ fn unary(tok: Tok) -> Option<Op> {
     }
 }
 
-/// What stood between the elements of a list.
+/// The separators between the elements of a list.
 #[derive(Default)]
 struct Separated {
     elements: usize,
-    /// There is an element without a comma, and another one after it.
+    /// True if two elements have no comma between them.
     gap: bool,
-    /// The last element has no comma.
+    /// True if the last element has no comma.
     open: bool,
 }
 
@@ -65,7 +65,7 @@ impl Separated {
 }
 
 impl Parser<'_> {
-    /// Whether the current token is a comma of the source.
+    /// Returns true if the current token is a comma of the source.
     fn at_written_comma(&self) -> bool {
         self.tok() == Tok::Comma && !self.at_newline()
     }
@@ -75,7 +75,7 @@ impl Parser<'_> {
         id
     }
 
-    /// An expression that is not the start of a label.
+    /// Parses an expression that is not the start of a label.
     pub(super) fn rhs(&mut self) -> ExprId {
         self.open();
         let x = self.binary_expr(1);
@@ -90,7 +90,8 @@ impl Parser<'_> {
         x
     }
 
-    /// The operators after a first operand. Equal operators loop, so that chains do not nest.
+    /// Parses the operators after a first operand. Equal operators are read in a loop, so chains do
+    /// not recurse.
     pub(super) fn binary_tail(&mut self, least: u8, first: ExprId) -> ExprId {
         let mut x = first;
         while let Some(op) = binary(self.tok()) {
@@ -109,13 +110,13 @@ impl Parser<'_> {
         x
     }
 
-    /// An operand with its prefix operators.
+    /// Parses an operand with its prefix operators.
     pub(super) fn unary_expr(&mut self) -> ExprId {
         self.deeper(Self::unary_inner)
     }
 
-    /// Reads what can hold itself, on more stack where little is left; what nests too deeply ends
-    /// the parsing. Operands and comprehensions pass here, and with them all nesting.
+    /// Parses a construct that can nest, on a larger stack if needed. Nesting past the limit stops
+    /// the parser. All nesting passes through here.
     pub(super) fn deeper(&mut self, read: impl FnOnce(&mut Self) -> ExprId) -> ExprId {
         if self.depth >= MAX_DEPTH && !self.stopped {
             self.error(
@@ -181,7 +182,7 @@ impl Parser<'_> {
         self.close_expr(id)
     }
 
-    /// Whether a `?` here marks a reference, not a field. What is no name is no label either.
+    /// Returns true if a `?` here marks a reference, and not an optional field.
     fn may_be_optional(&self, x: ExprId) -> bool {
         match self.tree.expr(x) {
             Expr::Ident(_) => self.lexer.peek() != b':',
@@ -224,7 +225,7 @@ impl Parser<'_> {
         self.close_expr(id)
     }
 
-    /// An identifier or keyword as an identifier, with comments of its own.
+    /// Parses an identifier or a keyword as an identifier, with its own comments.
     pub(super) fn word(&mut self) -> ExprId {
         let (pos, text) = (self.pos(), self.lit());
         self.open();
@@ -336,7 +337,7 @@ impl Parser<'_> {
         self.close_expr(id)
     }
 
-    /// `{...}`; comments hang on the node that is open.
+    /// Parses `{...}`. Comments are attached to the open node.
     pub(super) fn struct_lit(&mut self) -> ExprId {
         let pos = self.expect(Tok::LBrace);
         let mark = self.decls.len();
@@ -396,7 +397,7 @@ impl Parser<'_> {
         }
     }
 
-    /// An element and its comma. Says whether more may follow.
+    /// Parses an element and its comma. The flag is true if more may follow.
     fn list_item(&mut self, separated: &mut Separated) -> (ExprId, bool) {
         self.open();
         let (x, more) = self.list_item_inner(separated);
@@ -442,7 +443,7 @@ impl Parser<'_> {
         (x, more)
     }
 
-    /// `=expr` after an element; only names make aliases.
+    /// Parses `=expr` after an element. Only a name can be an alias.
     fn item_alias(&mut self, x: ExprId) -> ExprId {
         if self.tok() != Tok::Bind || matches!(self.tree.expr(x), Expr::Ident(_)) {
             return self.alias_tail(x);
@@ -453,7 +454,7 @@ impl Parser<'_> {
         expr
     }
 
-    /// `=expr` after a name makes an alias.
+    /// Parses `=expr` after a name, which makes an alias.
     pub(super) fn alias_tail(&mut self, x: ExprId) -> ExprId {
         if self.tok() != Tok::Bind {
             return x;

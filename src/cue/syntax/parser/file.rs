@@ -1,4 +1,4 @@
-//! The head of a file: attributes, package clause, imports.
+//! Parses the head of a file: its attributes, package clause and imports.
 
 use super::Parser;
 use crate::syntax::literal::{Content, unquote};
@@ -6,7 +6,8 @@ use crate::syntax::source::Pos;
 use crate::syntax::token::Tok;
 use crate::syntax::tree::{Decl, Import, ImportSpec, NodeId, Run, SpecId, Specs};
 
-/// Experiments and the version each may be used from and is always on from.
+/// The experiments, each with the version that introduces it and the version that makes it the
+/// default.
 const EXPERIMENTS: &[(&str, u16, u16)] = &[
     ("testing", 13, u16::MAX),
     ("accepted_", 14, 15),
@@ -20,7 +21,7 @@ const EXPERIMENTS: &[(&str, u16, u16)] = &[
 impl Parser<'_> {
     pub(super) fn file(&mut self) {
         self.next();
-        // If not even the first token can be read, this is hardly a file of the language.
+        // If even the first token is invalid, this is probably not a CUE file.
         if !self.errors.is_empty() {
             self.close(Some(NodeId::File));
             return;
@@ -194,7 +195,7 @@ impl Parser<'_> {
     }
 }
 
-/// Whether an import path in quotes may be one at all.
+/// Returns true if a quoted import path is valid.
 fn valid_import(literal: &str) -> bool {
     let text = match unquote(literal) {
         Ok(Content::String(text)) => text,

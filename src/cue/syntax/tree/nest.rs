@@ -1,4 +1,4 @@
-//! Trees put inside others: a document at a path, or as an element of a list.
+//! Nests a document at a path, or as an element of a list.
 
 use super::{
     Constraint, Decl, Decls, Expr, ExprId, Exprs, Field, ListCommas, LitKind, Run, Text, Tree,
@@ -7,7 +7,7 @@ use crate::syntax::literal::quote_string;
 use crate::syntax::source::Pos;
 
 impl Tree {
-    /// The members of the file as one value: what it embeds if that is all, else a struct.
+    /// Returns the members of the file as one value: what it embeds if that is all, else a struct.
     fn whole(&mut self) -> ExprId {
         if let [only] = *self.decl_list(self.decls)
             && let Decl::Embed(x) = self.decl(only)

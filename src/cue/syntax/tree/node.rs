@@ -6,16 +6,16 @@ use super::{Args, AttrId, Attrs, Clauses, DeclId, Decls, Ends, ExprId, Exprs, Sp
 use crate::syntax::names::Name;
 use crate::syntax::source::Pos;
 
-/// A name at a place.
+/// A name with its position.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ident {
     /// The name.
     pub name: Name,
-    /// Where it stands.
+    /// The position of the name.
     pub pos: Pos,
 }
 
-/// What a literal is.
+/// The kind of a literal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LitKind {
     /// `null`.
@@ -60,7 +60,7 @@ pub enum Op {
 }
 
 impl Op {
-    /// The operator as written.
+    /// Returns the operator as written.
     pub fn as_str(self) -> &'static str {
         match self {
             Op::Or => "|",
@@ -83,7 +83,7 @@ impl Op {
         }
     }
 
-    /// Binding strength as a binary operator, 1 (`|`) to 7 (`*`); 0 for `!`.
+    /// Returns the precedence as a binary operator, from 1 (`|`) to 7 (`*`). It is 0 for `!`.
     pub fn precedence(self) -> u8 {
         match self {
             Op::Or => 1,
@@ -105,7 +105,7 @@ impl Op {
     }
 }
 
-/// How the commas of a list literal were written.
+/// The way in which the elements of a list literal were separated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ListCommas {
     /// Commas between all elements.
@@ -114,7 +114,7 @@ pub enum ListCommas {
     Newlines,
 }
 
-/// An expression. Its place is [`super::Tree::pos`].
+/// An expression. Its position is [`super::Tree::pos`].
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum Expr {
     /// Something the parser could not read.
@@ -131,7 +131,7 @@ pub enum Expr {
     Struct {
         /// The members.
         decls: Decls,
-        /// Whether there are braces; the opening one is the expression's position.
+        /// True if there are braces; the opening one is the expression's position.
         braces: bool,
         /// The closing brace.
         rbrace: Pos,
@@ -140,7 +140,7 @@ pub enum Expr {
     List {
         /// Elements: expressions, comprehensions, and an [`Expr::Ellipsis`] at the end.
         items: Exprs,
-        /// How elements were separated.
+        /// The separators between the elements.
         commas: ListCommas,
         /// The closing bracket.
         rbrack: Pos,
@@ -160,13 +160,13 @@ pub enum Expr {
     Alias(Alias),
     /// A prefix operator: `+ - ! * == != < <= > >= =~ !~`.
     Unary(Op, ExprId),
-    /// A binary operator with its own place.
+    /// A binary operator with its own position.
     Binary(Op, ExprId, ExprId, Pos),
-    /// `(x)` with the place of `)`. As a label: a dynamic field.
+    /// `(x)` with the position of `)`. As a label: a dynamic field.
     Paren(ExprId, Pos),
     /// `x.sel`; the selector is an identifier or a string literal.
     Selector(ExprId, ExprId),
-    /// `x[index]` with the place of `]`.
+    /// `x[index]` with the position of `]`.
     Index(ExprId, ExprId, Pos),
     /// `x[lo:hi]`.
     Slice {
@@ -179,16 +179,16 @@ pub enum Expr {
     },
     /// `f(args)`.
     Call {
-        /// What is called.
+        /// The function.
         fun: ExprId,
         /// The arguments, see [`super::Tree::args`].
         args: Args,
         /// The closing parenthesis.
         rparen: Pos,
     },
-    /// `x...`: opens a closed struct (experiment `explicitopen`); the place of `...`.
+    /// `x...`: opens a closed struct (experiment `explicitopen`); the position of `...`.
     Open(ExprId, Pos),
-    /// `x?` in a `try` (experiment `try`); the place of `?`.
+    /// `x?` in a `try` (experiment `try`); the position of `?`.
     Optional(ExprId, Pos),
 }
 
@@ -198,15 +198,15 @@ const _: () = assert!(size_of::<Expr>() == 16);
 /// `X=expr`.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Alias {
-    /// The alias name; its place is the expression's.
+    /// The alias name; its position is the expression's.
     pub name: Name,
-    /// The place of `=`.
+    /// The position of `=`.
     pub equal: Pos,
-    /// What it names.
+    /// The expression that it names.
     pub expr: ExprId,
 }
 
-/// Whether a field has `?` or `!`.
+/// True if a field has `?` or `!`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Constraint {
     /// A regular field.
@@ -246,7 +246,7 @@ pub struct FieldExtra {
 /// `~X` (names the field) or `~(K,V)` (names label and field).
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct PostfixAlias {
-    /// The place of `~`.
+    /// The position of `~`.
     pub tilde: Pos,
     /// The name of the label.
     pub label: Option<Ident>,
@@ -257,13 +257,13 @@ pub struct PostfixAlias {
 /// An import declaration.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Import {
-    /// The place of `import`.
+    /// The position of `import`.
     pub pos: Pos,
-    /// The place of `(`, if there is one.
+    /// The position of `(`, if there is one.
     pub lparen: Pos,
     /// The specifications.
     pub specs: Specs,
-    /// The place of `)`, if there is one.
+    /// The position of `)`, if there is one.
     pub rparen: Pos,
 }
 
@@ -274,7 +274,7 @@ pub struct ImportSpec {
     pub name: Option<Ident>,
     /// The path, a string literal with its quotes.
     pub path: Text,
-    /// The place of the path.
+    /// The position of the path.
     pub path_pos: Pos,
 }
 
@@ -283,18 +283,18 @@ pub struct ImportSpec {
 pub enum Decl {
     /// Something the parser could not read.
     Bad {
-        /// Where it starts.
+        /// The position at which it starts.
         pos: Pos,
     },
     /// A field.
     Field(Field),
     /// `let name = value`.
     Let {
-        /// The place of `let`.
+        /// The position of `let`.
         let_pos: Pos,
         /// The name.
         name: Ident,
-        /// The place of `=`.
+        /// The position of `=`.
         equal: Pos,
         /// The value.
         value: ExprId,
@@ -303,7 +303,7 @@ pub enum Decl {
     Embed(ExprId),
     /// `...`.
     Ellipsis {
-        /// Where it stands.
+        /// The position of `...`.
         pos: Pos,
     },
     /// A comprehension; the expression is an [`Expr::Comprehension`].
@@ -312,7 +312,7 @@ pub enum Decl {
     Attribute(AttrId),
     /// `package name`; in files only.
     Package {
-        /// The place of `package`.
+        /// The position of `package`.
         pos: Pos,
         /// The name.
         name: Ident,
@@ -324,7 +324,7 @@ pub enum Decl {
 /// `@name(body)`.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Attribute {
-    /// The place of `@`.
+    /// The position of `@`.
     pub pos: Pos,
     /// The whole text with `@`, name and parentheses.
     pub text: Text,
@@ -335,27 +335,27 @@ pub struct Attribute {
 pub enum Clause {
     /// `for k, v in source`.
     For {
-        /// The place of `for`.
+        /// The position of `for`.
         pos: Pos,
         /// The key, if there are two names.
         key: Option<Ident>,
         /// The value.
         value: Ident,
-        /// The place of `in`.
+        /// The position of `in`.
         in_pos: Pos,
-        /// What is ranged over.
+        /// The list or struct to iterate over.
         source: ExprId,
     },
     /// `if cond`.
     If {
-        /// The place of `if`.
+        /// The position of `if`.
         pos: Pos,
         /// The condition.
         cond: ExprId,
     },
     /// `let name = value`.
     Let {
-        /// The place of `let`.
+        /// The position of `let`.
         pos: Pos,
         /// The name.
         name: Ident,
@@ -364,7 +364,7 @@ pub enum Clause {
     },
     /// `try` before a struct, or `try name = value` (experiment `try`).
     Try {
-        /// The place of `try`.
+        /// The position of `try`.
         pos: Pos,
         /// Name and value.
         binding: Option<(Ident, ExprId)>,
@@ -372,7 +372,7 @@ pub enum Clause {
 }
 
 impl Clause {
-    /// Where the clause starts.
+    /// Returns the position at which the clause starts.
     pub fn pos(&self) -> Pos {
         match *self {
             Clause::For { pos, .. }
@@ -394,12 +394,12 @@ pub enum ElseKind {
     Fallback,
 }
 
-/// What a comprehension yields if its clauses yield nothing.
+/// The part that a comprehension yields if its clauses yield nothing.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Else {
-    /// Which keyword.
+    /// The keyword.
     pub kind: ElseKind,
-    /// Its place.
+    /// Its position.
     pub pos: Pos,
     /// The struct.
     pub body: ExprId,
@@ -408,7 +408,7 @@ pub struct Else {
 /// One `//` comment.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Comment {
-    /// Where it starts.
+    /// The position at which it starts.
     pub pos: Pos,
     /// The text with its slashes, without the line's end.
     pub text: Text,
@@ -417,11 +417,11 @@ pub struct Comment {
 /// Comments on consecutive lines.
 #[derive(Clone, PartialEq, Debug)]
 pub struct CommentGroup {
-    /// Stands directly above the node.
+    /// True if the group is directly above the node.
     pub doc: bool,
-    /// Stands on the line of the token before it.
+    /// True if the group is on the line of the previous token.
     pub line: bool,
-    /// How many tokens of the node come before it.
+    /// The number of tokens of the node that come before the group.
     pub position: u8,
     /// The comments.
     pub list: Vec<Comment>,

@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn told(text: &str) -> Vec<(String, Option<String>)> {
+fn reported(text: &str) -> Vec<(String, Option<String>)> {
     let inner = Data::Map([("b".to_owned(), Data::List(vec![text.into()]))].into());
     let config = Data::Map([("a".to_owned(), inner)].into());
     let is_node = |address: &Address| ["web", "users.ann"].contains(&address.as_str());
@@ -18,7 +18,7 @@ fn a_text_that_names_a_node_as_terraform_does_is_told_with_the_right_form() {
         ("${HOME}/${users.ann.name}", "users.ann.name"),
         ("${web.list[0]}", "web.list[0]"),
     ] {
-        let found = told(text);
+        let found = reported(text);
         assert_eq!(found.len(), 1, "{text}");
         assert!(
             found[0].0.contains(&format!("\"\\({reference})\"")),
@@ -40,6 +40,6 @@ fn what_a_shell_or_a_template_puts_in_braces_is_left_alone() {
         "${upper(web.id)}",
         "${web:-x}",
     ] {
-        assert_eq!(told(text), [], "{text}");
+        assert_eq!(reported(text), [], "{text}");
     }
 }

@@ -135,18 +135,18 @@ fn a_role_is_assumed_once_with_the_other_credentials() {
     let denied = "<ErrorResponse><Error><Code>AccessDenied</Code><Message>not trusted</Message>\
                   </Error></ErrorResponse>";
     let sts = Canned::start(None, 403, denied);
-    let (_, told) = plan(&estate, &[("AWS_ENDPOINT_URL_STS", &sts.url)]);
-    has(&told, "not trusted");
-    has(&told, "arn:aws:iam::1:role/r");
+    let (_, reported) = plan(&estate, &[("AWS_ENDPOINT_URL_STS", &sts.url)]);
+    has(&reported, "not trusted");
+    has(&reported, "arn:aws:iam::1:role/r");
 }
 
 #[test]
 fn the_message_of_the_store_is_shown_without_credentials() {
     let (estate, store) = (fresh("a: T"), Canned::refusing(None));
     keep_at(&estate, &store.url, "");
-    let (_, told) = plan(&estate, &[("AWS_SESSION_TOKEN", "hush-token")]);
-    has(&told, "(ci may not kms:Decrypt with (sensitive))");
-    has(&told, "kms:GenerateDataKey");
+    let (_, reported) = plan(&estate, &[("AWS_SESSION_TOKEN", "hush-token")]);
+    has(&reported, "(ci may not kms:Decrypt with (sensitive))");
+    has(&reported, "kms:GenerateDataKey");
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn a_profile_of_aws_login_works() {
         format!("[default]\nlogin_session = {session}\n"),
     );
     let endpoint = server.endpoint();
-    let (is_done, told) = plan(&estate, &[NO_KEYS, ("AWS_ENDPOINT_URL", &endpoint)]);
-    assert!(is_done, "{told}");
+    let (is_done, reported) = plan(&estate, &[NO_KEYS, ("AWS_ENDPOINT_URL", &endpoint)]);
+    assert!(is_done, "{reported}");
     assert_eq!(server.store().access_key, "of-login");
 }

@@ -1,4 +1,5 @@
-//! Bessel functions by the approximations that the reference uses, so that last digits agree.
+//! Bessel functions, with the same approximations as the reference implementation, so that the last
+//! digits agree.
 
 use super::bessel_tables::{FAR_0, FAR_1, J0, J0_BY, J1, J1_BY, Y0, Y0_BY, Y1, Y1_BY};
 use super::elementary::{cos, poly, sin};
@@ -7,20 +8,20 @@ use std::f64::consts::FRAC_2_PI;
 /// One over the root of pi.
 const BY_ROOT_PI: f64 = 0.564_189_583_547_756_3;
 
-/// From here on nothing but the first term counts.
+/// From this value on, only the first term matters.
 const TWO_129: f64 = (1u128 << 127) as f64 * 4.0;
 
-/// From here on the recurrence of orders is not needed: 2 to the power of 302.
+/// From 2^302 on, the recurrence of orders is not needed.
 const TWO_302: f64 = f64::from_bits((1023 + 302) << 52);
 
-/// What is the same of the functions of order 0 and 1.
+/// The order of a function, for the code that orders 0 and 1 share.
 #[derive(Clone, Copy, PartialEq)]
 enum Order {
     Zero,
     One,
 }
 
-/// Which of the two kinds.
+/// The first or the second kind.
 #[derive(Clone, Copy, PartialEq)]
 enum Sort {
     First,
@@ -28,14 +29,14 @@ enum Sort {
 }
 
 impl Order {
-    /// A value from 2 on.
+    /// Computes the function for `x` of 2 or more.
     fn far(self, sort: Sort, x: f64) -> f64 {
         let (s, c) = (sin(x), cos(x));
         let (mut ss, mut cc) = match self {
             Self::Zero => (s - c, s + c),
             Self::One => (-s - c, s - c),
         };
-        // The smaller one by the larger one: nothing is cancelled.
+        // Compute the smaller from the larger, to avoid cancellation.
         if x < f64::MAX / 2.0 {
             let (z, by_sine) = match self {
                 Self::Zero => (-cos(x + x), s * c < 0.0),
@@ -72,7 +73,7 @@ impl Order {
     }
 }
 
-/// First kind, order 0.
+/// Computes the Bessel function of the first kind and order 0.
 pub(super) fn j0(x: f64) -> f64 {
     let x = x.abs();
     if x.is_nan() {
@@ -99,7 +100,7 @@ pub(super) fn j0(x: f64) -> f64 {
     (1.0 + u) * (1.0 - u) + z * (r / s)
 }
 
-/// First kind, order 1.
+/// Computes the Bessel function of the first kind and order 1.
 pub(super) fn j1(x: f64) -> f64 {
     if x.is_nan() {
         return x;
@@ -121,7 +122,7 @@ pub(super) fn j1(x: f64) -> f64 {
     0.5 * x + r / s
 }
 
-/// What the second kind is where it is no ordinary number.
+/// Returns the value of the second kind for the special cases of `x`.
 fn outside(x: f64) -> Option<f64> {
     if x < 0.0 || x.is_nan() {
         Some(f64::NAN)
@@ -132,7 +133,7 @@ fn outside(x: f64) -> Option<f64> {
     }
 }
 
-/// Second kind, order 0.
+/// Computes the Bessel function of the second kind and order 0.
 pub(super) fn y0(x: f64) -> f64 {
     if let Some(y) = outside(x) {
         return y;
@@ -147,7 +148,7 @@ pub(super) fn y0(x: f64) -> f64 {
     poly(z, &Y0) / poly(z, &Y0_BY) + FRAC_2_PI * j0(x) * libm::log(x)
 }
 
-/// Second kind, order 1.
+/// Computes the Bessel function of the second kind and order 1.
 pub(super) fn y1(x: f64) -> f64 {
     if let Some(y) = outside(x) {
         return y;
@@ -163,7 +164,7 @@ pub(super) fn y1(x: f64) -> f64 {
     x * quotient + FRAC_2_PI * (j1(x) * libm::log(x) - 1.0 / x)
 }
 
-/// The sum of sine and cosine with the signs of an order, for the largest values.
+/// Returns the sum of sine and cosine with the signs of an order, for the largest values.
 fn largest(n: i32, x: f64, sort: Sort) -> f64 {
     let (s, c) = (sin(x), cos(x));
     let sum = match (n & 3, sort) {
@@ -179,7 +180,7 @@ fn largest(n: i32, x: f64, sort: Sort) -> f64 {
     BY_ROOT_PI * sum / x.sqrt()
 }
 
-/// First kind of any order.
+/// Computes the Bessel function of the first kind and any order.
 pub(super) fn jn(n: i32, x: f64) -> f64 {
     if x.is_nan() {
         return x;
@@ -225,7 +226,7 @@ fn twice(i: i32) -> f64 {
     2.0 * f64::from(i)
 }
 
-/// The first term of the series.
+/// Returns the first term of the series.
 fn tiny(n: i32, x: f64) -> f64 {
     if n > 33 {
         return 0.0;
@@ -239,7 +240,7 @@ fn tiny(n: i32, x: f64) -> f64 {
     power / factorial
 }
 
-/// By a continued fraction, then from the order downwards to 0.
+/// Computes a continued fraction, and then recurses from the order down to 0.
 fn downwards(n: i32, x: f64) -> f64 {
     let (w, h) = (twice(n) / x, 2.0 / x);
     let mut z = w + h;
@@ -271,7 +272,7 @@ fn downwards(n: i32, x: f64) -> f64 {
     t * j0(x) / b
 }
 
-/// Second kind of any order.
+/// Computes the Bessel function of the second kind and any order.
 pub(super) fn yn(n: i32, x: f64) -> f64 {
     if n == 0 {
         return y0(x);

@@ -318,7 +318,7 @@ pub(super) const J0: [f64; 5] = [
     0.0,
 ];
 
-/// What it is divided by.
+/// The denominator for [`J0`].
 pub(super) const J0_BY: [f64; 5] = [
     1.166_140_033_337_9e-9,
     5.135_465_502_073_181e-7,
@@ -336,7 +336,7 @@ pub(super) const J1: [f64; 5] = [
     0.0,
 ];
 
-/// What it is divided by.
+/// The denominator for [`J1`].
 pub(super) const J1_BY: [f64; 6] = [
     1.235_422_744_261_379_1e-11,
     5.046_362_570_762_170_4e-9,
@@ -357,7 +357,7 @@ pub(super) const Y0: [f64; 7] = [
     -0.073_804_295_108_687_23,
 ];
 
-/// What it is divided by.
+/// The denominator for [`Y0`].
 pub(super) const Y0_BY: [f64; 5] = [
     4.411_103_113_326_754_7e-10,
     2.591_508_518_404_578e-7,
@@ -375,7 +375,7 @@ pub(super) const Y1: [f64; 5] = [
     -0.196_057_090_646_238_94,
 ];
 
-/// What it is divided by.
+/// The denominator for [`Y1`].
 pub(super) const Y1_BY: [f64; 6] = [
     1.665_592_462_079_920_8e-11,
     6.227_414_523_646_215e-9,

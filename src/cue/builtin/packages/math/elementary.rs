@@ -1,11 +1,12 @@
-//! Elementary functions by the approximations that the reference uses, so that last digits agree.
+//! Elementary functions, with the same approximations as the reference implementation, so that the
+//! last digits agree.
 
 use std::f64::consts::{FRAC_PI_2, FRAC_PI_4, LN_2, PI};
 
 /// From here on the reduction to an octant needs more digits.
 const LARGE: f64 = (1u64 << 29) as f64;
 
-/// The polynomial of some coefficients, highest power first.
+/// Returns the polynomial of some coefficients, highest power first.
 pub(super) fn poly(x: f64, coefficients: &[f64]) -> f64 {
     coefficients.iter().fold(0.0, |sum, c| sum * x + c)
 }
@@ -27,7 +28,7 @@ const COS: [f64; 6] = [
     4.166_666_666_666_659_5e-2,
 ];
 
-/// The octant of a positive angle, even, and what remains of the angle.
+/// Returns the octant of a positive angle, even, and what remains of the angle.
 fn reduced(x: f64) -> (u64, f64) {
     let mut octant = (x * (4.0 / PI)) as u64;
     let mut count = octant as f64;
@@ -109,7 +110,7 @@ pub(super) fn tan(x: f64) -> f64 {
     if x < 0.0 { -y } else { y }
 }
 
-/// The arc tangent of a number up to 0.66.
+/// Returns the arc tangent of a number up to 0.66.
 fn small_atan(x: f64) -> f64 {
     let above = [
         -8.750_608_600_031_904e-1,
@@ -182,7 +183,7 @@ pub(super) fn acos(x: f64) -> f64 {
     FRAC_PI_2 - asin(x)
 }
 
-/// The exponential function as processors with fused multiplication compute it there.
+/// Computes the exponential function as Go does on processors with fused multiply-add.
 fn exp(x: f64) -> f64 {
     const LN_2_HIGH: f64 = f64::from_bits(0x3fe6_2e42_fefa_3000);
     const LN_2_LOW: f64 = 2.823_529_056_303_157_7e-13;
@@ -334,7 +335,7 @@ pub(super) fn gamma(x: f64) -> f64 {
     z * poly(x, &above) / poly(x, &below)
 }
 
-/// The inverse of the error function.
+/// Returns the inverse of the error function.
 pub(super) fn erfinv(x: f64) -> f64 {
     let size = x.abs();
     if size.is_nan() || size >= 1.0 {
@@ -373,7 +374,7 @@ pub(super) fn erfinv(x: f64) -> f64 {
     if x < 0.0 { -y } else { y }
 }
 
-/// The inverse of the error function near one.
+/// Returns the inverse of the error function near one.
 fn tail(log: f64) -> f64 {
     let r = log.sqrt();
     if r <= 5.0 {

@@ -1,8 +1,9 @@
-//! Addresses and networks, with the error texts of Go's `netip`.
+//! Addresses and networks, with the error strings of Go's `netip`.
 
-use crate::builtin::quote::quote_go;
 use std::fmt;
 use std::net::{Ipv4Addr, Ipv6Addr};
+
+use crate::text::quote::quote_go;
 
 /// An address; of version 6 it may have a zone.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -44,7 +45,7 @@ impl Address {
         matches!(self, Self::V4(_))
     }
 
-    /// Number of bits.
+    /// Returns the number of bits.
     pub(super) fn width(&self) -> u32 {
         if self.is_v4() { 32 } else { 128 }
     }
@@ -56,7 +57,7 @@ impl Address {
         }
     }
 
-    /// The address of version 4 that this is or stands for.
+    /// Returns the address of version 4 that this is or stands for.
     fn v4(&self) -> Option<[u8; 4]> {
         match self {
             Self::V4(bytes) => Some(*bytes),
@@ -78,7 +79,7 @@ impl Address {
         }
     }
 
-    /// Whether it is a multicast address of version 6 with the given scope.
+    /// Returns true if it is a multicast address of version 6 with the given scope.
     pub(super) fn is_scoped_multicast(&self, scope: u8) -> bool {
         let octets = self.as_v6().octets();
         self.v4().is_none() && octets[0] == 0xff && octets[1] & 0x0f == scope
@@ -198,7 +199,7 @@ fn parse_v4(text: &str) -> Result<Address, String> {
     Ok(Address::V4(v4_fields(text, text)?))
 }
 
-/// Four numbers with points; `part` is what of `text` holds them.
+/// Parses four dotted numbers. `part` is the piece of `text` that holds them.
 fn v4_fields(text: &str, part: &str) -> Result<[u8; 4], String> {
     let mut out = [0u8; 4];
     let (mut value, mut digits, mut field) = (0u32, 0, 0);
@@ -303,7 +304,7 @@ fn parse_v6(text: &str) -> Result<Address, String> {
     Ok(Address::V6(ip, zone.to_owned()))
 }
 
-/// The end of an address of 16 bytes that is written as one of 4; `i` bytes come before it.
+/// Parses the IPv4 tail of an IPv6 address, after `i` bytes.
 fn embedded_v4(text: &str, rest: &str, i: usize, gap: bool) -> Result<[u8; 4], String> {
     if !gap && i != 12 {
         let why = "embedded IPv4 address must replace the final 2 fields of the address";
@@ -370,7 +371,7 @@ impl Prefix {
             .collect()
     }
 
-    /// The address with the bits behind the prefix cleared.
+    /// Returns the address with the bits after the prefix cleared.
     pub(super) fn network(&self) -> Vec<u8> {
         self.address
             .bytes()

@@ -1,8 +1,8 @@
 //! Host and port of an address text, and the escapes of URLs.
 
-use crate::builtin::quote::quote_go;
+use crate::text::quote::quote_go;
 
-/// Host and port; the error is what follows the address.
+/// Splits host and port. An error is printed after the address.
 pub(super) fn split_host_port(text: &str) -> Result<(String, String), &'static str> {
     const MISSING: &str = "missing port in address";
     const TOO_MANY: &str = "too many colons in address";
@@ -46,7 +46,7 @@ fn stays(byte: u8, path: bool) -> bool {
         || (path && matches!(byte, b'$' | b'&' | b'+' | b'=' | b':' | b'@'))
 }
 
-/// Escapes a text for a segment of a path, or for a query.
+/// Escapes a string for a segment of a path, or for a query.
 pub(super) fn escape(text: &str, path: bool) -> String {
     let mut out = String::with_capacity(text.len());
     for byte in text.bytes() {
@@ -61,7 +61,7 @@ pub(super) fn escape(text: &str, path: bool) -> String {
     out
 }
 
-/// The byte that the escape at a place stands for.
+/// Returns the byte that the escape at a position stands for.
 pub(super) fn escape_at(text: &str, at: usize) -> Result<u8, String> {
     let digit = |j: usize| {
         let byte = text.as_bytes().get(j)?;
@@ -103,7 +103,7 @@ pub(super) fn unescape(text: &str, path: bool) -> Result<String, String> {
     Ok(String::from_utf8_lossy(&out).into_owned())
 }
 
-/// Whether a text is a domain name of ASCII labels, one final dot allowed.
+/// Returns true if a string is a domain name of ASCII labels, one final dot allowed.
 pub(super) fn is_domain(text: &str) -> bool {
     let text = text.strip_suffix('.').unwrap_or(text);
     !text.is_empty() && text.len() <= 253 && text.split('.').all(is_label)
@@ -127,7 +127,7 @@ fn is_label(label: &str) -> bool {
     }
 }
 
-/// The text that punycode stands for.
+/// Returns the text that punycode stands for.
 fn encoded(text: &str) -> Option<String> {
     let (basic, digits) = text.rsplit_once('-').unwrap_or(("", text));
     let mut out: Vec<char> = basic.chars().collect();

@@ -1,9 +1,9 @@
-//! URLs: whether a text is one, in the words of the reference.
+//! Validates URLs, with the same messages as the reference implementation.
 
 use super::host::{escape_at, wrong_escape};
-use crate::builtin::quote::quote_go;
+use crate::text::quote::quote_go;
 
-/// Reads a URL; whether it is absolute.
+/// Parses a URL. Returns true if it is absolute.
 pub(super) fn parse(text: &str) -> Result<bool, String> {
     let body = text.split_once('#').map_or(text, |(before, _)| before);
     let fragment = text.split_once('#').map(|(_, after)| after);
@@ -112,7 +112,7 @@ fn host(host: &str) -> Result<(), String> {
         match b {
             b'%' => {
                 let code = escape_at(host, i)?;
-                // escapes of ASCII characters are refused in hosts
+                // Escapes of ASCII characters are refused in hosts.
                 if code < 0x80 {
                     return Err(wrong_escape(&host[i..i + 3]));
                 }

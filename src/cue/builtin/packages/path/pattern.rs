@@ -4,7 +4,7 @@ use super::system::System;
 
 const BAD: &str = "syntax error in pattern";
 
-/// Whether the pattern matches the whole name. The error is a fault of the pattern.
+/// Returns true if the pattern matches the whole name. Fails if the pattern is invalid.
 pub(super) fn matches(pattern: &str, name: &str, os: System) -> Result<bool, &'static str> {
     if pattern.contains("**") {
         return Err("'**' is not supported in patterns as of yet");
@@ -13,7 +13,7 @@ pub(super) fn matches(pattern: &str, name: &str, os: System) -> Result<bool, &'s
     let name: Vec<char> = name.chars().collect();
     check(&pattern, os)?;
     let (mut p, mut n) = (0, 0);
-    // where to go on if the text after a star does not match
+    // Where to go on if the text after a star does not match.
     let mut retry: Option<(usize, usize)> = None;
     loop {
         if p == pattern.len() && n == name.len() {
@@ -32,7 +32,7 @@ pub(super) fn matches(pattern: &str, name: &str, os: System) -> Result<bool, &'s
             }
         }
         match retry {
-            // a star matches no separator
+            // A star matches no separator.
             Some((after, at)) if at < name.len() && !os.separates_strictly(name[at]) => {
                 retry = Some((after, at + 1));
                 (p, n) = (after, at + 1);
@@ -42,7 +42,8 @@ pub(super) fn matches(pattern: &str, name: &str, os: System) -> Result<bool, &'s
     }
 }
 
-/// Looks at every part, as a fault counts even where no text reaches it.
+/// Validates the whole pattern, because an invalid part is an error even if matching never reaches
+/// it.
 fn check(pattern: &[char], os: System) -> Result<(), &'static str> {
     let mut p = 0;
     while p < pattern.len() {
@@ -55,7 +56,7 @@ fn check(pattern: &[char], os: System) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// Whether the part at `p` matches a character, and where the next part starts.
+/// Matches the part at `p` against a character. Also returns the start of the next part.
 fn one(pattern: &[char], p: usize, c: char, os: System) -> Result<(bool, usize), &'static str> {
     match pattern[p] {
         '?' => Ok((!os.separates_strictly(c), p + 1)),

@@ -1,4 +1,4 @@
-//! What the operating systems make of a path.
+//! The path rules of each operating system.
 
 /// A family of operating systems.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,7 +25,7 @@ impl System {
         }
     }
 
-    /// Bytes of `C:` or `\\host\share`.
+    /// Returns the length of `C:` or `\\host\share`.
     pub(super) fn volume_length(self, path: &str) -> usize {
         let bytes = path.as_bytes();
         if self != Self::Windows || bytes.len() < 2 {
@@ -74,7 +74,7 @@ impl System {
         }
     }
 
-    /// The shortest path of the same meaning.
+    /// Returns the shortest path of the same meaning.
     pub(super) fn clean(self, path: &str) -> String {
         let volume = self.volume_length(path);
         let rest = &path[volume..];
@@ -111,7 +111,7 @@ impl System {
         self.with_separators(out)
     }
 
-    /// Where the last element starts.
+    /// Returns the offset of the last element.
     pub(super) fn split_at(self, path: &str) -> usize {
         let volume = self.volume_length(path);
         path[volume..]
@@ -154,7 +154,7 @@ impl System {
         }
         let drive = elements[0].len() == 2 && elements[0].ends_with(':');
         if drive {
-            // a drive without a slash stays relative
+            // A drive without a slash stays relative.
             let rest = elements[1..]
                 .iter()
                 .position(|e| !e.is_empty())
@@ -187,7 +187,8 @@ impl System {
         }
     }
 
-    /// The way from one path to another. `None` if there is none without more knowledge.
+    /// Returns the relative path from `base` to `target`, or `None` if that needs the working
+    /// directory.
     pub(super) fn relative(self, base: &str, target: &str) -> Option<String> {
         let volumes = (self.volume_length(base), self.volume_length(target));
         let (base_clean, target_clean) = (self.clean(base), self.clean(target));

@@ -1,4 +1,4 @@
-//! Running templates.
+//! Executes templates.
 
 use super::functions;
 use super::lexer::line_of;
@@ -8,12 +8,12 @@ use crate::builtin::quote_go;
 
 /// Deepest nesting of templates.
 const MAX_DEPTH: usize = 10_000;
-/// How much a template may write.
+/// The most bytes that a template may write.
 const MAX_OUTPUT: usize = 1 << 30;
 
 /// Runs the template of the text itself.
 pub(super) fn run(text: &str, templates: &Templates, data: Value) -> Result<String, String> {
-    let mut run = Run {
+    let mut run = Execution {
         text,
         templates,
         name: String::new(),
@@ -60,7 +60,7 @@ enum Flow {
     Continue,
 }
 
-struct Run<'a> {
+struct Execution<'a> {
     text: &'a str,
     templates: &'a Templates,
     name: String,
@@ -71,7 +71,7 @@ struct Run<'a> {
 
 type Step<T> = Result<T, String>;
 
-impl Run<'_> {
+impl Execution<'_> {
     fn fail<T>(&self, at: usize, node: &str, text: impl std::fmt::Display) -> Step<T> {
         let start = self.text[..at].rfind('\n').map_or(0, |i| i + 1);
         let (line, column) = (line_of(self.text, at), at - start);

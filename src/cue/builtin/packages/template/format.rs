@@ -1,4 +1,4 @@
-//! Values as texts: plain, and by the verbs of `printf`.
+//! Formats values, plainly and with the verbs of `printf`.
 
 use super::value::Value;
 use crate::builtin::float_format::format_float;
@@ -9,7 +9,7 @@ fn float(value: f64, verb: u8, precision: i64) -> String {
     format_float(value, verb, precision, 64).unwrap_or_default()
 }
 
-/// A value as `%v` prints it.
+/// Returns a value as `%v` prints it.
 pub(super) fn plain(value: &Value) -> String {
     match value {
         Value::Missing | Value::Nil => "<nil>".to_owned(),
@@ -27,7 +27,7 @@ pub(super) fn plain(value: &Value) -> String {
     }
 }
 
-/// The shortest digits; an exponent from 21 digits on and below four zeros.
+/// Returns the shortest digits; an exponent from 21 digits on and below four zeros.
 fn general(x: f64) -> String {
     if !x.is_finite() {
         return if x.is_nan() {
@@ -54,7 +54,7 @@ fn bracketed(parts: impl Iterator<Item = String>) -> String {
     format!("[{}]", parts.collect::<Vec<_>>().join(" "))
 }
 
-/// Blanks stand between operands when neither is a string.
+/// Joins operands, with a space between two that are not strings.
 pub(super) fn print(args: &[Value]) -> String {
     let mut out = String::new();
     let is_text = |v: &Value| matches!(v, Value::Str(_));
@@ -171,7 +171,7 @@ fn number(chars: &mut std::iter::Peekable<std::str::Chars<'_>>) -> Option<usize>
     let mut found = None;
     while let Some(digit) = chars.peek().and_then(|c| c.to_digit(10)) {
         chars.next();
-        // more than any text would be padded to
+        // More than any text would be padded to.
         found = Some((found.unwrap_or(0) * 10 + digit as usize).min(1_000_000));
     }
     found

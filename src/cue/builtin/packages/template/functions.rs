@@ -1,13 +1,14 @@
 //! The functions of templates.
 
-use super::format;
-use super::value::{Value, Width};
-use crate::builtin::packages::html::escape;
 use std::cmp::Ordering;
 use std::fmt::Write;
 use std::rc::Rc;
 
-/// Functions with how few and how many arguments they take.
+use super::format;
+use super::value::{Value, Width};
+use crate::builtin::packages::html::escape;
+
+/// The functions, each with its least and most arguments.
 const FUNCTIONS: &[(&str, usize, usize)] = &[
     ("and", 1, usize::MAX),
     ("call", 1, usize::MAX),
@@ -34,7 +35,7 @@ pub(super) fn is_function(name: &str) -> bool {
     FUNCTIONS.iter().any(|f| f.0 == name)
 }
 
-/// What is wrong with a number of arguments.
+/// Returns the message for a wrong number of arguments.
 pub(super) fn wrong_count(name: &str, count: usize) -> Option<String> {
     let (_, least, most) = FUNCTIONS.iter().find(|f| f.0 == name)?;
     if count < *least && *most == usize::MAX {
@@ -50,7 +51,7 @@ pub(super) fn wrong_count(name: &str, count: usize) -> Option<String> {
     }
 }
 
-/// Why a function has no result.
+/// The reason why a function has no result.
 pub(super) enum Fault {
     Calling(String),
     /// An argument of the wrong type.
@@ -61,7 +62,7 @@ fn calling<T>(text: impl Into<String>) -> Result<T, Fault> {
     Err(Fault::Calling(text.into()))
 }
 
-/// A value as an action prints it.
+/// Returns a value as an action prints it.
 pub(super) fn printed(value: &Value) -> String {
     match value {
         Value::Missing => "<no value>".to_owned(),
@@ -202,7 +203,7 @@ fn slice(args: &[Value]) -> Result<Value, Fault> {
     })
 }
 
-/// Kinds that compare with each other.
+/// Returns the class of values that a value can be compared with.
 fn basic(value: &Value) -> Option<u8> {
     Some(match value {
         Value::Bool(_) => 0,
@@ -274,7 +275,7 @@ fn compared(name: &str, a: &Value, b: &Value) -> Result<Value, Fault> {
     }))
 }
 
-/// Escapes a text for a string of JavaScript.
+/// Escapes a string for a string of JavaScript.
 pub(super) fn js(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -285,7 +286,7 @@ pub(super) fn js(text: &str) -> String {
             '<' | '>' | '&' | '=' => {
                 let _ = write!(out, "\\u{:04X}", u32::from(c));
             }
-            c if c < ' ' || !c.is_ascii() && !crate::builtin::unicode::is_print(c) => {
+            c if c < ' ' || !c.is_ascii() && !crate::text::unicode::is_print(c) => {
                 let _ = write!(out, "\\u{:04X}", u32::from(c));
             }
             c => out.push(c),

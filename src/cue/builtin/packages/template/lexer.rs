@@ -1,6 +1,6 @@
-//! Text and actions to tokens.
+//! Splits a template into tokens.
 
-/// What a token is.
+/// The kind of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Tok {
     Text,
@@ -39,7 +39,7 @@ const KEYWORDS: &[&str] = &[
     "block", "break", "continue", "define", "else", "end", "if", "range", "template", "with",
 ];
 
-/// The line of a place, from 1.
+/// Returns the line of a position, from 1.
 pub(super) fn line_of(text: &str, at: usize) -> usize {
     1 + text.as_bytes()[..at.min(text.len())]
         .iter()
@@ -47,7 +47,7 @@ pub(super) fn line_of(text: &str, at: usize) -> usize {
         .count()
 }
 
-/// The tokens of a text; an error follows those before it, with its place.
+/// Returns the tokens of a string; an error follows those before it, with its position.
 pub(super) fn tokens(text: &str) -> (Vec<Token>, Option<(usize, String)>) {
     let mut out = Vec::new();
     let mut at = 0;
@@ -118,7 +118,8 @@ fn token(tok: Tok, text: &str, at: usize) -> Token {
     Token { tok, text, at }
 }
 
-/// The tokens up to the end of an action; where the text goes on, and whether it is trimmed.
+/// Reads the tokens of an action. Returns the offset after it, and true if the following text is
+/// trimmed.
 fn action(
     text: &str,
     start: usize,
@@ -151,7 +152,7 @@ fn action(
     }
 }
 
-/// The token that a text within an action begins with, and its length.
+/// Returns the token that a string within an action begins with, and its length.
 fn piece(rest: &str, first: char) -> Result<(Tok, usize), String> {
     Ok(match first {
         c if is_space(c) => {

@@ -1,4 +1,4 @@
-//! Tokens to templates.
+//! Parses tokens into templates.
 
 use super::functions::is_function;
 use super::lexer::{Tok, Token, line_of, tokens};
@@ -10,7 +10,7 @@ use std::collections::HashMap;
 pub(super) struct Arg {
     pub(super) kind: ArgKind,
     pub(super) at: usize,
-    /// As messages print it.
+    /// The argument as messages print it.
     pub(super) text: String,
 }
 
@@ -53,10 +53,10 @@ pub(super) enum Node {
     Continue,
 }
 
-/// The templates of a text by name; the text itself has the empty name.
+/// The templates of a string by name; the text itself has the empty name.
 pub(super) type Templates = HashMap<String, Vec<Node>>;
 
-/// Reads a text, or says what is wrong.
+/// Parses the source of a template.
 pub(super) fn parse(text: &str) -> Result<Templates, String> {
     let (tokens, error) = tokens(text);
     let mut parser = Parser {
@@ -88,7 +88,7 @@ struct Parser<'a> {
     loops: usize,
 }
 
-/// The end of a list: where, and the word.
+/// The position and the keyword that end a list.
 type End = Option<(usize, String)>;
 
 impl Parser<'_> {
@@ -513,7 +513,7 @@ fn built(word: &str, pipe: Pipe, then: Vec<Node>, other: Vec<Node>, text: String
     }
 }
 
-/// A number or character.
+/// Returns a number or character.
 fn constant(text: &str) -> Option<Value> {
     if text.starts_with('\'') {
         let inner = format!("\"{}\"", &text[1..text.len() - 1].replace('"', "\\\""));
@@ -551,7 +551,7 @@ fn constant(text: &str) -> Option<Value> {
     Some(Value::Float(if negative { -value } else { value }))
 }
 
-/// The content of a string of the reference's language.
+/// Unquotes a Go string literal.
 fn unquoted(text: &str) -> Option<String> {
     if let Some(raw) = text.strip_prefix('`') {
         return Some(raw.strip_suffix('`')?.replace('\r', ""));

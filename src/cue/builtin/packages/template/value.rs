@@ -1,9 +1,9 @@
-//! What templates work on.
+//! The values that templates work on.
 
 use crate::builtin::host::Data;
 use std::rc::Rc;
 
-/// What an integer is in the reference, as messages name its type.
+/// The Go type of an integer, as messages name it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Width {
     /// An element of bytes.
@@ -17,7 +17,7 @@ pub(super) enum Width {
 /// A value of a running template.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Value {
-    /// Nothing, as a field that is not there.
+    /// No value, as for a missing field.
     Missing,
     Nil,
     Bool(bool),
@@ -62,7 +62,7 @@ impl Value {
         }
     }
 
-    /// What the reference calls its type.
+    /// Returns the name of its Go type.
     pub(super) fn type_name(&self) -> &'static str {
         match self {
             Value::Missing | Value::Nil => "<nil>",

@@ -1,6 +1,6 @@
 //! Durations such as `1h2m3.5s`.
 
-use crate::builtin::quote::quote_go;
+use crate::text::quote::quote_go;
 
 /// Nanoseconds of a duration text.
 pub(super) fn parse(text: &str) -> Result<i64, String> {
@@ -49,7 +49,7 @@ pub(super) fn parse(text: &str) -> Result<i64, String> {
             whole.parse().map_err(|_| invalid())?
         };
         total = total.saturating_add(value.saturating_mul(scale));
-        // digits beyond the nanosecond count for nothing
+        // Digits beyond the nanosecond count for nothing.
         let (mut part, mut place) = (0u128, 1u128);
         for digit in fraction.bytes().take(18) {
             part = part * 10 + u128::from(digit - b'0');
@@ -87,7 +87,7 @@ fn unit_of(unit: &str) -> Option<u128> {
     })
 }
 
-/// The text of nanoseconds: hours, minutes and seconds, or one smaller unit.
+/// Returns the text of nanoseconds: hours, minutes and seconds, or one smaller unit.
 pub(super) fn format(nanos: i64) -> String {
     let magnitude = nanos.unsigned_abs();
     let sign = if nanos < 0 { "-" } else { "" };
@@ -109,7 +109,7 @@ pub(super) fn format(nanos: i64) -> String {
     format!("{sign}{body}")
 }
 
-/// A number with so many fraction digits, trailing zeros left out.
+/// Returns a number with so many fraction digits, trailing zeros left out.
 fn decimal(value: u64, places: usize) -> String {
     let scale = 10u64.pow(places as u32);
     let fraction = format!("{:0places$}", value % scale);

@@ -1,12 +1,14 @@
 //! Go's layouts: a reference time whose parts stand for those of the value.
 
-use super::civil::{Moment, days_in, is_leap};
-use crate::builtin::quote::quote_go;
-use std::fmt;
+mod parse;
+
+pub(super) use parse::parse;
+
+use super::civil::Moment;
 
 /// A part of a layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Part {
+enum Element {
     LongMonth,
     Month,
     NumMonth,
@@ -68,28 +70,28 @@ const DAYS: [&str; 7] = [
 ];
 
 /// Parts by their text; those that begin like another one stand before it.
-const TEXTS: &[(&str, Part)] = &[
-    ("January", Part::LongMonth),
-    ("Jan", Part::Month),
-    ("Monday", Part::LongWeekday),
-    ("Mon", Part::Weekday),
-    ("MST", Part::ZoneName),
-    ("002", Part::ZeroYearDay),
-    ("01", Part::ZeroMonth),
-    ("02", Part::ZeroDay),
-    ("03", Part::ZeroHour12),
-    ("04", Part::ZeroMinute),
-    ("05", Part::ZeroSecond),
-    ("06", Part::Year),
-    ("15", Part::Hour),
-    ("2006", Part::LongYear),
-    ("__2", Part::UnderYearDay),
-    ("_2", Part::UnderDay),
-    ("PM", Part::UpperPm),
-    ("pm", Part::LowerPm),
+const TEXTS: &[(&str, Element)] = &[
+    ("January", Element::LongMonth),
+    ("Jan", Element::Month),
+    ("Monday", Element::LongWeekday),
+    ("Mon", Element::Weekday),
+    ("MST", Element::ZoneName),
+    ("002", Element::ZeroYearDay),
+    ("01", Element::ZeroMonth),
+    ("02", Element::ZeroDay),
+    ("03", Element::ZeroHour12),
+    ("04", Element::ZeroMinute),
+    ("05", Element::ZeroSecond),
+    ("06", Element::Year),
+    ("15", Element::Hour),
+    ("2006", Element::LongYear),
+    ("__2", Element::UnderYearDay),
+    ("_2", Element::UnderDay),
+    ("PM", Element::UpperPm),
+    ("pm", Element::LowerPm),
     (
         "-07:00:00",
-        Part::Zone {
+        Element::Zone {
             utc: false,
             colon: true,
             fields: 3,
@@ -97,7 +99,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "-070000",
-        Part::Zone {
+        Element::Zone {
             utc: false,
             colon: false,
             fields: 3,
@@ -105,7 +107,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "-07:00",
-        Part::Zone {
+        Element::Zone {
             utc: false,
             colon: true,
             fields: 2,
@@ -113,7 +115,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "-0700",
-        Part::Zone {
+        Element::Zone {
             utc: false,
             colon: false,
             fields: 2,
@@ -121,7 +123,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "-07",
-        Part::Zone {
+        Element::Zone {
             utc: false,
             colon: false,
             fields: 1,
@@ -129,7 +131,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "Z07:00:00",
-        Part::Zone {
+        Element::Zone {
             utc: true,
             colon: true,
             fields: 3,
@@ -137,7 +139,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "Z070000",
-        Part::Zone {
+        Element::Zone {
             utc: true,
             colon: false,
             fields: 3,
@@ -145,7 +147,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "Z07:00",
-        Part::Zone {
+        Element::Zone {
             utc: true,
             colon: true,
             fields: 2,
@@ -153,7 +155,7 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "Z0700",
-        Part::Zone {
+        Element::Zone {
             utc: true,
             colon: false,
             fields: 2,
@@ -161,21 +163,21 @@ const TEXTS: &[(&str, Part)] = &[
     ),
     (
         "Z07",
-        Part::Zone {
+        Element::Zone {
             utc: true,
             colon: false,
             fields: 1,
         },
     ),
-    ("1", Part::NumMonth),
-    ("2", Part::Day),
-    ("3", Part::Hour12),
-    ("4", Part::Minute),
-    ("5", Part::Second),
+    ("1", Element::NumMonth),
+    ("2", Element::Day),
+    ("3", Element::Hour12),
+    ("4", Element::Minute),
+    ("5", Element::Second),
 ];
 
-/// The part a text starts with, and its length.
-fn part_at(text: &str) -> Option<(Part, usize)> {
+/// Returns the part a string starts with, and its length.
+fn part_at(text: &str) -> Option<(Element, usize)> {
     if text.starts_with(['.', ',']) {
         let digit = text[1..]
             .chars()
@@ -183,7 +185,7 @@ fn part_at(text: &str) -> Option<(Part, usize)> {
             .filter(|c| matches!(c, '0' | '9'))?;
         let digits = text[1..].chars().take_while(|c| *c == digit).count();
         let ends = !text[1 + digits..].starts_with(|c: char| c.is_ascii_digit());
-        let part = Part::Fraction {
+        let part = Element::Fraction {
             digits,
             nines: digit == '9',
         };
@@ -202,7 +204,7 @@ fn part_at(text: &str) -> Option<(Part, usize)> {
 }
 
 /// Text before the next part, the part with its text, and the rest.
-fn next_part(layout: &str) -> (&str, Option<(Part, &str)>, &str) {
+fn next_part(layout: &str) -> (&str, Option<(Element, &str)>, &str) {
     for (i, _) in layout.char_indices() {
         if let Some((part, length)) = part_at(&layout[i..]) {
             let end = i + length;
@@ -212,7 +214,7 @@ fn next_part(layout: &str) -> (&str, Option<(Part, &str)>, &str) {
     (layout, None, "")
 }
 
-/// The text of a time in a layout.
+/// Returns the text of a time in a layout.
 pub(super) fn format(m: &Moment, layout: &str) -> String {
     let mut out = String::new();
     let mut rest = layout;
@@ -227,7 +229,7 @@ pub(super) fn format(m: &Moment, layout: &str) -> String {
     }
 }
 
-fn push(out: &mut String, m: &Moment, part: Part, text: &str) {
+fn push(out: &mut String, m: &Moment, part: Element, text: &str) {
     let hour12 = if m.hour.is_multiple_of(12) {
         12
     } else {
@@ -236,34 +238,36 @@ fn push(out: &mut String, m: &Moment, part: Part, text: &str) {
     let short = |name: &str| name[..3].to_owned();
     let month = MONTHS[(m.month.clamp(1, 12) - 1) as usize];
     let shown = match part {
-        Part::LongMonth => month.to_owned(),
-        Part::Month => short(month),
-        Part::NumMonth => m.month.to_string(),
-        Part::ZeroMonth => format!("{:02}", m.month),
-        Part::LongWeekday => DAYS[m.weekday()].to_owned(),
-        Part::Weekday => short(DAYS[m.weekday()]),
-        Part::Day => m.day.to_string(),
-        Part::UnderDay => format!("{:2}", m.day),
-        Part::ZeroDay => format!("{:02}", m.day),
-        Part::UnderYearDay => format!("{:3}", m.day_of_year()),
-        Part::ZeroYearDay => format!("{:03}", m.day_of_year()),
-        Part::Hour => format!("{:02}", m.hour),
-        Part::Hour12 => hour12.to_string(),
-        Part::ZeroHour12 => format!("{hour12:02}"),
-        Part::Minute => m.minute.to_string(),
-        Part::ZeroMinute => format!("{:02}", m.minute),
-        Part::Second => m.second.to_string(),
-        Part::ZeroSecond => format!("{:02}", m.second),
-        Part::LongYear if m.year < 0 => format!("-{:04}", -m.year),
-        Part::LongYear => format!("{:04}", m.year),
-        Part::Year => format!("{:02}", m.year.rem_euclid(100)),
-        Part::UpperPm => if m.hour >= 12 { "PM" } else { "AM" }.to_owned(),
-        Part::LowerPm => if m.hour >= 12 { "pm" } else { "am" }.to_owned(),
-        Part::ZoneName if !m.zone.is_empty() => m.zone.clone(),
-        Part::ZoneName => numeric_zone(m.offset, false, if m.offset % 3600 == 0 { 1 } else { 2 }),
-        Part::Zone { utc: true, .. } if m.offset == 0 => "Z".to_owned(),
-        Part::Zone { colon, fields, .. } => numeric_zone(m.offset, colon, fields),
-        Part::Fraction { digits, nines } => {
+        Element::LongMonth => month.to_owned(),
+        Element::Month => short(month),
+        Element::NumMonth => m.month.to_string(),
+        Element::ZeroMonth => format!("{:02}", m.month),
+        Element::LongWeekday => DAYS[m.weekday()].to_owned(),
+        Element::Weekday => short(DAYS[m.weekday()]),
+        Element::Day => m.day.to_string(),
+        Element::UnderDay => format!("{:2}", m.day),
+        Element::ZeroDay => format!("{:02}", m.day),
+        Element::UnderYearDay => format!("{:3}", m.day_of_year()),
+        Element::ZeroYearDay => format!("{:03}", m.day_of_year()),
+        Element::Hour => format!("{:02}", m.hour),
+        Element::Hour12 => hour12.to_string(),
+        Element::ZeroHour12 => format!("{hour12:02}"),
+        Element::Minute => m.minute.to_string(),
+        Element::ZeroMinute => format!("{:02}", m.minute),
+        Element::Second => m.second.to_string(),
+        Element::ZeroSecond => format!("{:02}", m.second),
+        Element::LongYear if m.year < 0 => format!("-{:04}", -m.year),
+        Element::LongYear => format!("{:04}", m.year),
+        Element::Year => format!("{:02}", m.year.rem_euclid(100)),
+        Element::UpperPm => if m.hour >= 12 { "PM" } else { "AM" }.to_owned(),
+        Element::LowerPm => if m.hour >= 12 { "pm" } else { "am" }.to_owned(),
+        Element::ZoneName if !m.zone.is_empty() => m.zone.clone(),
+        Element::ZoneName => {
+            numeric_zone(m.offset, false, if m.offset % 3600 == 0 { 1 } else { 2 })
+        }
+        Element::Zone { utc: true, .. } if m.offset == 0 => "Z".to_owned(),
+        Element::Zone { colon, fields, .. } => numeric_zone(m.offset, colon, fields),
+        Element::Fraction { digits, nines } => {
             let all = format!("{:09}", m.nanosecond);
             let cut = all.get(..digits.min(9)).unwrap_or(&all);
             let cut = if nines {
@@ -294,407 +298,4 @@ fn numeric_zone(offset: i64, colon: bool, fields: u8) -> String {
         .map(|p| format!("{p:02}"))
         .collect();
     format!("{sign}{}", texts.join(if colon { ":" } else { "" }))
-}
-
-/// Why a text is no time of a layout.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ParseError {
-    layout: String,
-    value: String,
-    element: String,
-    rest: String,
-    message: String,
-}
-
-impl fmt::Display for ParseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let value = quote_go(&self.value);
-        if self.message.is_empty() {
-            return write!(
-                f,
-                "parsing time {value} as {}: cannot parse {} as {}",
-                quote_go(&self.layout),
-                quote_go(&self.rest),
-                quote_go(&self.element)
-            );
-        }
-        write!(f, "parsing time {value}{}", self.message)
-    }
-}
-
-/// What was read so far.
-struct Reading {
-    year: i64,
-    month: Option<u32>,
-    day: Option<u32>,
-    year_day: Option<u32>,
-    hour: u32,
-    minute: u32,
-    second: u32,
-    nanosecond: u32,
-    pm: Option<bool>,
-    offset: Option<i64>,
-    zone: Option<String>,
-}
-
-/// Why a part was not read: its text is wrong, or its number is out of range.
-enum Fault {
-    Text,
-    Range(&'static str),
-}
-
-/// Reads a time.
-pub(super) fn parse(value: &str, layout: &str) -> Result<Moment, ParseError> {
-    let fail = |element: &str, rest: &str, message: String| ParseError {
-        layout: layout.to_owned(),
-        value: value.to_owned(),
-        element: element.to_owned(),
-        rest: rest.to_owned(),
-        message,
-    };
-    let mut r = Reading {
-        year: 0,
-        month: None,
-        day: None,
-        year_day: None,
-        hour: 0,
-        minute: 0,
-        second: 0,
-        nanosecond: 0,
-        pm: None,
-        offset: None,
-        zone: None,
-    };
-    let (mut rest, mut pattern) = (value, layout);
-    loop {
-        let (prefix, part, after) = next_part(pattern);
-        rest = match skip(rest, prefix) {
-            Ok(rest) => rest,
-            Err(rest) => return Err(fail(prefix, rest, String::new())),
-        };
-        let Some((part, element)) = part else {
-            if !rest.is_empty() {
-                let message = format!(": extra text: {}", quote_go(rest));
-                return Err(fail("", rest, message));
-            }
-            break;
-        };
-        let hold = rest;
-        let next = next_part(after).1.map(|(p, _)| p);
-        match r.part(part, rest, next) {
-            Ok(left) => rest = left,
-            Err(Fault::Text) => return Err(fail(element, hold, String::new())),
-            Err(Fault::Range(what)) => {
-                return Err(fail(element, rest, format!(": {what} out of range")));
-            }
-        }
-        pattern = after;
-    }
-    r.finish()
-        .map_err(|what| fail("", value, format!(": {what} out of range")))
-}
-
-/// The value without the text of the layout; blanks match any number of blanks.
-fn skip<'a>(value: &'a str, prefix: &str) -> Result<&'a str, &'a str> {
-    let (mut value, mut prefix) = (value, prefix);
-    while let Some(c) = prefix.chars().next() {
-        if c == ' ' {
-            if !value.is_empty() && !value.starts_with(' ') {
-                return Err(value);
-            }
-            prefix = prefix.trim_start_matches(' ');
-            value = value.trim_start_matches(' ');
-            continue;
-        }
-        match value.strip_prefix(c) {
-            Some(rest) => value = rest,
-            None => return Err(value),
-        }
-        prefix = &prefix[c.len_utf8()..];
-    }
-    Ok(value)
-}
-
-/// One or two digits, or exactly two.
-fn number(text: &str, fixed: bool) -> Result<(u32, &str), Fault> {
-    let digit = |i: usize| text.as_bytes().get(i).filter(|b| b.is_ascii_digit());
-    match (digit(0), digit(1)) {
-        (Some(a), Some(b)) => Ok((u32::from(a - b'0') * 10 + u32::from(b - b'0'), &text[2..])),
-        (Some(a), None) if !fixed => Ok((u32::from(a - b'0'), &text[1..])),
-        _ => Err(Fault::Text),
-    }
-}
-
-fn named<'a>(
-    names: &[&str],
-    length: Option<usize>,
-    text: &'a str,
-) -> Result<(usize, &'a str), Fault> {
-    for (i, name) in names.iter().enumerate() {
-        let name = length.map_or(*name, |l| &name[..l]);
-        let head = text.get(..name.len());
-        if head.is_some_and(|h| h.eq_ignore_ascii_case(name)) {
-            return Ok((i, &text[name.len()..]));
-        }
-    }
-    Err(Fault::Text)
-}
-
-impl Reading {
-    fn part<'a>(
-        &mut self,
-        part: Part,
-        text: &'a str,
-        next: Option<Part>,
-    ) -> Result<&'a str, Fault> {
-        let in_range = |value: u32, range: std::ops::RangeInclusive<u32>, what| {
-            if range.contains(&value) {
-                Ok(value)
-            } else {
-                Err(Fault::Range(what))
-            }
-        };
-        Ok(match part {
-            Part::LongYear => {
-                let head = text
-                    .get(..4)
-                    .filter(|t| t.bytes().all(|b| b.is_ascii_digit()));
-                self.year = head.ok_or(Fault::Text)?.parse().map_err(|_| Fault::Text)?;
-                &text[4..]
-            }
-            Part::Year => {
-                let (value, rest) = number(text, true)?;
-                self.year = i64::from(value) + if value >= 69 { 1900 } else { 2000 };
-                rest
-            }
-            Part::LongMonth | Part::Month => {
-                let length = (part == Part::Month).then_some(3);
-                let (i, rest) = named(&MONTHS, length, text)?;
-                self.month = Some(i as u32 + 1);
-                rest
-            }
-            Part::NumMonth | Part::ZeroMonth => {
-                let (value, rest) = number(text, part == Part::ZeroMonth)?;
-                self.month = Some(in_range(value, 1..=12, "month")?);
-                rest
-            }
-            Part::LongWeekday => named(&DAYS, None, text)?.1,
-            Part::Weekday => named(&DAYS, Some(3), text)?.1,
-            Part::Day | Part::UnderDay | Part::ZeroDay => {
-                let text = if part == Part::UnderDay {
-                    text.strip_prefix(' ').unwrap_or(text)
-                } else {
-                    text
-                };
-                let (value, rest) = number(text, part == Part::ZeroDay)?;
-                self.day = Some(value);
-                rest
-            }
-            Part::UnderYearDay | Part::ZeroYearDay => self.read_year_day(part, text)?,
-            Part::Hour => {
-                let (value, rest) = number(text, false)?;
-                self.hour = in_range(value, 0..=23, "hour")?;
-                rest
-            }
-            Part::Hour12 | Part::ZeroHour12 => {
-                let (value, rest) = number(text, part == Part::ZeroHour12)?;
-                self.hour = in_range(value, 0..=12, "hour")?;
-                rest
-            }
-            Part::Minute | Part::ZeroMinute => {
-                let (value, rest) = number(text, part == Part::ZeroMinute)?;
-                self.minute = in_range(value, 0..=59, "minute")?;
-                rest
-            }
-            Part::Second | Part::ZeroSecond => self.read_second(part, text, next)?,
-            Part::UpperPm => self.read_half(text, "AM", "PM")?,
-            Part::LowerPm => self.read_half(text, "am", "pm")?,
-            Part::ZoneName => self.read_zone_name(text)?,
-            Part::Zone { utc, colon, fields } => self.read_zone(text, utc, colon, fields)?,
-            Part::Fraction { digits, nines } => self.read_fraction(text, digits, nines)?,
-        })
-    }
-
-    fn read_half<'a>(&mut self, text: &'a str, am: &str, pm: &str) -> Result<&'a str, Fault> {
-        let head = text.get(..2).ok_or(Fault::Text)?;
-        if head != am && head != pm {
-            return Err(Fault::Text);
-        }
-        self.pm = Some(head == pm);
-        Ok(&text[2..])
-    }
-
-    fn read_year_day<'a>(&mut self, part: Part, text: &'a str) -> Result<&'a str, Fault> {
-        let text = if part == Part::UnderYearDay {
-            text.trim_start_matches(' ')
-        } else {
-            text
-        };
-        let length = text.bytes().take(3).take_while(u8::is_ascii_digit).count();
-        if length == 0 || (part == Part::ZeroYearDay && length < 3) {
-            return Err(Fault::Text);
-        }
-        self.year_day = text[..length].parse().ok();
-        Ok(&text[length..])
-    }
-
-    /// A fraction may follow the seconds although the layout has none.
-    fn read_second<'a>(
-        &mut self,
-        part: Part,
-        text: &'a str,
-        next: Option<Part>,
-    ) -> Result<&'a str, Fault> {
-        let (value, rest) = number(text, part == Part::ZeroSecond)?;
-        if value > 59 {
-            return Err(Fault::Range("second"));
-        }
-        self.second = value;
-        let fraction = rest.starts_with(['.', ','])
-            && rest[1..].starts_with(|c: char| c.is_ascii_digit())
-            && !matches!(next, Some(Part::Fraction { .. }));
-        if !fraction {
-            return Ok(rest);
-        }
-        let length = rest[1..].bytes().take_while(u8::is_ascii_digit).count();
-        self.nanosecond = nanos(&rest[1..=length]);
-        Ok(&rest[length + 1..])
-    }
-
-    fn read_fraction<'a>(
-        &mut self,
-        text: &'a str,
-        digits: usize,
-        nines: bool,
-    ) -> Result<&'a str, Fault> {
-        if nines {
-            let starts =
-                text.starts_with(['.', ',']) && text[1..].starts_with(|c: char| c.is_ascii_digit());
-            if !starts {
-                return Ok(text);
-            }
-            let length = text[1..].bytes().take_while(u8::is_ascii_digit).count();
-            self.nanosecond = nanos(&text[1..=length]);
-            return Ok(&text[length + 1..]);
-        }
-        let body = text.strip_prefix(['.', ',']).ok_or(Fault::Text)?;
-        let part = body
-            .get(..digits)
-            .filter(|t| t.bytes().all(|b| b.is_ascii_digit()));
-        self.nanosecond = nanos(part.ok_or(Fault::Text)?);
-        Ok(&body[digits..])
-    }
-
-    fn read_zone<'a>(
-        &mut self,
-        text: &'a str,
-        utc: bool,
-        colon: bool,
-        fields: u8,
-    ) -> Result<&'a str, Fault> {
-        if utc && let Some(rest) = text.strip_prefix('Z') {
-            self.offset = Some(0);
-            self.zone = Some("UTC".into());
-            return Ok(rest);
-        }
-        let sign = match text.as_bytes().first() {
-            Some(b'+') => 1,
-            Some(b'-') => -1,
-            _ => return Err(Fault::Text),
-        };
-        let mut rest = &text[1..];
-        let mut values = [0u32; 3];
-        for (i, value) in values.iter_mut().enumerate().take(fields.into()) {
-            if i > 0 && colon {
-                rest = rest.strip_prefix(':').ok_or(Fault::Text)?;
-            }
-            (*value, rest) = number(rest, true)?;
-        }
-        if values[0] > 24 {
-            return Err(Fault::Range("time zone offset hour"));
-        }
-        if values[1] > 60 {
-            return Err(Fault::Range("time zone offset minute"));
-        }
-        if values[2] > 60 {
-            return Err(Fault::Range("time zone offset second"));
-        }
-        let seconds =
-            i64::from(values[0]) * 3600 + i64::from(values[1]) * 60 + i64::from(values[2]);
-        self.offset = Some(sign * seconds);
-        Ok(rest)
-    }
-
-    fn read_zone_name<'a>(&mut self, text: &'a str) -> Result<&'a str, Fault> {
-        if let Some(rest) = text.strip_prefix("UTC") {
-            self.offset = Some(0);
-            self.zone = Some("UTC".into());
-            return Ok(rest);
-        }
-        if let Some(rest) = text.strip_prefix("GMT") {
-            let length = rest.strip_prefix(['+', '-']).map_or(0, |d| {
-                d.bytes().take(2).take_while(u8::is_ascii_digit).count() + 1
-            });
-            let hours: i64 = rest[..length].parse().unwrap_or(0);
-            self.offset = Some(hours * 3600);
-            self.zone = Some(text[..3 + length].to_owned());
-            return Ok(&rest[length..]);
-        }
-        let letters = text.bytes().take_while(u8::is_ascii_uppercase).count();
-        if !(3..=5).contains(&letters) {
-            return Err(Fault::Text);
-        }
-        self.zone = Some(text[..letters].to_owned());
-        Ok(&text[letters..])
-    }
-
-    fn finish(self) -> Result<Moment, &'static str> {
-        let hour = match self.pm {
-            Some(true) if self.hour < 12 => self.hour + 12,
-            Some(false) if self.hour == 12 => 0,
-            _ => self.hour,
-        };
-        let (mut month, mut day) = (self.month.unwrap_or(1), self.day.unwrap_or(1));
-        if let Some(of_year) = self.year_day {
-            if of_year < 1 || of_year > 365 + u32::from(is_leap(self.year)) {
-                return Err("day-of-year");
-            }
-            if self.month.is_none() {
-                (month, day) = (1, of_year);
-                while day > days_in(month, self.year) {
-                    day -= days_in(month, self.year);
-                    month += 1;
-                }
-            }
-        }
-        if day < 1 || day > days_in(month, self.year) {
-            return Err("day");
-        }
-        let offset = self.offset.unwrap_or(0);
-        let zone = match (self.zone, offset) {
-            (Some(zone), _) => zone,
-            (None, 0) => "UTC".into(),
-            (None, _) => String::new(),
-        };
-        Ok(Moment {
-            year: self.year,
-            month,
-            day,
-            hour,
-            minute: self.minute,
-            second: self.second,
-            nanosecond: self.nanosecond,
-            offset,
-            zone,
-        })
-    }
-}
-
-/// Nanoseconds of fraction digits; those beyond the ninth count for nothing.
-fn nanos(digits: &str) -> u32 {
-    let mut out = 0;
-    for i in 0..9 {
-        out = out * 10 + digits.as_bytes().get(i).map_or(0, |b| u32::from(b - b'0'));
-    }
-    out
 }

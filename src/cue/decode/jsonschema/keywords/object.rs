@@ -1,4 +1,4 @@
-//! Keywords that speak of structs.
+//! The keywords for objects.
 
 use super::super::Decoder;
 use super::super::made::{Label, Made, MadeField, Member, What};
@@ -9,7 +9,7 @@ use crate::syntax::literal::is_identifier;
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{Constraint, Op};
 
-/// A field.
+/// Returns a field.
 fn field(label: Label, constraint: Constraint, value: Made) -> Member {
     Member::Field(MadeField {
         pos: Pos::NONE,
@@ -32,7 +32,7 @@ fn deprecated(member: Member) -> Member {
     }
 }
 
-/// A field that must be there and be this value.
+/// Returns a field that must be there and be this value.
 pub(super) fn exactly(name: &str, value: Made) -> Member {
     field(Label::Text(name.to_owned()), Constraint::Required, value)
 }
@@ -164,8 +164,8 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// What has to hold where a field is there: `dependencies`, `dependentSchemas` and
-    /// `dependentRequired`.
+    /// Handles `dependencies`, `dependentSchemas` and `dependentRequired`, which apply if a field
+    /// is present.
     fn dependencies(&mut self, s: &mut Schema<'a>, key: &str, value: &'a Value, at: &str) {
         let (schemas, names) = (key != "dependentRequired", key != "dependentSchemas");
         let mut aliases = 0;
@@ -196,12 +196,12 @@ impl<'a> Decoder<'a> {
             members.push(field(label, Constraint::Optional, Made::top()));
             members.push(Member::IfSet(ident, body));
         }
-        // The conditions alone would let pass what is no struct.
+        // The conditions alone would let pass what is not a struct.
         s.members(value.pos).push(empty());
     }
 }
 
-/// The name of a field as a pattern that nothing else is like.
+/// Returns the name of a field as a pattern that nothing else is like.
 fn name_of(member: &Member) -> Option<String> {
     match member {
         Member::Field(field) => match &field.label {

@@ -1,11 +1,11 @@
-//! Comments on their way to nodes.
+//! Attaches comments to nodes. A *head* comment precedes a node, and a *foot* comment follows it.
 
-use super::Reader;
+use super::DocumentReader;
 use crate::decode::yaml::node::{Bad, Comments, NodeId};
 use crate::decode::yaml::scan::Tok;
 use std::mem::take;
 
-impl Reader<'_> {
+impl DocumentReader<'_> {
     /// Gives a node the comments that were found.
     pub(super) fn comment(&mut self, id: NodeId) {
         let found = &mut self.scanner.pending;
@@ -16,7 +16,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The foot of a node, to be taken elsewhere.
+    /// Returns the foot of a node, to be taken elsewhere.
     pub(super) fn take_foot(&mut self, id: NodeId) -> String {
         let comments = self.nodes[id].comments.as_mut();
         comments.map_or_else(String::new, |c| take(&mut c.foot))
@@ -28,7 +28,7 @@ impl Reader<'_> {
         }
     }
 
-    /// What ends a collection takes the comments before it: a foot is what counts.
+    /// Takes the comments before the end of a collection, and returns the foot.
     pub(super) fn foot_at_end(&mut self) -> String {
         let found = &mut self.scanner.pending;
         found.head.clear();
@@ -36,7 +36,7 @@ impl Reader<'_> {
         take(&mut found.foot)
     }
 
-    /// The head of an element that is a collection is of all of it.
+    /// Gives the head comment of an element that is a collection to the whole collection.
     pub(super) fn split_stem(&mut self, length: usize) -> Result<(), Bad> {
         if length == 0 || !matches!(self.tok()?, Tok::BlockSequence | Tok::BlockMapping) {
             return Ok(());
@@ -47,7 +47,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// The foot of a value is its key's, if that has none.
+    /// Moves the foot comment of a value to its key, if that has none.
     pub(super) fn foot_to_key(&mut self, key: NodeId, value: NodeId) {
         let has = self.nodes[key].comments.as_ref();
         if has.is_none_or(|c| c.foot.is_empty()) {

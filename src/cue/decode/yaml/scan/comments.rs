@@ -1,27 +1,27 @@
-//! Comments: which token each belongs to, and whether it is a head before it, a foot behind it or
-//! stands on its line. The rules are those of the reference's reader, corners included.
+//! Assigns comments to tokens, as a head before, a foot after or a comment on the same line. The
+//! rules are those of the reference implementation, including its corner cases.
 
 use super::{Mark, Scanner, Tok, is_blank, is_break, is_break_or_end};
 
-/// How far ahead a comment is looked for.
+/// The number of characters that are searched ahead for a comment.
 const WINDOW: usize = 512;
 
 /// Comments that stand together.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Comment {
-    /// Where the search for it began.
+    /// The position at which the search for it began.
     scan: Mark,
     /// The token it belongs to begins here.
     token: Mark,
     start: Mark,
-    /// Where it ends, in characters.
+    /// The end, in characters.
     end: usize,
     head: String,
     line: String,
     foot: String,
 }
 
-/// What was found and belongs to what comes next.
+/// The comments that belong to the next token.
 #[derive(Clone, Debug, Default)]
 pub(in crate::decode::yaml) struct Pending {
     pub(in crate::decode::yaml) head: String,
@@ -30,7 +30,7 @@ pub(in crate::decode::yaml) struct Pending {
     pub(in crate::decode::yaml) stem: String,
 }
 
-/// As much of a token as comments ask for.
+/// The kind of a token, as far as comments depend on it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Sort {
     #[default]
@@ -62,7 +62,7 @@ fn join(all: &mut String, more: &str) {
 }
 
 impl Scanner<'_> {
-    /// The last token but `back`, also if it was taken.
+    /// Returns the last token but `back`, also if it was taken.
     fn last(&self, back: usize) -> Option<(Sort, Mark)> {
         let queued = self.tokens.len();
         if back < queued {
@@ -97,7 +97,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// A comment behind a token on its line.
+    /// A comment after a token on its line.
     pub(super) fn line_comment(&mut self, token: Mark) {
         if self.newlines > 0 {
             return;
@@ -123,7 +123,7 @@ impl Scanner<'_> {
         });
     }
 
-    /// Where the comments behind a token that is about to be read belong.
+    /// Returns the position that the comments after the next token belong to.
     pub(super) fn comment_mark(&self) -> Mark {
         let wanted = if self.flow_level > 0 { ',' } else { ':' };
         match self.last(0) {
@@ -132,7 +132,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// Whether a comment behind the last token is the head of what follows.
+    /// Returns true if a comment after the last token is the head of what follows.
     pub(super) fn heads_follow(&self) -> bool {
         matches!(self.last(0), Some((Sort::BlockEntry, _)))
     }
@@ -156,8 +156,8 @@ impl Scanner<'_> {
         }
     }
 
-    /// Where the end of a block is, of which comments may be feet: before those that are indented
-    /// as it is.
+    /// Returns the end of a block for the purpose of foot comments, which is before those with the
+    /// block's indentation.
     pub(super) fn block_end(&self, mut reach: isize) -> isize {
         let mut stop = reach;
         for comment in self.comments.iter().rev() {
@@ -226,7 +226,7 @@ impl Block {
         }
     }
 
-    /// What was read is a foot of what stands before it.
+    /// Turns the comments that were read into a foot of the previous token.
     fn foot(&mut self, s: &mut Scanner<'_>, end: usize) {
         s.comments.push(Comment {
             scan: self.scan,
@@ -304,7 +304,7 @@ impl Block {
             }
             self.recent_empty = false;
             self.take(s, end);
-            // the line break behind the comment is passed over
+            // The line break after the comment is passed over.
             peek = 1;
             self.column = 0;
             self.line = s.mark.line;

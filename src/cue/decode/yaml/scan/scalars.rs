@@ -12,7 +12,7 @@ struct Space {
     first: String,
     /// Further ones.
     more: String,
-    /// Whether there was a line break.
+    /// True if there was a line break.
     broken: bool,
 }
 
@@ -223,7 +223,8 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// How the final line breaks are treated, and the indentation if it is told.
+    /// Reads the header of a block scalar: how final line breaks are kept, and the indentation if
+    /// given.
     fn block_header(&mut self, start: Mark) -> Result<(char, usize), Bad> {
         let (mut chomp, mut increment) = (' ', 0);
         for _ in 0..2 {

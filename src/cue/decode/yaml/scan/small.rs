@@ -166,7 +166,7 @@ impl Scanner<'_> {
         Ok(out)
     }
 
-    /// The rest of a tag after what its handle already took.
+    /// Returns the rest of a tag after what its handle already took.
     fn uri(&mut self, head: String, start: Mark) -> Result<String, Bad> {
         let mut bytes: Vec<u8> = head.get(1..).unwrap_or("").as_bytes().to_vec();
         let mut found = !head.is_empty();

@@ -1,12 +1,12 @@
-//! What decides a value from outside of its own conjuncts: the comprehensions around it that could
-//! write to it, and what chooses the struct that it is in.
+//! Finds what decides a value from outside its own conjuncts: the comprehensions that could write
+//! to it, and the expressions that select its struct.
 
 use super::{Scope, Walk, Work};
-use crate::eval::context::Evaluator;
-use crate::eval::label::Label;
-use crate::eval::program::{CId, Decl, Elem, Expr, Op, XId};
+use crate::eval::Evaluator;
+use crate::eval::model::label::Label;
+use crate::eval::model::program::{CId, Decl, Elem, Expr, Op, XId};
+use crate::eval::model::vertex::VId;
 use crate::eval::reference::Part;
-use crate::eval::vertex::VId;
 
 impl Walk<'_> {
     /// Walks the comprehensions of the structs on the way to a path that could write to it.
@@ -14,7 +14,7 @@ impl Walk<'_> {
         let mut at = ev.chosen(self.root);
         for (depth, label) in path.iter().enumerate() {
             let below = &path[depth..];
-            for clause in ev.clauses_writing(at, below) {
+            for clause in ev.unknown_values().clauses_writing(at, below) {
                 let Part::Comprehension(c) = clause.part else {
                     continue;
                 };
@@ -25,7 +25,7 @@ impl Walk<'_> {
                     self.clauses(ev, c, scope);
                 }
             }
-            match ev.arc_raw(at, *label) {
+            match ev.vertices.arc_raw(at, *label) {
                 Some(field) => at = ev.chosen(field),
                 None => break,
             }
@@ -35,8 +35,10 @@ impl Walk<'_> {
 
     /// Walks the indices and conditions that choose what a vertex is built from.
     pub(crate) fn choosing(&mut self, ev: &mut Evaluator, v: VId) {
-        let conjuncts = ev.vx(v).conjuncts.iter();
-        let mut stack: Vec<_> = conjuncts.map(|c| (ev.conjunct_expr(c), c.env)).collect();
+        let conjuncts = ev.vertices[v].conjuncts.iter();
+        let mut stack: Vec<_> = conjuncts
+            .map(|c| (ev.program.conjunct_expr(c), c.env))
+            .collect();
         while let Some((x, env)) = stack.pop() {
             match ev.program.expr(x) {
                 Expr::Binary(Op::And, a, b) => stack.extend([(a, env), (b, env)]),
@@ -101,7 +103,7 @@ impl Walk<'_> {
                     let decl = ev.program.decl(*d);
                     writes |= ev.nested(|ev| self.declared_at(ev, decl, inner, below));
                 }
-                // The lets of a body that has not run are no fields yet.
+                // The `let` clauses of a body that has not run are not arcs yet.
                 for d in decls.into_iter().filter(|_| writes) {
                     if let Decl::Let { value, .. } = ev.program.decl(d) {
                         self.push(value, inner.scope);
@@ -117,7 +119,10 @@ impl Walk<'_> {
     }
 
     fn declared_at(&mut self, ev: &mut Evaluator, decl: Decl, at: Work, below: &[Label]) -> bool {
-        let field = ev.arc_raw(ev.chosen(at.at), below[0]).unwrap_or_default();
+        let field = ev
+            .vertices
+            .arc_raw(ev.chosen(at.at), below[0])
+            .unwrap_or_default();
         match decl {
             Decl::Field { label, value, .. } if label == below[0] => {
                 self.written_at(ev, place(value, at.scope, field), &below[1..])

@@ -1,23 +1,24 @@
-//! From a reference to the paths that it stands for.
+//! Resolves a reference to the paths that it stands for.
 
 use super::{Local, Scope, Walk, Work};
-use crate::eval::context::{Evaluator, Registers};
-use crate::eval::kind::ArcType;
-use crate::eval::label::Label;
-use crate::eval::node::{Cond, Flags, Mode};
-use crate::eval::program::{Clause, Expr, XId};
+use crate::eval::Evaluator;
+use crate::eval::model::kind::ArcType;
+use crate::eval::model::label::Label;
+use crate::eval::model::program::{Clause, Expr, XId};
+use crate::eval::model::state::{Cond, Flags, Mode};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::{EnvId, VId};
 use crate::eval::reference::Reference;
-use crate::eval::value::{Data, Val};
-use crate::eval::vertex::{EnvId, VId};
+use crate::eval::store::registers::Registers;
 
-/// The steps of a reference, last first: each is a label, or one that is not known.
+/// The steps of a reference, last first. `None` is a step whose label is not known.
 type Tail = Vec<Option<Label>>;
 
-/// How many lets in a row are looked through.
+/// The longest chain of `let` clauses that is followed.
 const MAX_LETS: usize = 100;
 
 impl Walk<'_> {
-    /// A reference: the paths it has, and what its indices refer to.
+    /// Adds the paths of a reference, and walks its indices.
     pub(super) fn reference(&mut self, ev: &mut Evaluator, work: Work) {
         let pos = ev.program.pos(work.x);
         let mut tail = Tail::new();
@@ -60,7 +61,7 @@ impl Walk<'_> {
         }
     }
 
-    /// The path that a chain of selectors and indices starts from; the steps after it go to
+    /// Returns the path that a chain of selectors and indices starts from; the steps after it go to
     /// `tail`, last first.
     fn base(&mut self, ev: &mut Evaluator, work: Work, tail: &mut Tail) -> Option<Vec<Label>> {
         let Work {
@@ -155,14 +156,15 @@ impl Walk<'_> {
         }
     }
 
-    /// The vertex of a frame, counted outwards; none for literals that were not evaluated.
+    /// Returns the vertex of the frame `up` levels out, or `None` for a literal that was not
+    /// evaluated.
     fn frame(&self, ev: &Evaluator, mut scope: Scope, up: u32) -> Option<VId> {
         let mut left = up;
         loop {
             match scope {
                 Scope::Frame(env) => {
-                    let env = ev.env_up(env, left);
-                    return env.is_some().then(|| ev.envs[env.i()].vertex);
+                    let env = ev.frames.outer(env, left);
+                    return env.is_some().then(|| ev.frames[env].vertex);
                 }
                 Scope::Local(_) if left == 0 => return None,
                 Scope::Local(local) => {
@@ -173,8 +175,8 @@ impl Walk<'_> {
         }
     }
 
-    /// What the name of a clause stands for that was not evaluated by itself: the value of a loop
-    /// is some part of what it ranges over.
+    /// Resolves the variable of a clause that was not evaluated. A loop variable stands for some
+    /// part of the loop's source.
     fn variable(
         &self,
         mut scope: Scope,
@@ -203,19 +205,19 @@ impl Walk<'_> {
     }
 
     fn named(&self, ev: &Evaluator, frame: VId, label: Label) -> Named {
-        let arc = ev.arc_raw(ev.deref(frame), label);
+        let arc = ev.vertices.arc_raw(ev.deref(frame), label);
         let bound = |arc: VId| {
-            let c = ev.vx(arc).conjuncts.first()?;
-            let x = ev.conjunct_expr(c);
+            let c = ev.vertices[arc].conjuncts.first()?;
+            let x = ev.program.conjunct_expr(c);
             x.is_some().then_some(Named::Bound(x, c.env))
         };
         if label.is_let() {
             return arc.and_then(bound).unwrap_or(Named::Nothing);
         }
         if let Some(arc) = arc
-            && ev.vx(arc).anonymous()
+            && ev.vertices[arc].anonymous()
         {
-            if let Data::Vertex(target) = ev.vx(arc).base.data {
+            if let Data::Vertex(target) = ev.vertices[arc].base.data {
                 return match self.path(ev, target) {
                     Some(path) => Named::Path(path),
                     None => bound(target)
@@ -234,25 +236,28 @@ impl Walk<'_> {
         }
     }
 
-    /// The path of a vertex of the package itself.
+    /// Returns the path of a vertex of the package itself.
     fn path(&self, ev: &Evaluator, v: VId) -> Option<Vec<Label>> {
         let mut at = v;
-        while ev.vx(at).parent.is_some() {
-            if ev.vx(at).anonymous() {
+        while ev.vertices[at].parent.is_some() {
+            if ev.vertices[at].anonymous() {
                 return None;
             }
-            at = ev.vx(at).parent;
+            at = ev.vertices[at].parent;
         }
         (at == self.root).then(|| ev.path(v))
     }
 }
 
-/// The names of the regular fields and elements at a path.
+/// Returns the names of the regular fields and elements at a path.
 fn fields(ev: &Evaluator, root: VId, path: &[Label]) -> Vec<Label> {
     let Some(v) = ev.vertex_at(root, path) else {
         return Vec::new();
     };
-    let arcs = ev.vx(ev.chosen(v)).arcs.iter().map(|arc| ev.vx(*arc));
+    let arcs = ev.vertices[ev.chosen(v)]
+        .arcs
+        .iter()
+        .map(|arc| &ev.vertices[*arc]);
     let there = arcs.filter(|arc| arc.label.is_regular() && arc.arc == ArcType::Member);
     there.map(|arc| arc.label).collect()
 }
@@ -274,17 +279,18 @@ fn existing(ev: &Evaluator, root: VId, from: &[Label], tail: &[Option<Label>]) -
     paths
 }
 
-/// What a name stands for.
+/// The target of a name.
 enum Named {
     /// A field.
     Path(Vec<Label>),
     /// An expression that a let or loop clause binds, in its frame.
     Bound(XId, EnvId),
-    /// Something without path.
+    /// Something that has no path.
     Nothing,
 }
 
-/// The label an index stands for, if it is a constant or its frame is one of the evaluation.
+/// Returns the label an index stands for, if it is a constant or its frame is one of the
+/// evaluation.
 fn index_label(ev: &mut Evaluator, index: XId, scope: Scope) -> Option<Label> {
     let val = match (ev.program.expr(index), scope) {
         (Expr::Val(val), _) => val,
@@ -298,14 +304,16 @@ fn index_label(ev: &mut Evaluator, index: XId, scope: Scope) -> Option<Label> {
     }
 }
 
-/// The value of an expression in a frame; none if it has an error or has to wait.
+/// Returns the value of an expression in a frame, or `None` if it has an error or has to wait.
 pub(crate) fn evaluate(ev: &mut Evaluator, x: XId, env: EnvId) -> Option<Val> {
     let saved = ev.reg;
     ev.reg = Registers {
         env,
         ..Default::default()
     };
-    let val = ev.eval_value(x, Flags::new(Cond::SCALAR, Mode::Finalize));
+    let val = ev
+        .expressions()
+        .eval_value(x, Flags::new(Cond::SCALAR, Mode::Finalize));
     let clean = !ev.has_err();
     ev.reg = saved;
     val.ok().filter(|_| clean)

@@ -1,0 +1,265 @@
+//! Creates values, and reads their kinds and parts.
+
+use super::View;
+use crate::eval::Evaluator;
+use crate::eval::model::kind::Kind;
+use crate::eval::model::label::{Label, LabelKind};
+use crate::eval::model::program::Op;
+use crate::eval::model::value::{
+    Bound, BoundId, ConjId, Data, DisjId, Disjunction, Val, Validator, ValidatorId,
+};
+use crate::eval::model::vertex::{Item, VId};
+use crate::number::Number;
+use crate::syntax::source::Pos;
+
+/// The most positions that are reported for one value.
+const MAX_POSITIONS: usize = 1000;
+
+/// A string of at least this many bytes is checked against the limit before it is stored.
+const LONG_TEXT: usize = 1 << 12;
+
+impl Evaluator {
+    /// Returns a number value.
+    pub fn new_number(&mut self, n: Number, pos: Pos) -> Val {
+        self.values.new_number(n, pos)
+    }
+
+    /// Returns an int value at the current position.
+    pub fn new_int(&mut self, i: i64) -> Val {
+        let pos = self.reg.src;
+        match i32::try_from(i) {
+            Ok(small) => Val::new(Data::Int(small), pos),
+            Err(_) => self.new_number(Number::int(i), pos),
+        }
+    }
+
+    /// Returns a string value at the current position.
+    pub fn new_string(&mut self, s: &str) -> Val {
+        let pos = self.reg.src;
+        self.string_at(s, pos)
+    }
+
+    pub(crate) fn string_at(&mut self, s: &str, pos: Pos) -> Val {
+        let known = self.names.len();
+        if s.len() >= LONG_TEXT && !self.meter().has_room(s.len()) {
+            return Val::bare(Data::Err(self.over_limit()));
+        }
+        let name = self.names.intern(s);
+        if s.len() < LONG_TEXT && self.names.len() > known {
+            self.meter().charge(s.len());
+        }
+        Val::new(Data::Str(name), pos)
+    }
+
+    /// Returns a bytes value at the current position.
+    pub fn new_bytes(&mut self, b: Vec<u8>) -> Val {
+        let pos = self.reg.src;
+        self.bytes_at(b, pos)
+    }
+
+    pub(crate) fn bytes_at(&mut self, b: Vec<u8>, pos: Pos) -> Val {
+        if !self.meter().has_room(b.len()) {
+            return Val::bare(Data::Err(self.over_limit()));
+        }
+        self.values.new_bytes(b, pos)
+    }
+
+    /// Returns a bool value at the current position.
+    pub fn new_bool(&mut self, b: bool) -> Val {
+        Val::new(Data::Bool(b), self.reg.src)
+    }
+
+    /// Returns the number of a value, if it is one.
+    pub fn number(&self, v: Val) -> Option<Number> {
+        match v.data {
+            Data::Int(i) => Some(Number::int(i64::from(i))),
+            Data::Num(n) => Some(self.values[n].clone()),
+            _ => None,
+        }
+    }
+
+    /// Returns the text of a string value.
+    pub fn str(&self, v: Val) -> Option<&str> {
+        match v.data {
+            Data::Str(n) => Some(self.names.get(n)),
+            _ => None,
+        }
+    }
+
+    /// Returns the bytes of a bytes value.
+    pub fn bytes_of(&self, v: Val) -> Option<&[u8]> {
+        match v.data {
+            Data::Bytes(b) => Some(&self.values[b]),
+            _ => None,
+        }
+    }
+
+    /// Returns a bound.
+    pub fn bound(&self, b: BoundId) -> Bound {
+        self.values[b]
+    }
+
+    /// Returns the parts of a conjunction.
+    pub fn conjunction(&self, c: ConjId) -> &[Val] {
+        &self.values[c]
+    }
+
+    /// Returns a disjunction.
+    pub fn disjunction(&self, d: DisjId) -> &Disjunction {
+        &self.values[d]
+    }
+
+    /// Returns a validator.
+    pub fn validator(&self, v: ValidatorId) -> &Validator {
+        &self.values[v]
+    }
+
+    /// Returns the kinds a value has or may have; empty for errors.
+    pub fn kind(&self, v: Val) -> Kind {
+        match v.data {
+            Data::Unset | Data::Err(_) => Kind::BOTTOM,
+            Data::Null => Kind::NULL,
+            Data::Bool(_) => Kind::BOOL,
+            Data::Int(_) => Kind::INT,
+            Data::Num(n) if self.values[n].is_int() => Kind::INT,
+            Data::Num(_) => Kind::FLOAT,
+            Data::Str(_) => Kind::STRING,
+            Data::Bytes(_) => Kind::BYTES,
+            Data::Kind(k) => k,
+            Data::Bound(b) => self.view().bound_kind(self.values[b]),
+            Data::Conj(c) => self.values[c]
+                .iter()
+                .fold(Kind::TOP, |k, v| k & self.kind(*v)),
+            Data::Disj(d) => self.values[d]
+                .values
+                .iter()
+                .fold(Kind::BOTTOM, |k, v| k | self.kind(*v)),
+            Data::Func(_) => Kind::FUNC,
+            Data::Validator(x) => {
+                let f = self.functions.get(self.values[x].func);
+                f.params.first().map_or(Kind::TOP, |p| p.kind)
+            }
+            Data::Struct => Kind::STRUCT,
+            Data::List(_) => Kind::LIST,
+            Data::Vertex(v) => self.view().vertex_kind(v),
+        }
+    }
+
+    /// Returns the vertex that holds the value, following shared structure and chosen disjuncts.
+    pub fn deref(&self, v: VId) -> VId {
+        self.vertices.deref(v)
+    }
+
+    /// Returns the value of a vertex. For a struct or list that is the vertex itself.
+    pub fn value(&self, v: VId) -> Val {
+        let base = self.vertices[v].base;
+        match base.data {
+            Data::Struct | Data::List(_) => Val::new(Data::Vertex(v), base.pos),
+            _ => base,
+        }
+    }
+
+    /// Returns the elements of a list vertex, in order.
+    pub fn elements(&self, v: VId) -> impl Iterator<Item = VId> + '_ {
+        self.vertices[v]
+            .arcs
+            .iter()
+            .copied()
+            .filter(|a| self.vertices[*a].label.is_int())
+    }
+
+    /// Returns the value of a label: a string or an int.
+    pub(crate) fn label_value(&mut self, label: Label) -> Val {
+        match label.kind() {
+            LabelKind::Int => Val::bare(Data::Int(label.index() as i32)),
+            LabelKind::String | LabelKind::Definition => Val::bare(Data::Str(label.name())),
+            _ => {
+                let text = crate::eval::model::label::text(&self.names, label);
+                self.string_at(&text, Pos::NONE)
+            }
+        }
+    }
+}
+
+impl View<'_> {
+    pub(crate) fn bound_kind(&self, b: Bound) -> Kind {
+        let k = self.ev.kind(b.value);
+        match k {
+            Kind::INT | Kind::FLOAT | Kind::NUMBER => Kind::NUMBER,
+            Kind::NULL if b.op == Op::NotEqual => Kind::TOP.without(Kind::NULL),
+            _ => k,
+        }
+    }
+
+    pub(crate) fn vertex_kind(&self, v: VId) -> Kind {
+        let x = &self.ev.vertices[v];
+        if x.state.is_some() && self.ev.vertices[x.state].kind == Kind::BOTTOM {
+            return Kind::BOTTOM;
+        }
+        if !x.base.is_unset() && !self.ev.vertices.is_cycle(x.base) {
+            return self.ev.kind(x.base);
+        }
+        if x.state.is_some() {
+            return self.ev.vertices[x.state].kind;
+        }
+        Kind::TOP
+    }
+
+    /// Returns the value inside a vertex, or any other value as it is.
+    pub(crate) fn unwrap(&self, v: Val) -> Val {
+        let Data::Vertex(x) = v.data else { return v };
+        let x = self.ev.deref(x);
+        let vertex = &self.ev.vertices[x];
+        if vertex.state.is_some() && self.ev.vertices.is_cycle(vertex.base) {
+            let n = self.ev.vertices.state(x);
+            if n.errs.is_some() && !self.ev.errors.incomplete(n.errs) {
+                return Val::bare(Data::Err(n.errs));
+            }
+            if !n.scalar.is_unset() {
+                return n.scalar;
+            }
+        }
+        self.ev.value(x)
+    }
+
+    /// Adds to `out` all positions that a value comes from. Returns the number of looks.
+    pub(crate) fn positions_of(&self, v: Val, out: &mut Vec<Pos>) -> usize {
+        let most = out.len() + MAX_POSITIONS;
+        let mut looked = 0;
+        let mut item = Item::Val(v);
+        // The vertices whose conjuncts are being visited, each with the next index.
+        let mut inside: Vec<(VId, usize)> = Vec::new();
+        while out.len() < most {
+            looked += 1;
+            match item {
+                Item::Val(v) => {
+                    let pos = self.ev.vertices.pos_of(v);
+                    if pos.is_valid() {
+                        out.push(pos);
+                    }
+                    if let Data::Vertex(x) = v.data {
+                        inside.push((x, 0));
+                    }
+                }
+                Item::Expr(x) => out.push(self.ev.program.pos(x)),
+                Item::Decl(d) => out.push(self.ev.program.pos(self.ev.program.decl_value(d))),
+            }
+            item = loop {
+                let Some((x, at)) = inside.last_mut() else {
+                    return looked;
+                };
+                *at += 1;
+                match self.ev.vertices[*x].conjuncts.get(*at - 1) {
+                    Some(c) => break c.item,
+                    None => inside.pop(),
+                };
+            };
+        }
+        looked
+    }
+
+    /// Returns true if two values are the same table entry.
+    pub(crate) fn identical(&self, a: Val, b: Val) -> bool {
+        a.data == b.data
+    }
+}

@@ -1,0 +1,5 @@
+//! Quoting, Unicode classes and Base64, with the same results as Go's standard library.
+
+pub mod base64_text;
+pub(crate) mod quote;
+pub mod unicode;
