@@ -3,23 +3,13 @@
 //! Start with [`print_value`] for CUE, [`to_data`] for the encoders and [`write_reports`] for
 //! errors.
 
-mod build;
 mod data;
-mod definition;
-mod imports;
-mod merge;
-mod names;
 mod order;
-mod order_of_conjuncts;
 mod origin;
-mod pivot;
 mod printer;
-mod ranges;
 mod report;
 mod selected;
-mod source;
 mod toml;
-mod value;
 mod yaml;
 mod yaml_scalar;
 

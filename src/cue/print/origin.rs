@@ -1,7 +1,5 @@
 //! Finds attributes, comments and written names in the syntax trees.
 
-use super::build::doc_group;
-use super::printer::{Member, Printer};
 use crate::eval::Evaluator;
 use crate::eval::program::{Clause, Comprehension, DId, Decl, Expr, SId, XId};
 use crate::eval::vertex::{Item, VId};
@@ -257,7 +255,7 @@ impl<'e> Origins<'e> {
 
     /// Returns the doc comments of a field; with `chain`, those of `a: b: c` above it, too, for the
     /// innermost.
-    fn docs_of(&self, d: DId, chain: bool) -> Vec<Doc> {
+    pub(super) fn docs_of(&self, d: DId, chain: bool) -> Vec<Doc> {
         let Some((tree, id, field)) = self.tree_field(d) else {
             return Vec::new();
         };
@@ -279,9 +277,9 @@ impl<'e> Origins<'e> {
 
 /// An attribute that stands as a member, with the white space and the comments around it.
 pub(super) struct Attribute {
-    text: String,
-    rel: Rel,
-    comments: Vec<(CommentGroup, Vec<String>)>,
+    pub(super) text: String,
+    pub(super) rel: Rel,
+    pub(super) comments: Vec<(CommentGroup, Vec<String>)>,
 }
 
 impl Attribute {
@@ -311,9 +309,9 @@ pub(super) fn add_new(list: &mut Vec<Attribute>, more: Vec<Attribute>) {
 
 /// A doc comment, with its position in the declaration.
 pub(super) struct Doc {
-    lines: Vec<String>,
-    position: u8,
-    rel: Rel,
+    pub(super) lines: Vec<String>,
+    pub(super) position: u8,
+    pub(super) rel: Rel,
 }
 
 impl Doc {
@@ -383,62 +381,4 @@ fn chain_parent(tree: &Tree, inner: DeclId) -> Option<DeclId> {
             TreeDecl::Field(f) => chained(tree, &f) == Some(inner) && is_chain(tree, &f),
             _ => false,
         })
-}
-
-impl Printer<'_> {
-    /// Attaches the doc comments of all declarations of a vertex to a node.
-    pub(super) fn doc_comments(&mut self, v: VId, node: NodeId) {
-        let decls: Vec<DId> = self.ev.vertices[v]
-            .conjuncts
-            .iter()
-            .filter_map(|c| match c.item {
-                Item::Decl(d) => Some(d),
-                _ => None,
-            })
-            .collect();
-        self.doc_comments_of(&decls, node, true);
-    }
-
-    /// Attaches the distinct doc comments of declarations to a node.
-    pub(super) fn doc_comments_of(&mut self, decls: &[DId], node: NodeId, chain: bool) {
-        let mut seen: Vec<Doc> = Vec::new();
-        for d in decls {
-            if !matches!(self.ev.program.decl(*d), Decl::Field { .. }) {
-                continue;
-            }
-            for doc in self.ev.origins().docs_of(*d, chain) {
-                if !seen.iter().any(|s| s.lines == doc.lines) {
-                    seen.push(doc);
-                }
-            }
-        }
-        self.put_docs(seen, node);
-    }
-
-    /// Adds attribute declarations to the frame.
-    pub(super) fn add_attributes(&mut self, attributes: &[Attribute]) {
-        for attribute in attributes {
-            let (d, id) = self.out.attribute(&attribute.text, attribute.rel);
-            for (group, lines) in &attribute.comments {
-                let rel = group.list.first().map_or(Rel::None, |c| c.pos.rel());
-                let group = CommentGroup {
-                    list: Vec::new(),
-                    ..group.clone()
-                };
-                self.out.comment(NodeId::Attr(id), lines, rel, group);
-            }
-            self.add(Member::Decl(d));
-        }
-    }
-
-    /// Attaches doc comments to a node.
-    pub(super) fn put_docs(&mut self, docs: Vec<Doc>, node: NodeId) {
-        for doc in docs {
-            let group = CommentGroup {
-                position: doc.position,
-                ..doc_group()
-            };
-            self.out.comment(node, &doc.lines, doc.rel, group);
-        }
-    }
 }

@@ -1,12 +1,21 @@
 //! The state of one run of the value printer, and its entry points.
 
+mod build;
+mod comments;
+mod definition;
+mod imports;
+mod merge;
+mod names;
+mod order_of_conjuncts;
+mod pivot;
+mod ranges;
 mod recent;
+mod source;
+mod value;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::build::Build;
 use super::deeper;
-use super::imports::{Entry, sort_by_use};
 use super::order::{Around, Orders};
 use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
@@ -19,6 +28,8 @@ use crate::syntax::format::{Node, Style, format};
 use crate::syntax::simplify::simplify_labels;
 use crate::syntax::source::{Pos, Rel};
 use crate::syntax::tree::{Decl, DeclId, Expr, ExprId, Ident, Tree};
+use build::Build;
+use imports::{Entry, sort_by_use};
 use recent::Recent;
 
 /// The approximate number of nodes and list entries in one part of a value.
@@ -223,7 +234,7 @@ pub fn value_tree(ev: &mut Evaluator, v: Val, profile: &Profile) -> Result<Tree,
 
 /// A member of the struct that is being printed.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Member {
+enum Member {
     Decl(DeclId),
     /// A `let`, by its index in the printer's list. It is only printed if something refers to it.
     Let(usize),
@@ -231,71 +242,71 @@ pub(super) enum Member {
 
 /// A struct (or other value) that is being printed.
 #[derive(Clone, Debug)]
-pub(super) struct Frame {
-    pub(super) node: VId,
+struct Frame {
+    node: VId,
     /// The number of source literals that the frame stands for.
-    pub(super) up: u32,
-    pub(super) members: Vec<Member>,
+    up: u32,
+    members: Vec<Member>,
     /// The printed fields. The last entry for a label wins.
-    pub(super) fields: Vec<(Label, DeclId)>,
+    fields: Vec<(Label, DeclId)>,
     /// Names that references use where the label is not an identifier.
-    pub(super) aliases: Vec<(Label, String)>,
+    aliases: Vec<(Label, String)>,
     /// The pattern constraint or computed field whose value is being printed.
-    pub(super) pattern: Option<DeclId>,
+    pattern: Option<DeclId>,
     /// True if it is only the literal of the enclosing frame.
-    pub(super) within: bool,
+    within: bool,
     /// Aliases of computed fields and patterns, which their labels get once something uses them.
-    pub(super) dynamic: Vec<(String, DeclId)>,
+    dynamic: Vec<(String, DeclId)>,
 }
 
 /// A `let` that an enclosing literal declares.
 #[derive(Clone, Debug)]
-pub(super) struct LetState {
+struct LetState {
     /// Its expression.
-    pub(super) value: XId,
+    value: XId,
     /// Its printed name and value, once something refers to it.
-    pub(super) printed: Option<(String, ExprId)>,
+    printed: Option<(String, ExprId)>,
 }
 
-pub(super) struct Printer<'a> {
-    pub(super) ev: &'a mut Evaluator,
-    pub(super) profile: &'a Profile,
-    pub(super) out: Build,
-    pub(super) stack: Vec<Frame>,
+struct Printer<'a> {
+    ev: &'a mut Evaluator,
+    profile: &'a Profile,
+    out: Build,
+    stack: Vec<Frame>,
     /// All lets that were met, in order.
-    pub(super) lets: Vec<LetState>,
+    lets: Vec<LetState>,
     /// The let that a private label stands for now.
-    pub(super) current_lets: FxHashMap<Label, usize>,
+    current_lets: FxHashMap<Label, usize>,
     /// Aliases of labels that keep them, each with its label.
-    pub(super) aliases: FxHashSet<(String, Label)>,
-    pub(super) names: super::names::Names,
-    pub(super) imports: Vec<Entry>,
+    aliases: FxHashSet<(String, Label)>,
+    names: names::Names,
+    imports: Vec<Entry>,
     /// Let clauses that follow the value.
-    pub(super) tail: Vec<DeclId>,
+    tail: Vec<DeclId>,
     /// The vertices that decide the order of fields of each disjunct.
-    pub(super) around: FxHashMap<VId, Around>,
-    pub(super) in_definition: u32,
-    pub(super) in_expression: u32,
-    pub(super) pivot: Option<super::pivot::Pivot>,
-    pub(super) links: super::names::links::Links,
+    around: FxHashMap<VId, Around>,
+    in_definition: u32,
+    in_expression: u32,
+    pivot: Option<pivot::Pivot>,
+    links: names::links::Links,
     /// Values of fields that are printed the same wherever they stand.
-    pub(super) leaves: Recent<Data>,
+    leaves: Recent<Data>,
     /// Bare labels.
-    pub(super) bare_labels: Recent<Label>,
-    pub(super) orders: Orders,
+    bare_labels: Recent<Label>,
+    orders: Orders,
     /// Empty member lists, for reuse.
     spare_members: Vec<Vec<Member>>,
     spare_fields: Vec<Vec<(Label, DeclId)>>,
     /// Names of predeclared functions as they were printed.
-    pub(super) predeclared: Vec<ExprId>,
+    predeclared: Vec<ExprId>,
     /// The bytes of the output that are not in the tree: repeated nodes and indentation.
-    pub(super) repeated: usize,
+    repeated: usize,
     /// True if the value has too many parts. The rest of it is skipped.
     is_full: bool,
 }
 
 impl<'a> Printer<'a> {
-    pub(super) fn new(ev: &'a mut Evaluator, profile: &'a Profile) -> Self {
+    fn new(ev: &'a mut Evaluator, profile: &'a Profile) -> Self {
         Self {
             ev,
             profile,
@@ -304,14 +315,14 @@ impl<'a> Printer<'a> {
             lets: Vec::new(),
             current_lets: FxHashMap::default(),
             aliases: FxHashSet::default(),
-            names: super::names::Names::default(),
+            names: names::Names::default(),
             imports: Vec::new(),
             tail: Vec::new(),
             around: FxHashMap::default(),
             in_definition: 0,
             in_expression: 0,
             pivot: None,
-            links: super::names::links::Links::default(),
+            links: names::links::Links::default(),
             leaves: Recent::new(),
             bare_labels: Recent::new(),
             orders: Orders::default(),
@@ -336,7 +347,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Returns true if the output would exceed the limit with `v`.
-    pub(super) fn has_no_room(&mut self, v: VId) -> bool {
+    fn has_no_room(&mut self, v: VId) -> bool {
         let tree = &self.out.tree;
         let nodes = tree.exprs.len() + tree.decl_nodes.len();
         let parts = (nodes + tree.expr_lists.len() + tree.decl_lists.len()) / NODES_A_PART;
@@ -348,7 +359,7 @@ impl<'a> Printer<'a> {
         self.is_full
     }
 
-    pub(super) fn push(&mut self, node: VId, up: u32) {
+    fn push(&mut self, node: VId, up: u32) {
         let members = self.spare_members.pop().unwrap_or_default();
         let fields = self.spare_fields.pop().unwrap_or_default();
         self.stack.push(Frame {
@@ -364,7 +375,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Ends a frame, and adds the aliases that references use.
-    pub(super) fn pop(&mut self) -> Vec<Member> {
+    fn pop(&mut self) -> Vec<Member> {
         let Some(mut frame) = self.stack.pop() else {
             return Vec::new();
         };
@@ -380,7 +391,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Converts members to declarations, and drops the `let` clauses that nothing refers to.
-    pub(super) fn members(&mut self, mut members: Vec<Member>) -> Vec<DeclId> {
+    fn members(&mut self, mut members: Vec<Member>) -> Vec<DeclId> {
         let mut out = Vec::with_capacity(members.len());
         for member in members.drain(..) {
             match member {
@@ -400,28 +411,28 @@ impl<'a> Printer<'a> {
     }
 
     /// Keeps the member list of a frame for reuse.
-    pub(super) fn take_back(&mut self, mut members: Vec<Member>) {
+    fn take_back(&mut self, mut members: Vec<Member>) {
         members.clear();
         self.spare_members.push(members);
     }
 
-    pub(super) fn top(&mut self) -> Option<&mut Frame> {
+    fn top(&mut self) -> Option<&mut Frame> {
         self.stack.last_mut()
     }
 
-    pub(super) fn add(&mut self, member: Member) {
+    fn add(&mut self, member: Member) {
         if let Some(frame) = self.stack.last_mut() {
             frame.members.push(member);
         }
     }
 
     /// Returns the vertex that is being printed.
-    pub(super) fn node(&self) -> VId {
+    fn node(&self) -> VId {
         self.stack.last().map_or(VId::default(), |f| f.node)
     }
 
     /// Returns the frame of the literal that is `up` levels out.
-    pub(super) fn frame_at(&mut self, up: u32) -> Option<usize> {
+    fn frame_at(&mut self, up: u32) -> Option<usize> {
         let mut up = up;
         for (i, frame) in self.stack.iter().enumerate().rev() {
             if up < frame.up {
@@ -433,7 +444,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Returns true if a pattern is being printed `up` levels out, or further.
-    pub(super) fn is_in_pattern(&self, up: u32) -> bool {
+    fn is_in_pattern(&self, up: u32) -> bool {
         let (mut up, mut within) = (i64::from(up), false);
         for frame in self.stack.iter().rev() {
             if frame.within {
@@ -451,7 +462,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Records that a name stands for an imported package.
-    pub(super) fn import(&mut self, name: ExprId, entry: Entry) {
+    fn import(&mut self, name: ExprId, entry: Entry) {
         if !self.imports.contains(&entry) {
             self.imports.push(entry.clone());
         }
@@ -470,7 +481,7 @@ impl<'a> Printer<'a> {
         Some(clause)
     }
 
-    pub(super) fn into_file(mut self, x: ExprId, clause: Option<DeclId>) -> Result<Tree, ErrId> {
+    fn into_file(mut self, x: ExprId, clause: Option<DeclId>) -> Result<Tree, ErrId> {
         if self.is_full {
             return Err(self.ev.over_limit());
         }
@@ -501,7 +512,7 @@ impl<'a> Printer<'a> {
         let tree = &self.out.tree;
         let names = &self.ev.names;
         let declared: FxHashSet<String> = (tree.decl_nodes.iter())
-            .flat_map(|d| super::names::declared(tree, names, *d))
+            .flat_map(|d| names::declared(tree, names, *d))
             .collect();
         for x in std::mem::take(&mut self.predeclared) {
             if let Expr::Ident(name) = self.out.tree.expr(x) {
@@ -516,7 +527,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints with one more level of nesting.
-    pub(super) fn nested<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
+    fn nested<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
         deeper(|| f(self))
     }
 }

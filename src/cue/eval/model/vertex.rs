@@ -9,7 +9,7 @@ use thin_vec::ThinVec;
 use super::error::ErrId;
 use super::kind::ArcType;
 use super::label::Label;
-use super::program::{DId, SId, XId, ids};
+use super::program::{DId, Program, SId, XId, ids};
 use super::value::Val;
 use crate::eval::model::notes::{Notes, Undecided};
 use index::ConjunctIndex;
@@ -361,6 +361,17 @@ impl Vertex {
     pub(crate) fn set_child_errors(&mut self, e: ErrId) {
         if e.is_some() || self.rare.is_some() {
             self.rare_mut().child_errors = e;
+        }
+    }
+}
+
+impl Program {
+    /// Returns the expression of a conjunct, or `XId::NONE` if the conjunct is an evaluated value.
+    pub(crate) fn conjunct_expr(&self, c: &Conjunct) -> XId {
+        match c.item {
+            Item::Expr(x) => x,
+            Item::Decl(d) => self.decl_value(d),
+            Item::Val(_) => XId::NONE,
         }
     }
 }

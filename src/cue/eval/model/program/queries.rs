@@ -4,19 +4,9 @@ use super::Program;
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{Decl, Expr, Run, SId, StructLit, XId};
-use crate::eval::model::vertex::{Conjunct, Item};
 use crate::syntax::source::Pos;
 
 impl Program {
-    /// Returns the expression of a conjunct, or `XId::NONE` if the conjunct is an evaluated value.
-    pub(crate) fn conjunct_expr(&self, c: &Conjunct) -> XId {
-        match c.item {
-            Item::Expr(x) => x,
-            Item::Decl(d) => self.decl_value(d),
-            Item::Val(_) => XId::NONE,
-        }
-    }
-
     /// Adds a struct literal with these fields. It has no source text.
     pub(crate) fn made_struct(&mut self, fields: &[(Label, XId)], is_file: bool) -> SId {
         let decls: Vec<_> = fields

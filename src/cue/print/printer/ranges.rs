@@ -1,6 +1,6 @@
 //! Recognises bounds on numbers.
 
-use crate::eval::context::Evaluator;
+use crate::eval::Evaluator;
 use crate::eval::value::{Bound, Data, Val};
 use crate::number::Number;
 

@@ -5,12 +5,9 @@ use std::cmp::Ordering;
 use md5::{Digest, Md5};
 
 use super::build::line_group;
-use super::order::Around;
 use super::order_of_conjuncts::{Operand, sort_parts};
-use super::origin::Attribute;
-use super::printer::{Member, Printer};
 use super::ranges::number_bound;
-use super::report::comment_text;
+use super::{Member, Printer};
 use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
 use crate::eval::kind::{ArcType, Kind};
@@ -19,7 +16,9 @@ use crate::eval::program::{Expr, Op};
 use crate::eval::value::{Data, Disjunction, Val};
 use crate::eval::vertex::{Conjunct, Item, VId};
 use crate::number::Number;
-use crate::print::origin::Origins;
+use crate::print::order::Around;
+use crate::print::origin::{Attribute, Origins};
+use crate::print::report::comment_text;
 use crate::syntax::literal::{Form, is_identifier, quote_bytes, quote_multi};
 use crate::syntax::source::Rel;
 use crate::syntax::tree::{self, Constraint, ExprId, LitKind, NodeId};
@@ -629,7 +628,7 @@ impl Simplified {
 impl Origins<'_> {
     /// Returns the literal that a vertex consists of, as written; only where a conjunct is the
     /// literal itself and no field around it, as in list elements.
-    pub(super) fn basic_literal(&self, v: VId) -> Option<(LitKind, String)> {
+    pub(crate) fn basic_literal(&self, v: VId) -> Option<(LitKind, String)> {
         let conjuncts = self.ev.vertices[v].conjuncts.iter();
         conjuncts.into_iter().find_map(|c| match c.item {
             Item::Expr(x) => match self.ev.program.expr(x) {

@@ -3,8 +3,8 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::Printer;
 use super::build::doc_group;
-use super::printer::Printer;
 use crate::eval::label::{self, Label, LabelKind};
 use crate::eval::program::{CId, Clause, Decl, Elem, Expr, XId};
 use crate::eval::vertex::{EnvId, VId};

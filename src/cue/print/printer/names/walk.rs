@@ -1,9 +1,11 @@
 //! Walks the references in declarations, with the scopes around them.
 
+use std::cell::OnceCell;
+
+use rustc_hash::FxHashMap;
+
 use crate::syntax::names::Name;
 use crate::syntax::tree::{Clause, Decl, DeclId, Expr, ExprId, Tree};
-use rustc_hash::FxHashMap;
-use std::cell::OnceCell;
 
 enum Work {
     Decl(DeclId),

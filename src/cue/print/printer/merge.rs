@@ -4,14 +4,14 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::order_of_conjuncts::Operand;
-use super::origin::{Attribute, add_new};
-use super::printer::{Member, Printer};
 use super::source::constraint;
+use super::{Member, Printer};
 use crate::eval::kind::{ArcType, Kind};
 use crate::eval::label::Label;
 use crate::eval::program::{DId, Decl, Expr, Op, SId, XId};
 use crate::eval::value::{Data, Val};
 use crate::eval::vertex::{Conjunct, EnvId, Item, VId};
+use crate::print::origin::{Attribute, add_new};
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{self, Decl as TreeDecl, DeclId, ExprId, NodeId};
 

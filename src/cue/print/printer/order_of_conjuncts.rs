@@ -1,12 +1,13 @@
 //! Sorts the parts of a conjunction for printing: by kind of expression, then by position.
 
-use crate::eval::context::Evaluator;
+use std::cmp::Ordering;
+
+use crate::eval::Evaluator;
 use crate::eval::kind::Kind;
 use crate::eval::program::{DId, Expr, XId};
 use crate::eval::value::{Data, Val};
 use crate::eval::vertex::{Conjunct, EnvId, Item};
 use crate::syntax::source::Pos;
-use std::cmp::Ordering;
 
 /// A part of a conjunction.
 #[derive(Clone, Copy, Debug)]

@@ -7,13 +7,13 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::super::imports::Entry;
-use super::super::printer::Printer;
 use super::lots::NameGenerator;
 use super::walk::each_name;
 use crate::eval::label::Label;
 use crate::eval::value::Data;
 use crate::eval::vertex::{EnvId, VId};
+use crate::print::printer::Printer;
+use crate::print::printer::imports::Entry;
 use crate::syntax::source::Rel;
 use crate::syntax::tree::{Decl, DeclId, Expr, ExprId};
 

@@ -1,7 +1,7 @@
 //! Prints a value as an equivalent source file, with its package clause and comments, as `cue def`
 //! does.
 
-use super::printer::Printer;
+use super::Printer;
 use crate::eval::kind::Kind;
 use crate::eval::value::Data;
 use crate::eval::vertex::{Item, VId};

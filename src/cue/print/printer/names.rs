@@ -7,7 +7,7 @@ pub(super) mod walk;
 use rustc_hash::FxHashSet;
 
 use self::lots::NameGenerator;
-use super::printer::Printer;
+use super::Printer;
 use crate::eval::label::{self, Label, LabelKind};
 use crate::eval::program::{CId, Clause, DId, Decl, Elem, Expr, XId};
 use crate::eval::value::{Data, Val};

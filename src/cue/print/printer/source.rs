@@ -5,7 +5,7 @@ mod interpolation;
 use smallvec::{SmallVec, smallvec};
 
 use super::order_of_conjuncts::{Operand, sort_parts};
-use super::printer::{LetState, Member, Printer};
+use super::{LetState, Member, Printer};
 use crate::eval::kind::ArcType;
 use crate::eval::label::{self, Label};
 use crate::eval::program::{CId, Clause, Comprehension, DId, Decl, Elem, Expr, Op, SId, XId};

@@ -1,5 +1,7 @@
 //! Builds syntax trees for output. Their nodes have no positions, and children are added first.
 
+use std::num::NonZeroU32;
+
 use crate::syntax::literal::push_quoted;
 use crate::syntax::names::Names;
 use crate::syntax::source::{Pos, Rel};
@@ -8,7 +10,6 @@ use crate::syntax::tree::{
     Decl, DeclId, Decls, Else, ElseKind, Expr, ExprId, Exprs, Field, FieldExtra, Ident, Import,
     ImportSpec, ListCommas, LitKind, NodeId, Op, Run, Specs, Text, Tree,
 };
-use std::num::NonZeroU32;
 
 /// A tree under construction.
 #[derive(Debug, Default)]
