@@ -1,9 +1,9 @@
 //! Reads the `.tf` files of a root and of every module that it calls.
 
 use crate::code::identifier;
-use pravo_hcl::{Attribute, Block, Body, Expr, Item};
+use pravo_hcl::{Attribute, Block, Body, Expr, Item, Kind, Part};
 use serde::Deserialize;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -31,6 +31,8 @@ pub(crate) struct Module {
     pub(crate) calls: HashMap<String, usize>,
     /// True if it, or a module that calls it, is called with `depends_on`.
     pub(crate) waits: bool,
+    /// The variables to which some call passes a value that may have a default of its own in CUE.
+    pub(crate) forwarded: HashSet<String>,
     /// The file and the position of each block, by its type and labels, such as `variable.region`.
     blocks: HashMap<String, (usize, usize)>,
     /// The same for each local value, with its position in its block.
@@ -71,7 +73,27 @@ impl Folder {
         if folder.root().files.is_empty() {
             return Err(format!("{} has no .tf file", root.display()));
         }
+        folder.find_forwarded();
         Ok(folder)
+    }
+
+    fn find_forwarded(&mut self) {
+        let mut found = Vec::new();
+        for module in &self.modules {
+            for (_, call) in module.all("module") {
+                let Some(called) = module.calls.get(&call.labels[0]) else {
+                    continue;
+                };
+                let inputs = call
+                    .body
+                    .attributes()
+                    .filter(|it| may_have_default(&it.value));
+                found.extend(inputs.map(|it| (*called, it.name.clone())));
+            }
+        }
+        for (called, name) in found {
+            self.modules[called].forwarded.insert(name);
+        }
     }
 
     pub(crate) fn root(&self) -> &Module {
@@ -294,6 +316,18 @@ impl Module {
             .iter()
             .flat_map(|(name, body)| body.blocks().map(move |it| (&**name, it)));
         blocks.filter(move |(_, block)| block.name == kind)
+    }
+}
+
+/// Returns true if a value may be or contain a variable. In CUE a reference keeps the default of
+/// its target, while an operator or an interpolation selects it.
+fn may_have_default(value: &Expr) -> bool {
+    match &*value.kind {
+        Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Unary(..) | Kind::Binary(..) => false,
+        Kind::Template(parts) => matches!(parts[..], [Part::Value(_)]),
+        Kind::Tuple(items) => items.iter().any(|(item, _)| may_have_default(item)),
+        Kind::Object(entries) => entries.iter().any(|it| may_have_default(&it.value)),
+        _ => true,
     }
 }
 

@@ -70,14 +70,23 @@ pub(crate) fn variable_type(block: &Block) -> Type {
     block.body.get("type").map_or(Type::Dynamic, type_of)
 }
 
-/// Returns true for a value with fields in it. As a default in CUE it would be mixed with a given
-/// value, so it is passed like one.
+/// Returns true for a value with fields in it.
 fn has_fields(value: &Expr) -> bool {
     match &*value.kind {
         Kind::Object(entries) => !entries.is_empty(),
         Kind::Tuple(items) => items.iter().any(|(item, _)| has_fields(item)),
         _ => false,
     }
+}
+
+/// Returns the default of a variable if the calls of its module have to pass it. In CUE it would be
+/// unified with the fields of a given value, or with the default of a given reference.
+fn passed_default<'a>(module: &Module, block: &'a Block) -> Option<&'a Expr> {
+    let is_forwarded = module.forwarded.contains(&block.labels[0]);
+    block
+        .body
+        .get("default")
+        .filter(|it| is_forwarded || has_fields(it))
 }
 
 /// Returns the type of the tag for a variable, if one can set it.
@@ -141,9 +150,6 @@ impl Scope<'_> {
         match form(kind) {
             _ if !self.is_cautious() || text == "_" => text,
             Form::Optional(..) => text,
-            Form::Collection(..) | Form::Plain(Type::List(_) | Type::Map(_)) => {
-                format!("*{text} | null")
-            }
             _ => format!("{text} | null"),
         }
     }
@@ -179,7 +185,7 @@ impl Scope<'_> {
         let default = block
             .body
             .get("default")
-            .filter(|it| given.is_none() && !has_fields(it));
+            .filter(|_| given.is_none() && passed_default(self.module, block).is_none());
         let tag = tag_type(block, given.or(block.body.get("default"))).filter(|_| is_root);
         let mut text = block
             .body
@@ -192,12 +198,19 @@ impl Scope<'_> {
         } else {
             self.with_default(block.body.get("type"), default)
         };
+        let passes_null =
+            passed_default(self.module, block).is_some_and(|it| *it.kind == Kind::Null);
+        let null = if passes_null && constraint != "_" && !self.is_cautious() {
+            " | null"
+        } else {
+            ""
+        };
         let mark = if default.is_none() && tag.is_none() {
             "!"
         } else {
             ""
         };
-        text += &format!("{}{mark}: {constraint}", self.label(name));
+        text += &format!("{}{mark}: {constraint}{null}", self.label(name));
         text.extend(tag.map(|kind| format!(" @tag({}{kind})", crate::code::identifier(name))));
         if is_secret && given.is_some() && !self.shared.job.inputs.from_environment.contains(name) {
             let advice = "which plans show unless the attribute is sensitive. Read it with pravo.#Env and sensitive: true.";
@@ -207,6 +220,13 @@ impl Scope<'_> {
                 format!("{name} is in {SECRETS}.cue as a plain value, {advice}"),
             );
         }
+        self.validations(block);
+        text
+    }
+
+    /// Adds the checks for the `validation` blocks of a variable.
+    fn validations(&mut self, block: &Block) {
+        let name = &block.labels[0];
         let rules = block.body.blocks().filter_map(|rule| {
             Some((rule.body.get("condition")?, rule.body.get("error_message")?))
         });
@@ -224,7 +244,6 @@ impl Scope<'_> {
         let check = (!checks.is_empty())
             .then(|| format!("check: {}: [\n{}\n]", self.label(name), checks.join("\n")));
         self.further_fields.extend(check);
-        text
     }
 
     /// Returns the fields that a call gives to the variables of a module.
@@ -241,10 +260,18 @@ impl Scope<'_> {
         } in given
         {
             let block = called.block(&format!("variable.{name}"));
-            let code = self.value(value, &block.map_or(Type::Dynamic, variable_type));
+            let kind = block.map_or(Type::Dynamic, variable_type);
+            let mut code = self.value(value, &kind);
             let is_nullable = block
                 .and_then(|it| it.body.get("nullable"))
                 .is_none_or(|it| *it.kind != Kind::Bool(false));
+            let default = block.and_then(|it| passed_default(called, it));
+            if let Some(default) = default.filter(|_| !is_nullable && code.may_be_null) {
+                let of = |kind| Expr::new(kind, value.line);
+                let is_null = of(Kind::Binary("==", value.clone(), of(Kind::Null)));
+                let either = of(Kind::Conditional(is_null, default.clone(), value.clone()));
+                code = self.value(&either, &kind).or_null(false);
+            }
             let field = self.field(&self.label(name), &code, !is_nullable);
             fields.push(self.commented(comments, &field));
             names.push(name);
@@ -253,7 +280,7 @@ impl Scope<'_> {
             .all("variable")
             .filter(|(_, it)| !names.contains(&&it.labels[0]))
         {
-            if let Some(default) = block.body.get("default").filter(|it| has_fields(it)) {
+            if let Some(default) = passed_default(called, block) {
                 fields.push(format!(
                     "{}: {}",
                     self.label(&block.labels[0]),
