@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use pravo_state::record::tfstate;
-use pravo_state::{Address, LockKind, Mode, json};
+use pravo_state::{Address, AttributePath, LockKind, Mode, PathStep, Record, json};
 use std::io::{self, Write};
 use std::path::Path;
 use tempfile::NamedTempFile;
@@ -28,7 +28,9 @@ pub fn export(project: &Project, path: &Path) -> Result<Vec<(Address, String)>, 
         let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
         return Err(Error::locked(format!("{}; {advice}", lock.refusal())));
     }
-    let records = Vec::from_iter(records.values().map(|kept| &kept.value));
+    let mut records = Vec::from_iter(records.values().map(|kept| kept.value.clone()));
+    keep_configured_marks(context, &mut records);
+    let records = Vec::from_iter(&records);
     let lineage = state.lineage().unwrap_or_default();
     let (file, names) = tfstate::export(&records, &outputs.unwrap_or_default(), lineage);
     write_new(&context.root.join(path), &json::pretty(&file)).map_err(|error| {
@@ -67,4 +69,30 @@ fn write_new(path: &Path, text: &str) -> io::Result<()> {
     file.as_file().sync_all()?;
     file.persist_noclobber(path)?;
     Ok(())
+}
+
+/// Drops the sensitive marks of the attributes that only a provider sets.
+///
+/// pravo also marks a result that repeats a secret. Terraform derives its marks from the schema and
+/// the configuration alone, and would plan an update to remove any other. All marks stay if the
+/// specification can't be evaluated.
+fn keep_configured_marks(context: &Context, records: &mut [Record]) {
+    if records.iter().all(|it| it.extras.sensitive.is_empty()) {
+        return;
+    }
+    let Ok(mut specification) = context.load() else {
+        return;
+    };
+    for record in records
+        .iter_mut()
+        .filter(|it| !it.extras.sensitive.is_empty())
+    {
+        record.extras.sensitive.retain(|text| {
+            let path = AttributePath::parse(text).unwrap_or_default();
+            let Some(PathStep::Attribute(name)) = path.0.first() else {
+                return true;
+            };
+            !specification.leaves_unset(&record.addr, name)
+        });
+    }
 }
