@@ -24,7 +24,7 @@ use tokio::sync::SemaphorePermit;
 #[derive(Clone)]
 pub(crate) struct Subject {
     pub(crate) change: Arc<Change>,
-    pub(crate) planned_states: Arc<PlannedState>,
+    pub(crate) planned_state: Arc<PlannedState>,
     /// The record, as it was found under the lock.
     pub(crate) record: Option<Box<Versioned<Record>>>,
 }

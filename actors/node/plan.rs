@@ -400,7 +400,7 @@ fn entry(
         read: None,
         gone,
         drifted: marked || found.is_some_and(Found::is_drift),
-        planned_states: Box::new(PlannedState {
+        planned_state: Box::new(PlannedState {
             prior: before.unwrap_or_default(),
             planned,
             private: prior.private.as_slice().into(),
@@ -444,7 +444,7 @@ async fn delete(
         read: None,
         gone,
         drifted: refreshed.found.is_some_and(Found::is_drift),
-        planned_states: Box::new(PlannedState {
+        planned_state: Box::new(PlannedState {
             prior: before,
             private: prior.private.into(),
             planned_private: proposal.private.into(),

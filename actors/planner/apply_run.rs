@@ -172,7 +172,7 @@ fn jobs(plan: &mut Plan) -> Vec<Job> {
     let planned_states = &mut plan.planned_states;
     let jobs = changes.into_iter().map(|change| {
         let subject = Subject {
-            planned_states: Arc::from(planned_states.remove(&change.address).unwrap_or_default()),
+            planned_state: Arc::from(planned_states.remove(&change.address).unwrap_or_default()),
             change: Arc::new(change),
             record: None,
         };

@@ -205,7 +205,7 @@ impl Findings {
             .as_ref()
             .map(|p| Box::from(p.bytes()))
             .unwrap_or_default();
-        let planned_states = PlannedState {
+        let planned_state = PlannedState {
             prior: Arc::clone(&object),
             planned: Arc::clone(&object),
             private: private.clone(),
@@ -218,7 +218,7 @@ impl Findings {
             before: Some(Arc::clone(&object)),
             after: Some(object),
             drifted: record.is_marked(),
-            ..bare(Action::NoOp, reasons, planned_states)
+            ..bare(Action::NoOp, reasons, planned_state)
         };
         self.entries.insert(index, Box::new(entry));
         Ok(())
@@ -258,7 +258,7 @@ impl Findings {
         } else {
             Action::NoOp
         };
-        let planned_states = PlannedState {
+        let planned_state = PlannedState {
             planned: Arc::clone(&answer),
             schema_version: node.typed.schema.version,
             config_hash: Some(hash.into()),
@@ -268,7 +268,7 @@ impl Findings {
             before: recorded.map(Arc::new),
             after: Some(answer),
             read,
-            ..bare(action, vec![reason], planned_states)
+            ..bare(action, vec![reason], planned_state)
         };
         self.entries.insert(index, Box::new(entry));
     }
@@ -286,7 +286,7 @@ impl Findings {
             .records
             .get(&node.decl.address)
             .and_then(|record| node.typed.object(record).ok());
-        let planned_states = PlannedState {
+        let planned_state = PlannedState {
             planned: Arc::clone(&planned),
             schema_version: node.typed.schema.version,
             ..PlannedState::default()
@@ -295,14 +295,14 @@ impl Findings {
             before: recorded.map(Arc::new),
             after: Some(planned),
             read: Some(ReadKind::Deferred),
-            ..bare(Action::Read, reasons, planned_states)
+            ..bare(Action::Read, reasons, planned_state)
         };
         self.entries.insert(index, Box::new(entry));
     }
 }
 
 /// Builds an entry without objects.
-fn bare(action: Action, reasons: Vec<Reason>, planned_states: PlannedState) -> Entry {
+pub(super) fn bare(action: Action, reasons: Vec<Reason>, planned_state: PlannedState) -> Entry {
     Entry {
         action,
         before: None,
@@ -312,6 +312,6 @@ fn bare(action: Action, reasons: Vec<Reason>, planned_states: PlannedState) -> E
         read: None,
         gone: false,
         drifted: false,
-        planned_states: Box::new(planned_states),
+        planned_state: Box::new(planned_state),
     }
 }

@@ -175,10 +175,10 @@ impl Entries {
         self.planned_states.reserve_exact(count);
     }
 
-    fn push(&mut self, index: Option<usize>, change: Change, planned_states: Box<PlannedState>) {
+    fn push(&mut self, index: Option<usize>, change: Change, state: Box<PlannedState>) {
         self.changes.push(change);
         self.indexes.push(index);
-        self.planned_states.push(planned_states);
+        self.planned_states.push(state);
     }
 
     /// Returns each change with the index of its node.
@@ -391,7 +391,7 @@ pub(super) fn declared_change(
         .into(),
         address,
     };
-    (change, entry.planned_states)
+    (change, entry.planned_state)
 }
 
 /// Lists the deposed objects of a node that are destroyed, each by its `id`.
@@ -478,7 +478,7 @@ fn gone_change(
         .into(),
         address,
     };
-    (change, entry.planned_states)
+    (change, entry.planned_state)
 }
 
 /// Fails if the plan changes a node that another actor has reserved.

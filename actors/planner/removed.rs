@@ -1,5 +1,6 @@
 //! Plans the records that are no longer declared.
 
+use super::findings::bare;
 use super::gate::Gate;
 use crate::evaluator::state::ProviderNow;
 use crate::graph::Typed;
@@ -11,8 +12,8 @@ use crate::transaction::Transaction;
 use actix::Addr;
 use pravo_plan::decide::destroy::{DestroyDecision, Objection};
 use pravo_plan::reach::{Look, read_cause};
-use pravo_plan::{Action, Reason, Refresh};
-use pravo_state::{Lock, Mode, Rare, Record, Time, TransactionId};
+use pravo_plan::{Action, PlannedState, Reason, Refresh};
+use pravo_state::{Lock, Mode, Record, Time, TransactionId};
 use pravo_store::Versioned;
 use std::sync::Arc;
 
@@ -52,12 +53,19 @@ pub(super) async fn plan(context: &RunContext, gate: &Gate, removal: Removal<'_>
         vec![Reason::NotInSpecification]
     };
     if kept.mode == Mode::Data {
-        return Follows::Entry(Box::new(alone(Action::NoOp, causes)));
+        return Follows::Entry(Box::new(bare(
+            Action::NoOp,
+            causes,
+            PlannedState::default(),
+        )));
     }
     match gate.removal(kept) {
         DestroyDecision::Destroy => {}
         DestroyDecision::Leave(why) => {
-            return Follows::Left(Box::new(alone(Action::Forget, causes)), why);
+            return Follows::Left(
+                Box::new(bare(Action::Forget, causes, PlannedState::default())),
+                why,
+            );
         }
         DestroyDecision::Refuse(why) => return Follows::Failed(gate.refusal(kept, &why)),
     }
@@ -93,20 +101,6 @@ pub(super) fn usable_type(
             record.origin.type_name
         ))
     })
-}
-
-fn alone(action: Action, reasons: Vec<Reason>) -> Entry {
-    Entry {
-        action,
-        before: None,
-        after: None,
-        reasons,
-        extras: Rare::default(),
-        read: None,
-        gone: false,
-        drifted: false,
-        planned_states: Box::default(),
-    }
 }
 
 fn work(

@@ -385,8 +385,8 @@ fn a_create_over_a_gone_object_starts_without_its_private_data() {
     world.cloud.lock().things.clear();
     let running = world.start(&sketch, None).unwrap();
     let plan = running.session.plan().unwrap();
-    let planned_states = &plan.planned_states[&address("a")];
-    assert!(planned_states.private.is_empty() && planned_states.prior.is_null());
+    let planned_state = &plan.planned_states[&address("a")];
+    assert!(planned_state.private.is_empty() && planned_state.prior.is_null());
     // The mark stays until the apply, which then needs no read.
     let plan = world.plan(&sketch).unwrap();
     assert!(plan.planned_states[&address("a")].private.is_empty());

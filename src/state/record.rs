@@ -321,7 +321,7 @@ impl Record {
     }
 
     /// Replaces its lifecycle settings.
-    pub fn promise(&mut self, recorded_lifecycle: RecordedLifecycle) {
+    pub fn set_lifecycle(&mut self, recorded_lifecycle: RecordedLifecycle) {
         self.prevent_destroy = recorded_lifecycle.prevent_destroy;
         self.forget = recorded_lifecycle.forget;
         self.create_before_destroy = recorded_lifecycle.create_before_destroy;
@@ -493,7 +493,7 @@ impl Record {
         record.updated_at = fields.optional("updated_at")?;
         record.txn = fields.optional("txn")?;
         record.tainted = fields.optional("tainted")?.unwrap_or_default();
-        record.promise(RecordedLifecycle {
+        record.set_lifecycle(RecordedLifecycle {
             prevent_destroy: fields.optional("prevent_destroy")?.unwrap_or_default(),
             forget: fields.optional("destroy")? == Some(false),
             create_before_destroy: fields

@@ -72,7 +72,7 @@ impl Run<'_> {
         } else {
             (self.work.subject.change.action, self.prior())
         };
-        let tainted = self.work.subject.planned_states.tainted && !replaces;
+        let tainted = self.work.subject.planned_state.tainted && !replaces;
         let proposed = asked.propose(&prior, tainted, node.wants(&config, false));
         let operation = match agreed {
             Action::Update => Operation::Update,
@@ -126,12 +126,12 @@ impl Run<'_> {
 
     /// Returns the object that the plan started from.
     fn prior(&self) -> Object {
-        let planned_states = &self.work.subject.planned_states;
+        let planned_state = &self.work.subject.planned_state;
         let identity = self.recorded().and_then(identity_of);
         Object {
-            identity: identity.filter(|_| !planned_states.prior.is_null()),
-            data: Data::clone(&planned_states.prior),
-            private: planned_states.private.to_vec(),
+            identity: identity.filter(|_| !planned_state.prior.is_null()),
+            data: Data::clone(&planned_state.prior),
+            private: planned_state.private.to_vec(),
         }
     }
 
@@ -145,7 +145,7 @@ impl Run<'_> {
     ) -> Result<bool, Stopped> {
         let block = &node.typed.schema.block;
         let found = now.action;
-        let planned = &self.work.subject.planned_states.planned;
+        let planned = &self.work.subject.planned_state.planned;
         if found == Action::NoOp && agreed != Action::Create {
             let violations = check_result(node.typed.contract(), planned, &prior.data);
             return match violations.first() {
@@ -557,9 +557,9 @@ impl Run<'_> {
             typed: &typed,
             named,
         };
-        let planned_states = Arc::clone(&self.work.subject.planned_states);
+        let planned_state = Arc::clone(&self.work.subject.planned_state);
         let prior = self.prior();
-        let mut private = planned_states.planned_private.to_vec();
+        let mut private = planned_state.planned_private.to_vec();
         let mut operation = Operation::Delete;
         if let Some(node) = successor {
             if self
@@ -569,7 +569,7 @@ impl Run<'_> {
                 return Ok(());
             }
             operation = Operation::DeleteForReplacement;
-            if planned_states.tainted {
+            if planned_state.tainted {
                 // The plan started from a null object, so it lacks this object's private data.
                 private = prior.private.clone();
             }
@@ -599,7 +599,7 @@ impl Run<'_> {
         let (config, Some(hash)) = self.configuration(node).await? else {
             return Ok(false);
         };
-        let tainted = self.work.subject.planned_states.tainted;
+        let tainted = self.work.subject.planned_state.tainted;
         let proposed = asked
             .propose(prior, tainted, node.wants(&config, self.is_forced()))
             .await;

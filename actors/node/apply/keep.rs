@@ -291,15 +291,15 @@ impl Run<'_> {
     /// drift mark.
     pub(super) async fn rewrite(&mut self, node: &Declared) -> Result<(), Stopped> {
         let provider = self.instance(&node.decl.resource_type.provider_key).await?;
-        let planned_states = Arc::clone(&self.work.subject.planned_states);
-        let hash = match &planned_states.config_hash {
+        let planned_state = Arc::clone(&self.work.subject.planned_state);
+        let hash = match &planned_state.config_hash {
             Some(hash) => hash.to_string(),
             None => self.evaluate_config(node).await?.1,
         };
         let old = self.recorded();
         let object = Object {
-            data: Data::clone(&planned_states.planned),
-            private: planned_states.planned_private.to_vec(),
+            data: Data::clone(&planned_state.planned),
+            private: planned_state.planned_private.to_vec(),
             identity: old.and_then(identity_of),
         };
         let made = self
@@ -339,10 +339,10 @@ impl Run<'_> {
     /// Records the result of a data source, reading it now if the plan deferred that.
     pub(super) async fn read(&mut self, node: &Declared) -> Result<(), Stopped> {
         let provider = self.instance(&node.decl.resource_type.provider_key).await?;
-        let planned_states = Arc::clone(&self.work.subject.planned_states);
+        let planned_state = Arc::clone(&self.work.subject.planned_state);
         let deferred = self.work.subject.change.read == Some(ReadKind::Deferred);
-        let (answer, hash) = match (&planned_states.config_hash, deferred) {
-            (Some(hash), false) => (Data::clone(&planned_states.planned), hash.to_string()),
+        let (answer, hash) = match (&planned_state.config_hash, deferred) {
+            (Some(hash), false) => (Data::clone(&planned_state.planned), hash.to_string()),
             _ => self.look_up(node, &provider).await?,
         };
         let object = Object {

@@ -54,12 +54,12 @@ impl Run<'_> {
     async fn convert_record(&mut self, node: &Declared) -> Result<(), Stopped> {
         let subject = &self.work.subject;
         let is_destroyed = subject.ends_first() && self.part == Part::Make;
-        let has_object = !subject.planned_states.prior.is_null() && !is_destroyed;
+        let has_object = !subject.planned_state.prior.is_null() && !is_destroyed;
         let foreign = subject
             .record
             .as_ref()
             .filter(|kept| has_object && kept.mode == Mode::Managed);
-        let (Some(mut kept), planned_states) = (foreign.cloned(), subject.planned_states.clone())
+        let (Some(mut kept), planned_state) = (foreign.cloned(), subject.planned_state.clone())
         else {
             return Ok(());
         };
@@ -79,12 +79,12 @@ impl Run<'_> {
                 .await
         };
         let (object, _) = read.await.map_err(|problem| self.problem(problem))?;
-        let attributes = Attributes::from_data(&planned_states.prior, &node.typed.kind);
+        let attributes = Attributes::from_data(&planned_state.prior, &node.typed.kind);
         let record = &mut kept.value;
         record.attributes = attributes.map_err(|error| self.unkept(&error))?;
         record.schema_version = node.typed.schema.version;
         record.config_hash.clear();
-        record.extras.private = Opaque::new(planned_states.private.to_vec());
+        record.extras.private = Opaque::new(planned_state.private.to_vec());
         record.extras.provider_config = provider.digest.clone();
         record.extras.configured = None;
         (

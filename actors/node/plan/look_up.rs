@@ -126,7 +126,7 @@ fn answered(
         read,
         gone: false,
         drifted: false,
-        planned_states: Box::new(PlannedState {
+        planned_state: Box::new(PlannedState {
             planned: answer,
             schema_version: work.typed.schema.version,
             config_hash: task.hash.as_deref().map(Box::from),

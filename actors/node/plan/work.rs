@@ -182,7 +182,7 @@ pub(crate) struct Entry {
     pub(crate) read: Option<ReadKind>,
     pub(crate) gone: bool,
     pub(crate) drifted: bool,
-    pub(crate) planned_states: Box<PlannedState>,
+    pub(crate) planned_state: Box<PlannedState>,
 }
 
 impl Entry {

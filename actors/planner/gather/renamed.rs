@@ -25,13 +25,13 @@ pub(super) fn note(
     if !entries.changes.iter().any(Change::destroys_object) {
         return Vec::new();
     }
-    let turns = entries.indexed().zip(&entries.planned_states);
-    let turns = turns.map(|((index, change), planned_states)| ObjectChange {
+    let changes = entries.indexed().zip(&entries.planned_states);
+    let changes = changes.map(|((index, change), planned_states)| ObjectChange {
         address: &change.address,
         old: old(findings, index, change),
         new: index.and_then(|index| new(&graph.nodes[index], planned_states, change)),
     });
-    let mut successors = successors(turns.enumerate());
+    let mut successors = successors(changes.enumerate());
     let changes = &mut entries.changes;
     let alike = successors.len();
     successors.extend(namesakes::find(changes, &successors));

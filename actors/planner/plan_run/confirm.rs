@@ -18,7 +18,7 @@ impl PlanRun<'_> {
         };
         let replaced = |index: usize| {
             let entry = findings.entries.get(index)?;
-            let hash = entry.planned_states.config_hash.as_deref();
+            let hash = entry.planned_state.config_hash.as_deref();
             let hash = hash.filter(|_| entry.action == Action::Replace)?;
             Some((index, Some(hash.to_owned())))
         };

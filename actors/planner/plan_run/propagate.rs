@@ -299,11 +299,11 @@ impl PlanRun<'_> {
                     self.findings.same.insert(index, reasons);
                 }
                 Some((address, Planned::Entry(entry))) => {
-                    if let (Mode::Data, Some(hash)) = (decl.mode, &entry.planned_states.config_hash)
+                    if let (Mode::Data, Some(hash)) = (decl.mode, &entry.planned_state.config_hash)
                     {
                         self.answers.insert(
                             address,
-                            (hash.to_string(), Arc::clone(&entry.planned_states.planned)),
+                            (hash.to_string(), Arc::clone(&entry.planned_state.planned)),
                         );
                     }
                     self.findings.entries.insert(index, entry);

@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::schemas::Schemas;
+use crate::state::tfstate::record_of;
 use pravo_actors::Secrets;
 use pravo_adopt::{Instances, Job, full_source, has_block, left_file};
 use pravo_spec::{NodeDecl, Specification};
@@ -104,9 +105,13 @@ pub(super) fn import(
         specification = evaluate(&draft.project, job.instances, true)?;
     }
     let nodes = specification.nodes().iter();
-    let records = Vec::from_iter(
-        nodes.filter_map(|node| Some(record_of(node, records.get(&node.address)?, &specification))),
-    );
+    let records = Vec::from_iter(nodes.filter_map(|node| {
+        Some(record_of(
+            node,
+            records.get(&node.address)?,
+            specification.dependencies(&node.address).to_vec(),
+        ))
+    }));
     let outputs = OutputChanges {
         set: recorded.outputs.0.clone(),
         ..OutputChanges::default()
@@ -116,19 +121,4 @@ pub(super) fn import(
     context.wait(locker.import_records(&Vec::from_iter(&records), &outputs))?;
     adoption.state = Some((recorded.path.clone(), recorded.resources()));
     Ok(())
-}
-
-/// Returns the record of an instance, with the provider and the dependencies of its node.
-fn record_of(node: &NodeDecl, found: &Record, specification: &Specification) -> Record {
-    let mut record = Record {
-        addr: node.address.clone(),
-        name: node.address.name().into(),
-        dependencies: specification.dependencies(&node.address).into(),
-        ..found.clone()
-    };
-    let origin = record.origin_mut();
-    origin.provider = node.resource_type.source.clone();
-    origin.provider_key = node.resource_type.provider_key.clone();
-    record.promise(node.extras.lifecycle.recorded_lifecycle(Some(found)));
-    record
 }

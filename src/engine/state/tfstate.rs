@@ -198,16 +198,7 @@ impl Import {
     }
 
     fn add(&mut self, name: &str, found: &Record, node: &NodeDecl, specification: &CachedConfig) {
-        let mut record = Record {
-            addr: node.address.clone(),
-            name: node.address.name().into(),
-            dependencies: specification.dependencies(&node.address).into(),
-            ..found.clone()
-        };
-        let origin = record.origin_mut();
-        origin.provider = node.resource_type.source.clone();
-        origin.provider_key = node.resource_type.provider_key.clone();
-        record.promise(node.extras.lifecycle.recorded_lifecycle(Some(found)));
+        let record = record_of(node, found, specification.dependencies(&node.address));
         if found.origin.provider != node.resource_type.source {
             self.renamed.insert((
                 found.origin.provider.to_string(),
@@ -234,4 +225,19 @@ impl Import {
             }
         }
     }
+}
+
+/// Returns the record of an instance, with the provider and the dependencies of its node.
+pub(crate) fn record_of(node: &NodeDecl, found: &Record, dependencies: Vec<Address>) -> Record {
+    let mut record = Record {
+        addr: node.address.clone(),
+        name: node.address.name().into(),
+        dependencies: dependencies.into(),
+        ..found.clone()
+    };
+    let origin = record.origin_mut();
+    origin.provider = node.resource_type.source.clone();
+    origin.provider_key = node.resource_type.provider_key.clone();
+    record.set_lifecycle(node.extras.lifecycle.recorded_lifecycle(Some(found)));
+    record
 }

@@ -14,6 +14,15 @@ use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{CloseInfo, Conjunct, Cyclic, EnvId, Item, RefNode, Status, VId};
 use crate::eval::view::View;
 
+/// The way in which a reference closes a cycle.
+#[derive(Clone, Copy, PartialEq)]
+enum Cycle {
+    /// It points to a vertex that encloses it.
+    Ancestor,
+    /// The conjunct has come through the same reference before.
+    Path,
+}
+
 /// Detects reference cycles and structural cycles.
 pub(crate) struct Cycles<'e> {
     ev: &'e mut Evaluator,
@@ -63,7 +72,7 @@ impl Cycles<'_> {
         mut info: CloseInfo,
     ) -> (CloseInfo, bool) {
         if self.has_ancestor(v, arc) {
-            return self.mark_cyclic(v, arc, env, x, info);
+            return self.mark_cyclic(v, arc, env, x, info, Cycle::Ancestor);
         }
         let n = self.ev.vertices.state(v);
         if n.has_non_cyclic && info.cycle == Cyclic::Maybe {
@@ -100,7 +109,7 @@ impl Cycles<'_> {
                 if r.expr != x && n.has_non_cycle && n.has_non_cyclic && !feeding {
                     continue;
                 }
-                return self.mark_cyclic_path(v, arc, env, x, info);
+                return self.mark_cyclic(v, arc, env, x, info, Cycle::Path);
             }
             if r.expr == x && self.ev.vertices[arc].non_rooted() {
                 let (origin, aliases) = self.ev.vertices.origin_behind(r.node);
@@ -110,7 +119,7 @@ impl Cycles<'_> {
                         chain = true;
                         continue;
                     }
-                    return self.mark_cyclic_path(v, arc, env, x, info);
+                    return self.mark_cyclic(v, arc, env, x, info, Cycle::Path);
                 }
                 let p = self.ev.vertices[arc].parent;
                 if self.ev.vertices[r.arc].non_rooted()
@@ -119,7 +128,7 @@ impl Cycles<'_> {
                     && !self.ev.vertices[p].parent.is_some()
                     && self.ev.vertices.state(p).has_ancestor_cycle
                 {
-                    return self.mark_cyclic(v, arc, env, x, info);
+                    return self.mark_cyclic(v, arc, env, x, info, Cycle::Ancestor);
                 }
             }
         }
@@ -144,6 +153,7 @@ impl Cycles<'_> {
         self.ev.vertices.same(owner, v) || parent.is_some() && self.ev.vertices.same(owner, parent)
     }
 
+    /// Marks a conjunct as cyclic. The flag is true if it is held back until another arrives.
     fn mark_cyclic(
         &mut self,
         v: VId,
@@ -151,42 +161,17 @@ impl Cycles<'_> {
         env: Option<EnvId>,
         x: XId,
         mut info: CloseInfo,
+        cycle: Cycle,
     ) -> (CloseInfo, bool) {
         info.cycle = Cyclic::Yes;
         let Some(n) = self.ev.vertices.state_mut(v) else {
             return (info, env.is_some());
         };
         n.has_cyclic_conjunct = true;
-        n.has_ancestor_cycle = true;
+        n.has_ancestor_cycle |= cycle == Cycle::Ancestor;
+        let is_released = n.has_non_cycle || cycle == Cycle::Path && n.has_non_cyclic;
         match env {
-            Some(env) if !n.has_non_cycle => {
-                let conjunct = Conjunct {
-                    item: Item::Expr(x),
-                    env,
-                    info,
-                };
-                n.cyclic_conjuncts.push(CyclicConjunct { conjunct, arc });
-                (info, true)
-            }
-            _ => (info, false),
-        }
-    }
-
-    fn mark_cyclic_path(
-        &mut self,
-        v: VId,
-        arc: VId,
-        env: Option<EnvId>,
-        x: XId,
-        mut info: CloseInfo,
-    ) -> (CloseInfo, bool) {
-        info.cycle = Cyclic::Yes;
-        let Some(n) = self.ev.vertices.state_mut(v) else {
-            return (info, env.is_some());
-        };
-        n.has_cyclic_conjunct = true;
-        match env {
-            Some(env) if !n.has_non_cyclic && !n.has_non_cycle => {
+            Some(env) if !is_released => {
                 let conjunct = Conjunct {
                     item: Item::Expr(x),
                     env,

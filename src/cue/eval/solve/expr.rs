@@ -35,6 +35,18 @@ impl Expressions<'_> {
         self.eval_info(x, flags).map(|(v, _)| v)
     }
 
+    /// Replaces a vertex by its fatal error, or by the unknown that it reads as.
+    pub(super) fn error_or_value(&mut self, mut val: Val) -> Val {
+        if let Data::Vertex(v) = val.data {
+            let e = self.ev.vertices.bottom(v);
+            if e.is_some() && !self.ev.errors.incomplete(e) {
+                val = Val::bare(Data::Err(e));
+            }
+            val = self.ev.unknown_values().or_unknown(val);
+        }
+        val
+    }
+
     /// Evaluates an expression, and also returns the history of the references that it followed.
     pub(crate) fn eval_info(&mut self, x: XId, flags: Flags) -> R<(Val, CloseInfo)> {
         if let Expr::Val(v) = self.ev.program.expr(x)
@@ -51,13 +63,7 @@ impl Expressions<'_> {
         let (mut val, info) = self.ev.nested(|e| e.expressions().eval_expr(x, flags))?;
         let first = self.ev.reg.errs;
         self.ev.reg.errs = self.ev.reporter().combine(first, outer);
-        if let Data::Vertex(v) = val.data {
-            let e = self.ev.vertices.bottom(v);
-            if e.is_some() && !self.ev.errors.incomplete(e) {
-                val = Val::bare(Data::Err(e));
-            }
-            val = self.ev.unknown_values().or_unknown(val);
-        }
+        val = self.error_or_value(val);
         if let Some(e) = val.err() {
             let e = self.ev.reporter().position_cycle_error(e);
             if self.ev.reg.errs != e {

@@ -315,13 +315,7 @@ impl Resolver<'_> {
         };
         let first = self.ev.reg.errs;
         self.ev.reg.errs = self.ev.reporter().combine(first, outer);
-        if let Data::Vertex(v) = val.data {
-            let e = self.ev.vertices.bottom(v);
-            if e.is_some() && !self.ev.errors.incomplete(e) {
-                val = Val::bare(Data::Err(e));
-            }
-            val = self.ev.unknown_values().or_unknown(val);
-        }
+        val = self.ev.expressions().error_or_value(val);
         if let Some(e) = val.err() {
             let e = self.ev.reporter().position_cycle_error(e);
             self.ev.reporter().add_error(e);

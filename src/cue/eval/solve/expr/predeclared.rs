@@ -1,5 +1,8 @@
 //! The predeclared names: types, ranges, functions.
 
+use crate::eval::solve::validate::Config;
+use std::ops::ControlFlow;
+
 use super::Expressions;
 use crate::eval::Evaluator;
 use crate::eval::library::{Call, Func, Param, R};
@@ -515,13 +518,26 @@ fn own_value(c: &mut Call<'_>) -> R<Option<Val>> {
     }
 }
 
-const SCHEMA: crate::eval::solve::validate::Config = crate::eval::solve::validate::Config {
+const SCHEMA: Config = Config {
     concrete: false,
     required: true,
     no_cycles: false,
     incomplete: true,
     all: false,
 };
+
+/// Returns the value that `matchN` or `matchIf` checks, or their result if there is none to check.
+fn value_to_match(c: &mut Call<'_>) -> R<ControlFlow<Val, Val>> {
+    let Some(own) = own_value(c)? else {
+        return Ok(ControlFlow::Break(Val::bare(Data::Bool(false))));
+    };
+    if c.ctx.view().note_cyclic() {
+        let (pos, mut expressions) = (c.pos(), c.ctx.expressions());
+        let error = expressions.error_val_at(Code::Structural, pos, "structural cycle", vec![]);
+        return Ok(ControlFlow::Break(error));
+    }
+    Ok(ControlFlow::Continue(own))
+}
 
 fn match_n(c: &mut Call<'_>) -> R<Val> {
     if !c.ctx.reg.is_validator {
@@ -530,19 +546,10 @@ fn match_n(c: &mut Call<'_>) -> R<Val> {
             vec![],
         );
     }
-    let no = Val::bare(Data::Bool(false));
-    let Some(own) = own_value(c)? else {
-        return Ok(no);
+    let own = match value_to_match(c)? {
+        ControlFlow::Continue(own) => own,
+        ControlFlow::Break(result) => return Ok(result),
     };
-    if c.ctx.view().note_cyclic() {
-        let pos = c.pos();
-        return Ok(c.ctx.expressions().error_val_at(
-            Code::Structural,
-            pos,
-            "structural cycle",
-            vec![],
-        ));
-    }
     // One failing element makes the list an error, but the elements must still be tried.
     let checks: Vec<VId> = match list_of(c, 2)? {
         None => Vec::new(),
@@ -636,19 +643,10 @@ fn match_if(c: &mut Call<'_>) -> R<Val> {
             vec![],
         );
     }
-    let no = Val::bare(Data::Bool(false));
-    let Some(own) = own_value(c)? else {
-        return Ok(no);
+    let own = match value_to_match(c)? {
+        ControlFlow::Continue(own) => own,
+        ControlFlow::Break(result) => return Ok(result),
     };
-    if c.ctx.view().note_cyclic() {
-        let pos = c.pos();
-        return Ok(c.ctx.expressions().error_val_at(
-            Code::Structural,
-            pos,
-            "structural cycle",
-            vec![],
-        ));
-    }
     let test = schema(c, 1);
     let v = c.ctx.unify_values(own, test)?;
     let failed = c.ctx.validation().validate_inner(v, SCHEMA)?.is_some();
