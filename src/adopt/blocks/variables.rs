@@ -1,7 +1,8 @@
 //! Translates variables: their types, their defaults, and the values that they are given.
 
 use super::{Bodies, SECRETS, is_true};
-use crate::code::{comment, member, quote};
+use crate::Caution;
+use crate::code::{Code, comment, member, quote};
 use crate::folder::Module;
 use crate::inputs::literal;
 use crate::providers::REMOTE_STATE;
@@ -87,6 +88,19 @@ fn passed_default<'a>(module: &Module, block: &'a Block) -> Option<&'a Expr> {
         .body
         .get("default")
         .filter(|it| is_forwarded || has_fields(it))
+}
+
+/// Returns `NAME` for a reference such as `module.NAME.output`.
+fn call_of(mut value: &Expr) -> Option<&str> {
+    loop {
+        match &*value.kind {
+            Kind::Get(base, name) if matches!(&*base.kind, Kind::Name(it) if it == "module") => {
+                return Some(name);
+            }
+            Kind::Get(base, _) | Kind::Index(base, _) => value = base,
+            _ => return None,
+        }
+    }
 }
 
 /// Returns the type of the tag for a variable, if one can set it.
@@ -246,6 +260,18 @@ impl Scope<'_> {
         self.further_fields.extend(check);
     }
 
+    /// Returns true if an input has to be passed as plain data, because it is a collection that
+    /// another call of the same module returns. CUE would evaluate its fields again inside the same
+    /// expressions, and report a structural cycle. A copy is unknown if any part is, so the first
+    /// attempt at a translation makes none.
+    fn needs_copy(&self, called: &Module, value: &Expr, code: &Code) -> bool {
+        let job = self.shared.job;
+        let source = call_of(value).and_then(|name| self.module.calls.get(name));
+        job.caution != Caution::Nowhere
+            && source.is_some_and(|index| job.folder.modules[*index].dir == called.dir)
+            && !matches!(code.kind(), Type::String | Type::Number | Type::Bool)
+    }
+
     /// Returns the fields that a call gives to the variables of a module.
     pub(super) fn inputs<'b>(
         &mut self,
@@ -271,6 +297,13 @@ impl Scope<'_> {
                 let is_null = of(Kind::Binary("==", value.clone(), of(Kind::Null)));
                 let either = of(Kind::Conditional(is_null, default.clone(), value.clone()));
                 code = self.value(&either, &kind).or_null(false);
+            }
+            if self.needs_copy(called, value, &code) {
+                let (marshal, unmarshal) = (
+                    member("encoding/json.Marshal"),
+                    member("encoding/json.Unmarshal"),
+                );
+                code.text = format!("{unmarshal}({marshal}({}))", code.text);
             }
             let field = self.field(&self.label(name), &code, !is_nullable);
             fields.push(self.commented(comments, &field));
