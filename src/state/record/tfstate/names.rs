@@ -22,7 +22,20 @@ pub struct InstanceName {
 impl InstanceName {
     /// Reads an address that is Terraform's, written as a path of CUE.
     pub fn parse(address: &Address, mode: Mode, kind: &str) -> Option<Self> {
-        Self::of_steps(&address.steps(), mode, kind)
+        match &address.steps()[..] {
+            [Step::Field(first), Step::Field(text)] if first == "left" && kind != "left" => {
+                Self::of_text(text, mode, kind)
+            }
+            steps => Self::of_steps(steps, mode, kind),
+        }
+    }
+
+    /// Parses an address in Terraform's syntax, such as the one in `left."ADDRESS"`, under which
+    /// `pravo adopt` keeps a resource that is no longer declared.
+    fn of_text(text: &str, mode: Mode, kind: &str) -> Option<Self> {
+        let path = text.replace("[\"", ".\"").replace("\"]", "\"");
+        let name = Self::of_steps(&Address::parse(&path).ok()?.steps(), mode, kind)?;
+        (name.to_string() == text).then_some(name)
     }
 
     fn of_steps(steps: &[Step], mode: Mode, kind: &str) -> Option<Self> {
