@@ -385,9 +385,11 @@ impl ResourceGraph {
 
 /// Returns the indexes of the nodes that have `create_before_destroy`, or whose records do.
 fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
-    let promised = records.values().filter(|kept| kept.create_before_destroy);
+    let promised = records
+        .values()
+        .filter(|stored| stored.create_before_destroy);
     let promised: BTreeMap<&Address, &Record> = promised
-        .flat_map(|kept| kept.addresses().map(|address| (address, &kept.value)))
+        .flat_map(|stored| stored.addresses().map(|address| (address, &stored.value)))
         .collect();
     let is_first = |index: &usize| {
         let decl = &nodes[*index].decl;

@@ -21,15 +21,15 @@ impl Known {
         let indexes: Vec<_> = records.keys().map(|at| graph.index(at)).collect();
         let mut declared = vec![None; graph.nodes.len()];
         let (mut undeclared, mut with_secrets) = (Records::new(), BTreeSet::new());
-        for (index, (address, kept)) in indexes.into_iter().zip(records) {
+        for (index, (address, stored)) in indexes.into_iter().zip(records) {
             let Some(index) = index else {
-                undeclared.insert(address, kept);
+                undeclared.insert(address, stored);
                 continue;
             };
-            if !kept.extras.sensitive.is_empty() {
+            if !stored.extras.sensitive.is_empty() {
                 with_secrets.insert(index);
             }
-            declared[index] = Some(kept);
+            declared[index] = Some(stored);
         }
         Self {
             graph: Arc::clone(graph),
@@ -67,15 +67,15 @@ impl Known {
     }
 
     /// Inserts or replaces a record.
-    pub(crate) fn put(&mut self, kept: Arc<Versioned<Record>>) {
-        match self.graph.index(&kept.addr) {
+    pub(crate) fn put(&mut self, stored: Arc<Versioned<Record>>) {
+        match self.graph.index(&stored.addr) {
             Some(index) => {
-                if !kept.extras.sensitive.is_empty() {
+                if !stored.extras.sensitive.is_empty() {
                     Arc::make_mut(&mut self.with_secrets).insert(index);
                 }
-                Arc::make_mut(&mut self.declared)[index] = Some(kept);
+                Arc::make_mut(&mut self.declared)[index] = Some(stored);
             }
-            None => drop(Arc::make_mut(&mut self.undeclared).insert(kept.addr.clone(), kept)),
+            None => drop(Arc::make_mut(&mut self.undeclared).insert(stored.addr.clone(), stored)),
         }
     }
 
@@ -96,14 +96,14 @@ impl Known {
     pub(crate) fn all(&self) -> Records {
         let mut all = Records::clone(&self.undeclared);
         let declared = self.declared.iter().flatten();
-        all.extend(declared.map(|kept| (kept.addr.clone(), Arc::clone(kept))));
+        all.extend(declared.map(|stored| (stored.addr.clone(), Arc::clone(stored))));
         all
     }
 
     /// Returns all records, by address.
     pub(crate) fn sorted(&self) -> impl Iterator<Item = &Versioned<Record>> {
-        let mut all: Vec<_> = self.indexed().map(|(_, kept)| kept).collect();
-        all.sort_by_key(|kept| &kept.value.addr);
+        let mut all: Vec<_> = self.indexed().map(|(_, stored)| stored).collect();
+        all.sort_by_key(|stored| &stored.value.addr);
         all.into_iter()
     }
 }

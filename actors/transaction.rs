@@ -258,13 +258,13 @@ impl Handler<Import> for Transaction {
 impl Handler<UndoImport> for Transaction {
     type Result = ResponseActFuture<Self, Result<(), RunError>>;
 
-    fn handle(&mut self, UndoImport(kept): UndoImport, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, UndoImport(stored): UndoImport, _: &mut Self::Context) -> Self::Result {
         let locker = self.locker.clone();
-        let touched = Touched::new(kept.addr.clone(), Action::Forget, kept.revision, 0);
+        let touched = Touched::new(stored.addr.clone(), Action::Forget, stored.revision, 0);
         let work = async move {
-            let held = locker.acquire(&kept.addr, &Purpose::default()).await;
+            let held = locker.acquire(&stored.addr, &Purpose::default()).await;
             let held = held.map_err(|refusal| RunError::rejected("plan", &refusal))?;
-            let removed = locker.state().delete_record(&kept.addr, &kept.version);
+            let removed = locker.state().delete_record(&stored.addr, &stored.version);
             let removed = removed.await;
             locker.release(held, Ending::Nothing).await?;
             Ok(removed?)

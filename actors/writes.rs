@@ -66,17 +66,23 @@ impl Unwritten {
 
     /// Returns the records as they would be after these moves.
     pub(crate) fn move_records(&self, moves: &Moves, mut records: Records) -> Records {
-        let readers = records.values().filter(|kept| moves.is_followed_by(kept));
+        let readers = records
+            .values()
+            .filter(|versioned| moves.is_followed_by(versioned));
         let addresses = moves.iter().map(|(from, _)| from);
-        let addresses = Vec::from_iter(addresses.chain(readers.map(|kept| &kept.addr)).cloned());
+        let addresses = Vec::from_iter(
+            addresses
+                .chain(readers.map(|versioned| &versioned.addr))
+                .cloned(),
+        );
         let mut stored = self.stored.borrow_mut();
         for address in addresses {
-            let Some(kept) = records.remove(&address) else {
+            let Some(versioned) = records.remove(&address) else {
                 continue;
             };
-            let (value, version) = (moves.apply(&kept), kept.version.clone());
+            let (value, version) = (moves.apply(&versioned), versioned.version.clone());
             let as_stored = stored.remove(&address);
-            let as_stored = as_stored.unwrap_or_else(|| Some(kept.value.clone()));
+            let as_stored = as_stored.unwrap_or_else(|| Some(versioned.value.clone()));
             stored.insert(value.addr.clone(), as_stored);
             records.insert(value.addr.clone(), Arc::new(Versioned { value, version }));
         }

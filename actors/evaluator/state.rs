@@ -341,7 +341,7 @@ impl EvalState {
     }
 
     fn record(&self, index: usize) -> Option<&Record> {
-        self.input.records.at(index).map(|kept| &kept.value)
+        self.input.records.at(index).map(|stored| &stored.value)
     }
 
     /// Returns the values of a node as its dependents see them, or `None` if it has none yet.

@@ -294,7 +294,7 @@ impl ApplyRun<'_> {
         policies?;
         let mut records = records?;
         let moved = stale(&self.plan, |address| {
-            records.get(address).map(|kept| &kept.value)
+            records.get(address).map(|stored| &stored.value)
         });
         if !moved.is_empty() {
             return Err(RunError::stale(self.is_saved, &moved));
@@ -309,7 +309,7 @@ impl ApplyRun<'_> {
         for job in &mut self.jobs {
             if let Some(subject) = &mut job.subject {
                 let record = records.remove(&job.address);
-                subject.record = record.map(|kept| Box::new(Arc::unwrap_or_clone(kept)));
+                subject.record = record.map(|stored| Box::new(Arc::unwrap_or_clone(stored)));
             }
         }
         Ok(())

@@ -161,7 +161,7 @@ impl Gate {
     /// Only an import or a move gives an object a second record, so other types are left out.
     fn alike(&self) -> &HashMap<Name, HashMap<String, Vec<Address>>> {
         self.alike.get_or_init(|| {
-            let records = self.records.indexed().map(|(_, kept)| &kept.value);
+            let records = self.records.indexed().map(|(_, stored)| &stored.value);
             let resources: Vec<&Record> = records.filter(|r| r.mode == Mode::Managed).collect();
             let kinds: HashSet<&Name> = resources
                 .iter()

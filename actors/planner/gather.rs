@@ -343,7 +343,7 @@ pub(super) fn declared_change(
     index: usize,
     entry: Entry,
 ) -> (Change, Box<PlannedState>) {
-    let record = findings.records.at(index).map(|kept| &kept.value);
+    let record = findings.records.at(index).map(|stored| &stored.value);
     let node = &graph.nodes[index];
     let address = node.decl.address.clone();
     let mut dependents: Vec<Address> = graph
@@ -433,7 +433,10 @@ fn gone_change(
     address: Address,
     entry: Entry,
 ) -> (Change, Box<PlannedState>) {
-    let record = findings.records.of(index, &address).map(|kept| &kept.value);
+    let record = findings
+        .records
+        .of(index, &address)
+        .map(|stored| &stored.value);
     let typed = record.and_then(|record| graph.type_of(record));
     let mut dependents: Vec<Address> = edges
         .dependents((index, &address))

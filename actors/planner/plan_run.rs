@@ -322,17 +322,17 @@ impl<'a> PlanRun<'a> {
     async fn removed(&mut self) -> Result<(), RunError> {
         let (all, records) = (self.options.destroy, self.findings.records.clone());
         let mut gone: Vec<Address> = if all {
-            records.sorted().map(|kept| kept.addr.clone()).collect()
+            records.sorted().map(|stored| stored.addr.clone()).collect()
         } else {
             self.findings.undeclared(&self.context.graph)
         };
         gone.retain(|address| !self.findings.left_out.contains(address));
         let (left, gate) = (self.left_locks(), self.gate(gone.iter().cloned().collect()));
         let mut missing = BTreeMap::<_, Vec<Address>>::new();
-        for kept in gone.iter().filter_map(|address| records.get(address)) {
+        for stored in gone.iter().filter_map(|address| records.get(address)) {
             let removal = removed::Removal {
-                record: kept,
-                lock: left.get(&kept.addr),
+                record: stored,
+                lock: left.get(&stored.addr),
                 destroy: all,
                 transaction: self.transaction.clone(),
                 txn: self.txn.clone(),
@@ -341,14 +341,14 @@ impl<'a> PlanRun<'a> {
             };
             match removed::plan(self.context, &gate, removal).await {
                 removed::Follows::Entry(entry) => {
-                    self.findings.removed(&kept.addr, Planned::Entry(entry))
+                    self.findings.removed(&stored.addr, Planned::Entry(entry))
                 }
                 removed::Follows::Left(entry, why) => {
-                    self.warn_of_forgotten(kept, &why);
-                    if let Err(error) = self.pass_on_protection(&gate, kept, &why) {
+                    self.warn_of_forgotten(stored, &why);
+                    if let Err(error) = self.pass_on_protection(&gate, stored, &why) {
                         self.errors.push((LAST, error));
                     }
-                    self.findings.removed(&kept.addr, Planned::Entry(entry));
+                    self.findings.removed(&stored.addr, Planned::Entry(entry));
                 }
                 removed::Follows::Work(work) => {
                     self.active.plan_record(Role::Record, work);
@@ -356,10 +356,10 @@ impl<'a> PlanRun<'a> {
                 }
                 removed::Follows::Missing => {
                     let key = (
-                        kept.origin.provider_key.clone(),
-                        kept.origin.provider.clone(),
+                        stored.origin.provider_key.clone(),
+                        stored.origin.provider.clone(),
                     );
-                    missing.entry(key).or_default().push(kept.addr.clone());
+                    missing.entry(key).or_default().push(stored.addr.clone());
                 }
                 removed::Follows::Failed(error) => self.errors.push((LAST, error)),
             }

@@ -46,20 +46,20 @@ pub(super) struct Removal<'a> {
 
 /// Decides what to do with a record that is undeclared, or is part of a destroy.
 pub(super) async fn plan(context: &RunContext, gate: &Gate, removal: Removal<'_>) -> Follows {
-    let kept = removal.record;
+    let stored = removal.record;
     let causes = if removal.destroy {
         Vec::new()
     } else {
         vec![Reason::NotInSpecification]
     };
-    if kept.mode == Mode::Data {
+    if stored.mode == Mode::Data {
         return Follows::Entry(Box::new(bare(
             Action::NoOp,
             causes,
             PlannedState::default(),
         )));
     }
-    match gate.removal(kept) {
+    match gate.removal(stored) {
         DestroyDecision::Destroy => {}
         DestroyDecision::Leave(why) => {
             return Follows::Left(
@@ -67,14 +67,14 @@ pub(super) async fn plan(context: &RunContext, gate: &Gate, removal: Removal<'_>
                 why,
             );
         }
-        DestroyDecision::Refuse(why) => return Follows::Failed(gate.refusal(kept, &why)),
+        DestroyDecision::Refuse(why) => return Follows::Failed(gate.refusal(stored, &why)),
     }
-    let provider = match instance_of(&context.nodes, kept).await {
+    let provider = match instance_of(&context.nodes, stored).await {
         Ok(provider) => provider,
         Err(None) => return Follows::Missing,
         Err(Some(error)) => return Follows::Failed(error),
     };
-    let typed = match usable_type(context, kept, &provider) {
+    let typed = match usable_type(context, stored, &provider) {
         Ok(typed) => typed,
         Err(error) => return Follows::Failed(error),
     };
@@ -111,7 +111,7 @@ fn work(
     causes: Vec<Reason>,
 ) -> PlanWork {
     let Removal {
-        record: kept,
+        record: stored,
         lock,
         transaction,
         txn,
@@ -121,7 +121,7 @@ fn work(
     } = removal;
     let declared = context
         .graph
-        .index(&kept.addr)
+        .index(&stored.addr)
         .map(|index| &context.graph.nodes[index]);
     let age = declared
         .map_or(&context.graph.default_age, |node| &node.age)
@@ -134,21 +134,21 @@ fn work(
         lock,
         provider_config: Some(provider.digest.as_deref()),
     };
-    let read = read_cause(kept, &look, now);
+    let read = read_cause(stored, &look, now);
     PlanWork {
-        address: kept.addr.clone(),
+        address: stored.addr.clone(),
         index: None,
-        mode: kept.mode,
-        type_name: kept.origin.type_name.clone(),
-        source: kept.origin.provider.clone(),
+        mode: stored.mode,
+        type_name: stored.origin.type_name.clone(),
+        source: stored.origin.provider.clone(),
         typed,
         age,
-        record: Some(Arc::new(kept.clone())),
+        record: Some(Arc::new(stored.clone())),
         earlier: None,
         provider: context
             .nodes
             .providers
-            .of_instance(&provider, &kept.origin.provider),
+            .of_instance(&provider, &stored.origin.provider),
         aim: Aim::Delete {
             read,
             causes,

@@ -55,7 +55,7 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
     look(context)?;
     warn_of_missing_configuration(context);
     let imports = provider_imports(&context.root);
-    let tell = |event: pravo_install::Event<'_>| emit(context, event);
+    let listener = |event: pravo_install::Event<'_>| emit(context, event);
     let module = Module::of(&context.root);
     let made = module.make()?;
     for file in built_in_files() {
@@ -72,7 +72,7 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
     }
     let mut work = Work {
         context,
-        installer: Installer::new(options(context, arguments), &tell)?,
+        installer: Installer::new(options(context, arguments), &listener)?,
         done: BTreeMap::new(),
         module,
         wrote: Vec::new(),

@@ -139,7 +139,7 @@ impl Reader {
         Ok(self
             .context
             .wait(self.state.record(address))?
-            .map(|kept| kept.value))
+            .map(|stored| stored.value))
     }
 
     /// Returns the attributes of a record, and the names of those that are or may be sensitive.
@@ -209,8 +209,8 @@ impl Reader {
             return Err(no_record(start));
         }
         let mut readers: BTreeMap<&Address, Vec<&Address>> = BTreeMap::new();
-        for (from, kept) in &records {
-            for to in &kept.value.dependencies {
+        for (from, stored) in &records {
+            for to in &stored.value.dependencies {
                 readers.entry(to).or_default().push(from);
             }
         }

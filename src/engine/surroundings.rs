@@ -73,9 +73,9 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
         HashSet::<&Address>::from_iter(changed),
         Schemas::new(&context.root),
     );
-    for kept in context.wait(state.records())?.values() {
-        if !kept.gone && !changed.contains(&kept.addr) {
-            found.unchanged.push(unchanged(kept, &mut schemas)?);
+    for stored in context.wait(state.records())?.values() {
+        if !stored.gone && !changed.contains(&stored.addr) {
+            found.unchanged.push(unchanged(stored, &mut schemas)?);
         }
     }
     found.outputs = context.wait(state.outputs())?.unwrap_or_default();

@@ -92,7 +92,7 @@ pub struct Installer<'a> {
     plugin_dir: OnceCell<PluginDir>,
     /// The addresses of services that hosts have named.
     pub(crate) services: RefCell<BTreeMap<String, Url>>,
-    tell: &'a dyn Fn(Event<'_>),
+    listener: &'a dyn Fn(Event<'_>),
 }
 
 impl<'a> Installer<'a> {
@@ -100,7 +100,7 @@ impl<'a> Installer<'a> {
     ///
     /// # Errors
     /// Fails if the CLI configuration or the lock file is invalid.
-    pub fn new(options: Options, tell: &'a dyn Fn(Event<'_>)) -> Result<Self, InstallError> {
+    pub fn new(options: Options, listener: &'a dyn Fn(Event<'_>)) -> Result<Self, InstallError> {
         let mut config = config::load(&options.plugins.config)?;
         let mut variables = options.environment.iter();
         config.cache_without_lock |= variables.any(|(name, value)| {
@@ -118,7 +118,7 @@ impl<'a> Installer<'a> {
             web: OnceCell::new(),
             plugin_dir: OnceCell::new(),
             services: RefCell::default(),
-            tell,
+            listener,
         })
     }
 
@@ -332,7 +332,12 @@ impl<'a> Installer<'a> {
         let home = self.options.plugins.config.home.iter();
         let helpers: Vec<PathBuf> = home.map(|home| home.join(".terraform.d/plugins")).collect();
         let tokens = Tokens::new(&self.config, &self.options.environment, &helpers);
-        let web = Web::new(tokens, self.options.pause, &self.options.roots, self.tell);
+        let web = Web::new(
+            tokens,
+            self.options.pause,
+            &self.options.roots,
+            self.listener,
+        );
         let web = web.map_err(SourceError::Unasked)?;
         Ok(self.web.get_or_init(|| web))
     }
@@ -343,7 +348,7 @@ impl<'a> Installer<'a> {
             return Ok(plugin_dir);
         }
         let busy = || {
-            (self.tell)(Event::Warning(
+            (self.listener)(Event::Warning(
                 "waiting for another \"pravo init\" of this root",
             ))
         };
@@ -374,7 +379,7 @@ impl<'a> Installer<'a> {
     }
 
     pub(crate) fn emit(&self, event: Event<'_>) {
-        (self.tell)(event);
+        (self.listener)(event);
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) struct Web<'a> {
     tokens: Tokens,
     /// The pause before the first retry. Each later one is twice as long.
     pause: Duration,
-    tell: &'a dyn Fn(Event<'_>),
+    listener: &'a dyn Fn(Event<'_>),
 }
 
 /// The error of a request.
@@ -134,7 +134,7 @@ impl<'a> Web<'a> {
         tokens: Tokens,
         pause: Duration,
         roots: &[Vec<u8>],
-        tell: &'a dyn Fn(Event<'_>),
+        listener: &'a dyn Fn(Event<'_>),
     ) -> Result<Self, String> {
         let wrong = |error: reqwest::Error| format!("could not connect: {}", innermost(&error));
         let mut builder = Client::builder()
@@ -150,13 +150,13 @@ impl<'a> Web<'a> {
             client: builder.build().map_err(wrong)?,
             tokens,
             pause,
-            tell,
+            listener,
         })
     }
 
     /// Emits an event.
     pub(crate) fn emit(&self, event: Event<'_>) {
-        (self.tell)(event);
+        (self.listener)(event);
     }
 
     /// Reads a document of JSON. Returns as well the address that it came from in the end: what the

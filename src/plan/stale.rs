@@ -44,7 +44,7 @@ impl std::fmt::Display for Stale {
 /// specification, then removed ones by address. `current` looks up a record in the state.
 pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) -> Vec<Stale> {
     let mut found = Vec::new();
-    let judge = |address: &Address, expected: &Revision, read_only: bool| {
+    let check = |address: &Address, expected: &Revision, read_only: bool| {
         let now = current(address).map_or_else(Revision::none, Record::at);
         (now.fit(expected) != Fit::Same).then(|| Stale {
             address: address.clone(),
@@ -53,8 +53,8 @@ pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) 
             read_only,
         })
     };
-    found.extend(plan.expects.iter().filter_map(|(a, e)| judge(a, e, false)));
-    found.extend(plan.reads.iter().filter_map(|(a, e)| judge(a, e, true)));
+    found.extend(plan.expects.iter().filter_map(|(a, e)| check(a, e, false)));
+    found.extend(plan.reads.iter().filter_map(|(a, e)| check(a, e, true)));
     let indexes: HashMap<&Address, usize> = plan
         .order
         .iter()

@@ -117,8 +117,8 @@ impl Reasons<'_> {
             return false;
         };
         let inner = self.view.ev.deref(v);
-        let settled = matches!(self.view.shape(v), Shape::Struct(_) | Shape::List(_));
-        settled
+        let is_composite = matches!(self.view.shape(v), Shape::Struct(_) | Shape::List(_));
+        is_composite
             && self.view.ev.field(inner, below[0]).is_none()
             && !self.view.ev.may_get_field(inner, below[0])
     }

@@ -72,22 +72,22 @@ pub(crate) struct ConfigSummary {
 
 /// Writes each distinct type once, then each node with the index of its type.
 fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
-    let (mut types, mut places) = (Vec::new(), FxHashMap::default());
+    let (mut types, mut indexes) = (Vec::new(), FxHashMap::default());
     let mut placed = Vec::with_capacity(nodes.len());
     for node in nodes {
-        let place = places.entry(&node.resource_type).or_insert_with(|| {
+        let index = indexes.entry(&node.resource_type).or_insert_with(|| {
             types.push(&node.resource_type);
             types.len() - 1
         });
-        placed.push((*place, node));
+        placed.push((*index, node));
     }
     (types, placed).serialize(to)
 }
 
 fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, D::Error> {
     let (types, placed) = <(Vec<Arc<ResourceType>>, Vec<(usize, NodeDecl)>)>::deserialize(from)?;
-    let node = |(place, node): (usize, NodeDecl)| {
-        let resource_type = Arc::clone(types.get(place)?);
+    let node = |(index, node): (usize, NodeDecl)| {
+        let resource_type = Arc::clone(types.get(index)?);
         Some(Arc::new(NodeDecl {
             resource_type,
             ..node
@@ -398,24 +398,24 @@ impl CachedConfig {
         if let Some(at) = summary.providers.iter().position(|p| p.address == *address) {
             return summary.provider_dependencies[at].clone();
         }
-        let place = summary
+        let index = summary
             .nodes
             .iter()
             .position(|node| node.address == *address);
-        place.map_or_else(Vec::new, |place| self.dependencies_at(place))
+        index.map_or_else(Vec::new, |index| self.dependencies_at(index))
     }
 
     /// Like [`CachedConfig::dependencies`], for the node with this index in
     /// [`CachedConfig::nodes`].
-    pub fn dependencies_at(&self, place: usize) -> Vec<Address> {
+    pub fn dependencies_at(&self, index: usize) -> Vec<Address> {
         let saved = |summary: &ConfigSummary| {
-            let places = summary.dependencies[place].iter();
-            places
+            let indexes = summary.dependencies[index].iter();
+            indexes
                 .map(|above| summary.nodes[*above as usize].address.clone())
                 .collect()
         };
         self.either(saved, |fresh| {
-            fresh.dependencies(&fresh.nodes()[place].address).to_vec()
+            fresh.dependencies(&fresh.nodes()[index].address).to_vec()
         })
     }
 
@@ -434,7 +434,7 @@ impl CachedConfig {
     /// Returns the cached input digest of a subject.
     pub fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
         match subject {
-            Subject::Node(place) => *self.digests.nodes.get(place)?,
+            Subject::Node(index) => *self.digests.nodes.get(index)?,
             Subject::Output(name) => self.digests.outputs.get(name).copied(),
         }
     }
@@ -442,7 +442,7 @@ impl CachedConfig {
     /// Caches an input digest.
     pub fn cache_digest(&mut self, subject: Subject<'_>, digest: InputDigest) {
         let old = match subject {
-            Subject::Node(place) => match self.digests.nodes.get_mut(place) {
+            Subject::Node(index) => match self.digests.nodes.get_mut(index) {
                 Some(kept) => kept.replace(digest),
                 None => return,
             },
@@ -479,7 +479,7 @@ impl CachedConfig {
             (None, None) => return Ok(()),
         };
         let mut remote = summary.answers.remote.iter();
-        if summary.settings.state.has_keys() || remote.any(|(place, _)| place.has_keys()) {
+        if summary.settings.state.has_keys() || remote.any(|(location, _)| location.has_keys()) {
             // Keys are never saved, so each command has to evaluate them.
             return Ok(());
         }

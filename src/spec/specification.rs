@@ -201,14 +201,14 @@ impl Specification {
 
     /// Returns the declarations, without their values.
     pub(crate) fn summary(&self) -> ConfigSummary {
-        let place = |address: &Address| u32::try_from(*self.numbers.get(address)?).ok();
-        let places = |links: &Links| links.dependencies.iter().filter_map(place).collect();
+        let index = |address: &Address| u32::try_from(*self.numbers.get(address)?).ok();
+        let indexes = |links: &Links| links.dependencies.iter().filter_map(index).collect();
         ConfigSummary {
             settings: self.settings.clone(),
             providers: self.providers.clone(),
             provider_dependencies: self.provider_dependencies.clone(),
             nodes: self.nodes.clone(),
-            dependencies: self.links.iter().map(places).collect(),
+            dependencies: self.links.iter().map(indexes).collect(),
             ephemerals: self.ephemerals.clone(),
             needs: self.needs.clone(),
             reads: self.reads.clone(),
@@ -237,7 +237,7 @@ impl Specification {
     fn position(&self, number: usize) -> Option<&Position> {
         match number.checked_sub(self.nodes.len()) {
             None => self.nodes[number].position.as_ref(),
-            Some(place) => self.ephemerals[place].position.as_ref(),
+            Some(index) => self.ephemerals[index].position.as_ref(),
         }
     }
 }

@@ -361,11 +361,11 @@ impl View {
     /// Returns the first position of a value outside generated packages.
     pub(crate) fn position(&self, v: VId) -> Option<Position> {
         let is_written = |pos: &Pos| self.file(*pos).is_some_and(|file| !file.is_generated);
-        self.place(self.ev.positions(v).iter().copied().find(is_written)?)
+        self.locate(self.ev.positions(v).iter().copied().find(is_written)?)
     }
 
     /// Converts an evaluator position to one for messages.
-    pub(crate) fn place(&self, pos: Pos) -> Option<Position> {
+    pub(crate) fn locate(&self, pos: Pos) -> Option<Position> {
         let location = self.ev.sources.locate(pos)?;
         Some(Position {
             file: self.file(pos)?.name.clone(),

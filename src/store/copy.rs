@@ -129,9 +129,14 @@ async fn mirror(
         .iter()
         .filter(|(key, object)| !holds(to, key, object))
         .collect();
-    let writes = differ
-        .iter()
-        .map(|(key, object)| write(backend, key, object, to.get(*key).map(|kept| &kept.version)));
+    let writes = differ.iter().map(|(key, object)| {
+        write(
+            backend,
+            key,
+            object,
+            to.get(*key).map(|stored| &stored.version),
+        )
+    });
     stream::iter(writes)
         .buffer_unordered(AT_ONCE)
         .try_collect::<()>()
@@ -161,13 +166,13 @@ async fn copy_head(source: &dyn ObjectStore, backend: &dyn ObjectStore) -> Resul
         .await?
         .ok_or_else(|| conflict(source, META))?;
     match backend.get(META).await? {
-        Some(kept) if kept.bytes == head.bytes => Ok(()),
-        kept => {
+        Some(stored) if stored.bytes == head.bytes => Ok(()),
+        stored => {
             write(
                 backend,
                 META,
                 &head,
-                kept.as_ref().map(|kept| &kept.version),
+                stored.as_ref().map(|stored| &stored.version),
             )
             .await
         }

@@ -55,7 +55,7 @@ impl Locker {
     ) -> Result<(), LockError> {
         let addrs = written.iter().map(|(new, _)| &new.addr);
         let addrs = addrs
-            .chain(removed.iter().map(|kept| &kept.addr))
+            .chain(removed.iter().map(|stored| &stored.addr))
             .cloned()
             .collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
@@ -69,7 +69,7 @@ impl Locker {
     /// Fails if a node is locked, a record was written since it was read, or the state can't be
     /// written.
     pub async fn remove_records(&self, records: &[Versioned<Record>]) -> Result<(), LockError> {
-        let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
+        let addrs = records.iter().map(|stored| stored.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let done = edit.remove(records).await;
         edit.end(open, done, "removed").await
@@ -128,24 +128,24 @@ impl Locker {
 
 /// The records that a move affects.
 struct Moving {
-    places: Moves,
+    renames: Moves,
     /// The records that stay and have an edge to one that moves.
     readers: Vec<Versioned<Record>>,
 }
 
 impl Moving {
-    async fn find(locker: &Locker, places: Moves) -> Result<Self, Error> {
+    async fn find(locker: &Locker, renames: Moves) -> Result<Self, Error> {
         let records = locker.state().records().await?.into_values();
-        let readers = records.filter(|record| places.is_followed_by(record));
+        let readers = records.filter(|record| renames.is_followed_by(record));
         Ok(Self {
             readers: readers.map(std::sync::Arc::unwrap_or_clone).collect(),
-            places,
+            renames,
         })
     }
 
     fn addresses(&self) -> BTreeSet<Address> {
         let readers = self.readers.iter().map(|reader| &reader.addr);
-        let moved = self.places.iter().flat_map(|(from, to)| [from, to]);
+        let moved = self.renames.iter().flat_map(|(from, to)| [from, to]);
         readers.chain(moved).cloned().collect()
     }
 }
@@ -254,10 +254,10 @@ impl Edit {
     }
 
     async fn remove(&mut self, records: &[Versioned<Record>]) -> Result<usize, Error> {
-        for kept in records {
+        for stored in records {
             let state = self.locker.state();
-            state.delete_record(&kept.addr, &kept.version).await?;
-            self.note(&kept.addr, Action::Remove, kept.revision, 0);
+            state.delete_record(&stored.addr, &stored.version).await?;
+            self.note(&stored.addr, Action::Remove, stored.revision, 0);
         }
         Ok(records.len())
     }
@@ -266,14 +266,14 @@ impl Edit {
     async fn relocate_all(
         &mut self,
         moves: &[(Versioned<Record>, Address)],
-        Moving { places, readers }: &Moving,
+        Moving { renames, readers }: &Moving,
     ) -> Result<usize, Error> {
         for (from, to) in moves {
-            self.relocate(from, to, places).await?;
+            self.relocate(from, to, renames).await?;
         }
         let state = self.locker.state().clone();
         for reader in readers {
-            let next = places.apply(&self.next(reader));
+            let next = renames.apply(&self.next(reader));
             state.put_record(&next, Some(&reader.version)).await?;
             self.note(&reader.addr, Action::Edges, reader.revision, next.revision);
         }
@@ -292,7 +292,7 @@ impl Edit {
         &mut self,
         from: &Versioned<Record>,
         to: &Address,
-        places: &Moves,
+        renames: &Moves,
     ) -> Result<(), Error> {
         let state = self.locker.state().clone();
         let leaving = Record {
@@ -300,7 +300,7 @@ impl Edit {
             ..from.value.clone()
         };
         let version = state.put_record(&leaving, Some(&from.version)).await?;
-        let moved = places.apply(&self.next(from));
+        let moved = renames.apply(&self.next(from));
         if let Err(error) = state.put_record(&moved, None).await {
             state.put_record(from, Some(&version)).await?;
             return Err(error);

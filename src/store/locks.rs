@@ -338,11 +338,11 @@ impl State {
         let Some(object) = self.objects().get(&key).await? else {
             return Ok(None);
         };
-        let kept = self.parse_lock(&key, object, Some(addr))?;
-        if kept.addr != *addr {
-            return Err(self.misplaced(&key, &kept.addr, addr));
+        let stored = self.parse_lock(&key, object, Some(addr))?;
+        if stored.addr != *addr {
+            return Err(self.misplaced(&key, &stored.addr, addr));
         }
-        Ok(Some(kept))
+        Ok(Some(stored))
     }
 
     /// Returns all locks and reservations, by address.

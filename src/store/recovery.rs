@@ -180,29 +180,31 @@ impl State {
     /// # Errors
     /// Fails if the record can't be read or written.
     pub async fn put_back(&self, refused: &Refused) -> Result<PutBack, Error> {
-        let kept = self.record(&refused.addr).await?;
-        if is_done(kept.as_ref(), refused.record.as_ref()) {
+        let stored = self.record(&refused.addr).await?;
+        if is_done(stored.as_ref(), refused.record.as_ref()) {
             return Ok(PutBack::Already);
         }
-        let found = kept.as_ref().map_or_else(Revision::none, |kept| kept.at());
+        let found = stored
+            .as_ref()
+            .map_or_else(Revision::none, |stored| stored.at());
         if found != refused.expects {
             return Ok(PutBack::Moved { found });
         }
-        match (&refused.record, &kept) {
-            (Some(record), kept) => {
-                let version = kept.as_ref().map(|kept| &kept.version);
+        match (&refused.record, &stored) {
+            (Some(record), stored) => {
+                let version = stored.as_ref().map(|stored| &stored.version);
                 self.put_record(record, version).await?;
             }
-            (None, Some(kept)) => self.delete_record(&refused.addr, &kept.version).await?,
+            (None, Some(stored)) => self.delete_record(&refused.addr, &stored.version).await?,
             (None, None) => {}
         }
         Ok(PutBack::Done)
     }
 }
 
-fn is_done(kept: Option<&Versioned<Record>>, wanted: Option<&Record>) -> bool {
-    match (kept, wanted) {
-        (Some(kept), Some(wanted)) => kept.value == *wanted,
+fn is_done(stored: Option<&Versioned<Record>>, wanted: Option<&Record>) -> bool {
+    match (stored, wanted) {
+        (Some(stored), Some(wanted)) => stored.value == *wanted,
         (None, None) => true,
         _ => false,
     }

@@ -506,18 +506,18 @@ impl Run<'_> {
     }
 
     async fn mark_uncertain(&mut self, done: Done) -> Result<(), Stopped> {
-        let Some(kept) = self.work.subject.record.clone() else {
+        let Some(stored) = self.work.subject.record.clone() else {
             return Ok(());
         };
-        let mut record = kept.value.clone();
-        let old = kept.value;
+        let mut record = stored.value.clone();
+        let old = stored.value;
         self.writer()
             .stamp(&mut record, Some(&old), Succession::Goes);
         record.refreshed_at = None;
         let mut touched = self.touched(done, record.revision);
         touched.unknown = true;
         self.append(
-            Write::Put(Box::new(record), Some(kept.version)),
+            Write::Put(Box::new(record), Some(stored.version)),
             Some(touched),
         )
         .await?;
@@ -526,16 +526,16 @@ impl Run<'_> {
 
     /// Destroys an object. `successor` is the node that replaces it, if any.
     pub(super) async fn delete(&mut self, successor: Option<&Declared>) -> Result<(), Stopped> {
-        let Some(kept) = self.work.subject.record.clone() else {
+        let Some(stored) = self.work.subject.record.clone() else {
             return Ok(());
         };
-        let Some(typed) = self.context.graph.type_of(&kept).cloned() else {
+        let Some(typed) = self.context.graph.type_of(&stored).cloned() else {
             return Err(self.fail(format!(
                 "the provider {} has no {}",
-                kept.origin.provider, kept.origin.type_name
+                stored.origin.provider, stored.origin.type_name
             )));
         };
-        let provider = match instance_of(self.context, &kept).await {
+        let provider = match instance_of(self.context, &stored).await {
             Ok(provider) if provider.is_known() => provider,
             Ok(provider) => {
                 let key = provider.key;
@@ -545,15 +545,15 @@ impl Run<'_> {
             }
             Err(Some(error)) => return Err(Stopped::Failed(error)),
             Err(None) => {
-                let key = &kept.origin.provider_key;
+                let key = &stored.origin.provider_key;
                 return Err(self.fail(format!("its provider {key} is not declared any more")));
             }
         };
-        let plugin = self.plugin(&provider, &kept.origin.provider).await?;
-        let named = self.context.graph.named(&kept.origin.provider);
+        let plugin = self.plugin(&provider, &stored.origin.provider).await?;
+        let named = self.context.graph.named(&stored.origin.provider);
         let asked = Asked {
             plugin: &plugin,
-            type_name: &kept.origin.type_name,
+            type_name: &stored.origin.type_name,
             typed: &typed,
             named,
         };
@@ -577,9 +577,9 @@ impl Run<'_> {
         self.confirm().await?;
         self.destroy(&asked, &prior, private, operation).await?;
         if successor.is_some() {
-            let gone = Write::Remove(self.address.clone(), kept.version);
+            let gone = Write::Remove(self.address.clone(), stored.version);
             self.append(gone, None).await?;
-            self.report.ended_at = Some(kept.value.revision);
+            self.report.ended_at = Some(stored.value.revision);
         } else {
             self.kept_delete().await?;
         }
@@ -658,21 +658,21 @@ impl Run<'_> {
 
     /// Records the object that a failed destroy left.
     async fn keep_rest(&mut self, asked: &Asked<'_>, object: Object) -> Result<(), Stopped> {
-        let Some(kept) = self.work.subject.record.clone() else {
+        let Some(stored) = self.work.subject.record.clone() else {
             return Ok(());
         };
-        let mut record = kept.value.clone();
+        let mut record = stored.value.clone();
         let attributes = pravo_state::Attributes::from_data(&object.data, &asked.typed.kind);
         record.attributes = attributes.map_err(|error| self.unkept(&error))?;
         record.schema_version = asked.typed.schema.version;
         record.extras.private = pravo_state::Opaque::new(object.private);
         record.config_hash.clear();
-        let old = kept.value;
+        let old = stored.value;
         self.writer()
             .stamp(&mut record, Some(&old), Succession::Goes);
         let touched = self.touched(Done::Delete, record.revision);
         self.append(
-            Write::Put(Box::new(record), Some(kept.version)),
+            Write::Put(Box::new(record), Some(stored.version)),
             Some(touched),
         )
         .await?;

@@ -35,21 +35,21 @@ impl Run<'_> {
     /// Destroys the deposed objects of the record. Each stays in the record until it is gone, so
     /// that another run can continue.
     pub(super) async fn clear(&mut self) -> Result<(), Stopped> {
-        while let Some(kept) = self.work.subject.record.clone()
-            && let Some(old) = kept.extras.deposed.first()
+        while let Some(stored) = self.work.subject.record.clone()
+            && let Some(old) = stored.extras.deposed.first()
         {
             let outcome = if self.work.subject.change.extras.spared.contains(&old.key) {
                 DeposedOutcome::Left
             } else {
-                self.destroy_deposed(&kept, old).await?
+                self.destroy_deposed(&stored, old).await?
             };
-            let mut record = kept.value.clone();
+            let mut record = stored.value.clone();
             record.extras.deposed.remove(0);
             // A replacement counts as one revision of the record, and one line of the log.
             let own = !self.work.subject.is_replaced();
             if own {
                 let writer = self.writer();
-                writer.stamp(&mut record, Some(&kept.value), Succession::Goes);
+                writer.stamp(&mut record, Some(&stored.value), Succession::Goes);
             }
             let done = if outcome == DeposedOutcome::Left {
                 Done::Forget
@@ -57,7 +57,7 @@ impl Run<'_> {
                 Done::Delete
             };
             let touched = own.then(|| self.touched(done, record.revision));
-            let write = Write::Put(Box::new(record.clone()), Some(kept.version));
+            let write = Write::Put(Box::new(record.clone()), Some(stored.version));
             let version = self.append(write, touched).await?;
             // The write released the permit, and more provider calls may follow.
             self.permit = self.context.permits.acquire().await.ok();
@@ -168,23 +168,24 @@ impl Run<'_> {
     async fn check_survivor(&mut self, successor: &Address) -> Result<(), Stopped> {
         let found = self.context.locker.state().record(successor).await;
         let found = found.map_err(|error| Stopped::Failed(error.into()))?;
-        let is_made = |kept: &Versioned<Record>| {
+        let is_made = |versioned: &Versioned<Record>| {
             // An earlier part of a saved plan may have made it.
-            let is_alike = |own: &Record| own.config_hash == kept.config_hash;
+            let is_alike = |own: &Record| own.config_hash == versioned.config_hash;
             let is_of_earlier_part = self.work.is_saved && self.recorded().is_some_and(is_alike);
-            !kept.gone && (kept.txn.as_ref() == Some(&self.work.txn) || is_of_earlier_part)
+            !versioned.gone
+                && (versioned.txn.as_ref() == Some(&self.work.txn) || is_of_earlier_part)
         };
-        let Some(kept) = found.filter(is_made) else {
+        let Some(versioned) = found.filter(is_made) else {
             // It is created after this destroy, as intended.
             return Ok(());
         };
         self.permit = None;
         self.permit = self.context.permits.acquire().await.ok();
         let within = self
-            .reach(&kept, instance_of(self.context, &kept).await)
+            .reach(&versioned, instance_of(self.context, &versioned).await)
             .await?;
-        let asked = within.asked(&kept);
-        let stored = asked.stored(&kept).await;
+        let asked = within.asked(&versioned);
+        let stored = asked.stored(&versioned).await;
         let stored = stored.map_err(|problem| self.problem(problem))?;
         let object = asked.refresh(&stored).await;
         let (object, _) = object.map_err(|problem| self.problem(problem))?;
@@ -200,10 +201,15 @@ impl Run<'_> {
             now: self.context.clock.now(),
             txn: &self.work.txn,
         };
-        let next = read_back(&kept, &within.typed.schema, &read);
+        let next = read_back(&versioned, &within.typed.schema, &read);
         let next = next.map_err(|error| self.unkept(&error))?;
-        let touched = Touched::new(successor.clone(), Done::Drift, kept.revision, next.revision);
-        let write = Write::Put(Box::new(next), Some(kept.version));
+        let touched = Touched::new(
+            successor.clone(),
+            Done::Drift,
+            versioned.revision,
+            next.revision,
+        );
+        let write = Write::Put(Box::new(next), Some(versioned.version));
         self.append(write, Some(touched)).await?;
         Err(self.fail(format!(
             "the object of {successor} was destroyed too, because both were the same object; run \"pravo apply\" again to create it"

@@ -163,7 +163,11 @@ impl Run<'_> {
     }
 
     pub(super) fn recorded(&self) -> Option<&Record> {
-        self.work.subject.record.as_ref().map(|kept| &kept.value)
+        self.work
+            .subject
+            .record
+            .as_ref()
+            .map(|stored| &stored.value)
     }
 
     pub(super) fn version(&self) -> Option<Version> {
@@ -171,7 +175,7 @@ impl Run<'_> {
             .subject
             .record
             .as_ref()
-            .map(|kept| kept.version.clone())
+            .map(|stored| stored.version.clone())
     }
 
     pub(super) fn touched(&self, done: Done, after: u64) -> Touched {

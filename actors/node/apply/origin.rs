@@ -12,14 +12,14 @@ use pravo_state::{Attributes, Mode, Name, Opaque};
 impl Run<'_> {
     pub(super) async fn update_origin(&mut self, node: &Declared) -> Result<(), Stopped> {
         let (subject, resource_type) = (&self.work.subject, &node.decl.resource_type);
-        let Some(kept) = subject.record.as_ref().filter(|_| !subject.change.removed) else {
+        let Some(stored) = subject.record.as_ref().filter(|_| !subject.change.removed) else {
             return Ok(());
         };
         // Rare paths are boxed, because the future of every step is as large as its largest path.
-        if is_foreign(kept, &node.decl) {
+        if is_foreign(stored, &node.decl) {
             return Box::pin(self.convert_record(node)).await;
         }
-        if kept.origin.provider_key != resource_type.provider_key {
+        if stored.origin.provider_key != resource_type.provider_key {
             Box::pin(self.follow_instance()).await;
         }
         Ok(())
@@ -29,21 +29,21 @@ impl Run<'_> {
     /// none, the call that needs it says so.
     async fn follow_instance(&mut self) {
         let is_replaced = self.work.subject.is_replaced();
-        let Some(kept) = &mut self.work.subject.record else {
+        let Some(stored) = &mut self.work.subject.record else {
             return;
         };
         let instance = if is_replaced {
-            instance_of_replaced(self.context, kept).await
-        } else if kept.extras.deposed.is_empty() {
+            instance_of_replaced(self.context, stored).await
+        } else if stored.extras.deposed.is_empty() {
             return;
         } else {
-            instance_of(self.context, kept).await
+            instance_of(self.context, stored).await
         };
         let Ok(key) = instance.map(|instance| Name::from(instance.key)) else {
             return;
         };
-        let old = std::mem::replace(&mut kept.value.origin_mut().provider_key, key.clone());
-        for deposed in &mut kept.value.extras.deposed {
+        let old = std::mem::replace(&mut stored.value.origin_mut().provider_key, key.clone());
+        for deposed in &mut stored.value.extras.deposed {
             if deposed.provider_key == old {
                 deposed.provider_key = key.clone();
             }
@@ -58,8 +58,8 @@ impl Run<'_> {
         let foreign = subject
             .record
             .as_ref()
-            .filter(|kept| has_object && kept.mode == Mode::Managed);
-        let (Some(mut kept), planned_state) = (foreign.cloned(), subject.planned_state.clone())
+            .filter(|stored| has_object && stored.mode == Mode::Managed);
+        let (Some(mut stored), planned_state) = (foreign.cloned(), subject.planned_state.clone())
         else {
             return Ok(());
         };
@@ -75,12 +75,12 @@ impl Run<'_> {
         // A plan holds no identities, and some providers give one only when they read.
         let read = async {
             asked
-                .refresh(&asked.stored_as(&kept, &node.decl).await?)
+                .refresh(&asked.stored_as(&stored, &node.decl).await?)
                 .await
         };
         let (object, _) = read.await.map_err(|problem| self.problem(problem))?;
         let attributes = Attributes::from_data(&planned_state.prior, &node.typed.kind);
-        let record = &mut kept.value;
+        let record = &mut stored.value;
         record.attributes = attributes.map_err(|error| self.unkept(&error))?;
         record.schema_version = node.typed.schema.version;
         record.config_hash.clear();
@@ -96,7 +96,7 @@ impl Run<'_> {
         origin.provider = resource_type.source.clone();
         origin.provider_key = resource_type.provider_key.clone();
         origin.provider_version = self.context.graph.version(&resource_type.source).into();
-        self.work.subject.record = Some(kept);
+        self.work.subject.record = Some(stored);
         // The step acquires its own guard.
         self.applying = None;
         Ok(())

@@ -91,16 +91,16 @@ async fn clear_stale_lock(work: &PlanWork, task: &Task) -> Result<(), Problem> {
 
 /// Updates the record of an unchanged data source, if its age counts or its provider has changed.
 fn note_read(work: &PlanWork, task: &Task, refreshed: &mut Refreshed) {
-    if let Some(kept) = &work.record
+    if let Some(stored) = &work.record
         && (matches!(*work.age, Age::Every(..))
-            || kept.extras.provider_config != task.provider.digest)
+            || stored.extras.provider_config != task.provider.digest)
     {
-        let mut next = kept.value.clone();
+        let mut next = stored.value.clone();
         next.extras.provider_config = task.provider.digest.clone();
         next.refreshed_at = Some(work.now);
         next.updated_at = Some(work.now);
         next.txn = Some(work.txn.clone());
-        refreshed.update_record(kept, next, Done::Refresh);
+        refreshed.update_record(stored, next, Done::Refresh);
     }
 }
 

@@ -113,7 +113,7 @@ impl Prior {
         proposal: Option<&Proposal>,
         refreshed: &mut Refreshed,
     ) -> Result<(), Problem> {
-        let (Some((recorded, found)), Some(kept)) = (&self.read, &work.record) else {
+        let (Some((recorded, found)), Some(stored)) = (&self.read, &work.record) else {
             return Ok(());
         };
         let (object, mut found) = (&self.object, *found);
@@ -132,7 +132,7 @@ impl Prior {
         if work.has_other_provider_config() {
             let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);
             if found == Found::Same && matches!(work.aim, Aim::Read(_)) {
-                provider_config = kept.extras.provider_config.as_deref();
+                provider_config = stored.extras.provider_config.as_deref();
             } else if !(found == Found::Same && is_no_op) {
                 refreshed.found = Some(found);
                 refreshed.warnings.extend(self.warning(work));
@@ -153,7 +153,7 @@ impl Prior {
             now: work.now,
             txn: &work.txn,
         };
-        let mut next = read_back(kept, &work.typed.schema, &read).map_err(|error| {
+        let mut next = read_back(stored, &work.typed.schema, &read).map_err(|error| {
             Problem::refused(format!(
                 "could not record the object that was read: {error}"
             ))
@@ -161,13 +161,13 @@ impl Prior {
         if found == Found::Differs {
             note_attributes(&mut next, recorded, &object.data);
         }
-        context.evaluator.note_read_secrets(&mut next, kept).await;
+        context.evaluator.note_read_secrets(&mut next, stored).await;
         let done = if found.is_drift() {
             Done::Drift
         } else {
             Done::Refresh
         };
-        refreshed.update_record(kept, next, done);
+        refreshed.update_record(stored, next, done);
         Ok(())
     }
 

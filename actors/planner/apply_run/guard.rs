@@ -63,7 +63,7 @@ impl ApplyRun<'_> {
             .chain(self.later.iter().filter(is_removed));
         let known = Known::new(graph, records.clone());
         let mut gate = Gate::new(graph, known, is_destroy, going.cloned().collect());
-        let all = records.values().map(|kept| &kept.value);
+        let all = records.values().map(|stored| &stored.value);
         let found = new_dependents(&self.plan, self.changes(), &self.later, all).into_iter();
         gate.new_dependents = found.map(|(used, by)| (used.clone(), by.clone())).collect();
         gate

@@ -20,7 +20,7 @@ pub(in crate::planner) async fn stopped_creates(
         if context.locker.trace(lock).is_none() {
             continue;
         }
-        let record = findings.records.get(&lock.addr).map(|kept| &kept.value);
+        let record = findings.records.get(&lock.addr).map(|stored| &stored.value);
         let is_marked = context.locker.is_create_in_doubt(lock, record).await;
         // A read of this plan removes the lock if the record showed the create until then.
         let is_removed = async || matches!(context.locker.state().lock(&lock.addr).await, Ok(None));

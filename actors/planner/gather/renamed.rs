@@ -132,7 +132,11 @@ impl<'a> Moves<'a> {
             found.map(|change| (&change.address, change.type_name.as_str()))
         };
         Self {
-            recorded: findings.records.sorted().map(|kept| &kept.addr).collect(),
+            recorded: findings
+                .records
+                .sorted()
+                .map(|stored| &stored.addr)
+                .collect(),
             going: with(Action::Delete).collect(),
             coming: with(Action::Create)
                 .map(|(address, kind)| (address.clone(), kind))

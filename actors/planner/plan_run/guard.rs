@@ -109,26 +109,26 @@ impl PlanRun<'_> {
         let Objection::AlsoHeld(successor) = why else {
             return Ok(());
         };
-        let Some(kept) = records
+        let Some(stored) = records
             .get(successor)
             .filter(|_| recorded_lifecycle.prevent_destroy)
         else {
             return Ok(());
         };
         let index = graph.index(successor);
-        if kept.prevent_destroy || self.options.destroy && index.is_none() {
+        if stored.prevent_destroy || self.options.destroy && index.is_none() {
             return Ok(());
         }
         let is_planned = |at: &usize| !self.is_left_out(*at) && !graph.open.holds(*at);
         let Some(index) = index.filter(is_planned).filter(|_| !self.options.destroy) else {
             return Err(gate.refusal(record, &Objection::Protected));
         };
-        let mut protected = kept.value.clone();
+        let mut protected = stored.value.clone();
         protected.prevent_destroy = true;
         let now = graph.recorded_lifecycle(Some(index), &protected);
         // The successor's source may remove the protection, which policies have to see.
         let was = if now.prevent_destroy {
-            kept.recorded_lifecycle()
+            stored.recorded_lifecycle()
         } else {
             protected.recorded_lifecycle()
         };

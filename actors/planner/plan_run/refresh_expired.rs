@@ -68,25 +68,31 @@ impl PlanRun<'_> {
     /// Reports the records that a read has marked, in this run or an earlier one.
     fn marks(&self, due: usize) -> Report {
         let (records, reads) = (&self.findings.records, &self.findings.reads);
-        let resources = Vec::from_iter(records.sorted().filter(|kept| kept.mode == Mode::Managed));
-        let describe = |kept: &&Versioned<Record>| {
+        let resources = Vec::from_iter(
+            records
+                .sorted()
+                .filter(|stored| stored.mode == Mode::Managed),
+        );
+        let describe = |stored: &&Versioned<Record>| {
             let is_new = reads
-                .get(&kept.addr)
+                .get(&stored.addr)
                 .is_some_and(|(_, found)| found.is_drift());
-            let since = kept.extras.drifted_at.filter(|_| !is_new);
+            let since = stored.extras.drifted_at.filter(|_| !is_new);
             let when = since.map_or(Reason::Drift, |time| Reason::DriftEarlier(time.to_string()));
             Drifted {
-                address: kept.addr.clone(),
-                gone: kept.gone,
+                address: stored.addr.clone(),
+                gone: stored.gone,
                 action: None,
-                reasons: std::iter::once(when).chain(reach::drift_in(kept)).collect(),
+                reasons: std::iter::once(when)
+                    .chain(reach::drift_in(stored))
+                    .collect(),
                 needs_change: true,
             }
         };
         let read = resources
             .iter()
-            .filter(|kept| reads.contains_key(&kept.addr));
-        let marked = resources.iter().filter(|kept| kept.is_marked());
+            .filter(|stored| reads.contains_key(&stored.addr));
+        let marked = resources.iter().filter(|stored| stored.is_marked());
         Report {
             total: resources.len(),
             read: read.count(),
@@ -101,17 +107,17 @@ impl PlanRun<'_> {
         let records = self.findings.records.clone();
         let mut due: Vec<_> = records
             .sorted()
-            .filter(|kept| kept.mode == Mode::Managed)
+            .filter(|stored| stored.mode == Mode::Managed)
             .collect();
-        due.retain(|kept| {
+        due.retain(|stored| {
             self.context
                 .graph
-                .age_of(&kept.addr)
-                .is_older(kept.refreshed_at, self.findings.now)
+                .age_of(&stored.addr)
+                .is_older(stored.refreshed_at, self.findings.now)
         });
-        due.sort_by_key(|kept| kept.refreshed_at);
-        for kept in due.iter().take(limit) {
-            match self.read_of(kept).await {
+        due.sort_by_key(|stored| stored.refreshed_at);
+        for stored in due.iter().take(limit) {
+            match self.read_of(stored).await {
                 Ok(work) => self.active.plan_record(Role::Record, Box::new(work)),
                 Err(error) => self.errors.push((LAST, error)),
             }
@@ -124,34 +130,34 @@ impl PlanRun<'_> {
 
     /// Returns the refresh of a record through the instance that wrote it, whatever is declared at
     /// its address now.
-    async fn read_of(&self, kept: &Versioned<Record>) -> Result<PlanWork, RunError> {
-        let (graph, address) = (&self.context.graph, &kept.addr);
+    async fn read_of(&self, stored: &Versioned<Record>) -> Result<PlanWork, RunError> {
+        let (graph, address) = (&self.context.graph, &stored.addr);
         let missing = || {
             instance::missing(
                 graph,
-                &kept.origin.provider_key,
-                &kept.origin.provider,
+                &stored.origin.provider_key,
+                &stored.origin.provider,
                 std::slice::from_ref(address),
             )
         };
-        let provider = instance_of(&self.context.nodes, kept)
+        let provider = instance_of(&self.context.nodes, stored)
             .await
             .map_err(|error| error.unwrap_or_else(missing))?;
         Ok(PlanWork {
             address: address.clone(),
             index: graph.index(address),
-            mode: kept.mode,
-            type_name: kept.origin.type_name.clone(),
-            source: kept.origin.provider.clone(),
-            typed: removed::usable_type(self.context, kept, &provider)?,
+            mode: stored.mode,
+            type_name: stored.origin.type_name.clone(),
+            source: stored.origin.provider.clone(),
+            typed: removed::usable_type(self.context, stored, &provider)?,
             age: graph.age_of(address).clone(),
-            record: Some(Arc::new(kept.clone())),
+            record: Some(Arc::new(stored.clone())),
             earlier: None,
             provider: self
                 .context
                 .nodes
                 .providers
-                .of_instance(&provider, &kept.origin.provider),
+                .of_instance(&provider, &stored.origin.provider),
             aim: Aim::Read(provider),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),

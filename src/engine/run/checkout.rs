@@ -34,7 +34,7 @@ impl Checkout {
     /// Compares a saved plan with the checkout and the state, as its apply would.
     pub(crate) fn differences(&self, plan: &Plan, state: &State, records: &Records) -> Vec<String> {
         let mut reasons = why_stale(plan, &self.specification, state, records, &self.installed);
-        let all = records.values().map(|kept| &kept.value);
+        let all = records.values().map(|stored| &stored.value);
         let in_use = new_dependents(plan, plan.changes.iter(), &[], all).into_iter();
         reasons.extend(in_use.map(|(used, by)| format!("{by} has come to depend on {used}")));
         reasons
@@ -57,5 +57,7 @@ pub(super) fn why_stale(
         lineage: state.lineage(),
         versions: versions.collect(),
     };
-    root.stale(plan, |address| records.get(address).map(|kept| &kept.value))
+    root.stale(plan, |address| {
+        records.get(address).map(|stored| &stored.value)
+    })
 }

@@ -97,10 +97,10 @@ pub fn relocate(
     let records = context.wait(state.records())?;
     let (old, new) = (from.steps(), to.steps());
     let mut moves: Vec<(Versioned<Record>, Address)> = Vec::new();
-    for kept in records.values() {
-        if let Some(below) = kept.addr.steps().strip_prefix(&old[..]) {
+    for stored in records.values() {
+        if let Some(below) = stored.addr.steps().strip_prefix(&old[..]) {
             let steps = [&new[..], below].concat();
-            moves.push((kept.as_ref().clone(), Address::from_steps(&steps)));
+            moves.push((stored.as_ref().clone(), Address::from_steps(&steps)));
         }
     }
     if moves.is_empty() {
@@ -210,10 +210,14 @@ pub fn replace_provider(project: &Project, from: &str, to: &str) -> Result<Repla
         )));
     }
     let records = context.wait(context.read_state()?.records())?;
-    let chosen = records.values().filter(|kept| kept.origin.provider == from);
-    let chosen: Vec<Versioned<Record>> = chosen.map(|kept| kept.as_ref().clone()).collect();
+    let chosen = records
+        .values()
+        .filter(|stored| stored.origin.provider == from);
+    let chosen: Vec<Versioned<Record>> = chosen.map(|stored| stored.as_ref().clone()).collect();
     if chosen.is_empty() {
-        let sources = records.values().map(|kept| kept.origin.provider.as_str());
+        let sources = records
+            .values()
+            .map(|stored| stored.origin.provider.as_str());
         let mut text = format!("the state has no record of the provider {from}");
         if !records.is_empty() {
             let known = Vec::from_iter(BTreeSet::from_iter(sources)).join(", ");
@@ -240,7 +244,7 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
     let sources: HashMap<&Address, _> = nodes
         .map(|node| (&node.address, &node.resource_type.source))
         .collect();
-    let addresses = records.iter().map(|kept| &kept.addr);
+    let addresses = records.iter().map(|stored| &stored.addr);
     let others =
         addresses.filter(|address| sources.get(address).is_some_and(|source| **source != to));
     let others: Vec<&Address> = others.collect();

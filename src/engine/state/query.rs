@@ -20,8 +20,8 @@ impl Reader {
         let outputs = context.wait(state.outputs())?.unwrap_or_default();
         let mut schemas = Schemas::new(&context.root);
         let mut resources = Map::new();
-        for kept in records.values() {
-            let record = &kept.value;
+        for stored in records.values() {
+            let record = &stored.value;
             let mut value: Value = serde_json::from_str(&record.to_text())
                 .map_err(|error| format!("the record of {}: {error}", record.addr))?;
             value["attributes"] = plain_attributes(record, &mut schemas);
@@ -81,8 +81,8 @@ fn edges(records: &Records) -> Value {
 fn sensitive(records: &Records, outputs: &Outputs, schemas: &mut Schemas) -> Vec<Vec<String>> {
     let path = |steps: &[&str]| steps.iter().map(|step| (*step).to_owned()).collect();
     let mut found = Vec::new();
-    for kept in records.values() {
-        let record: &Record = &kept.value;
+    for stored in records.values() {
+        let record: &Record = &stored.value;
         let public = Public::of(record, schemas);
         let attributes = record.attributes.value();
         let names = attributes.as_object().into_iter().flat_map(Map::keys);

@@ -164,9 +164,9 @@ impl Import {
         let placed: BTreeSet<&Address> = places.values().flatten().collect();
         let others = recorded
             .iter()
-            .filter(|(address, kept)| kept.mode == Mode::Managed && !placed.contains(address));
+            .filter(|(address, stored)| stored.mode == Mode::Managed && !placed.contains(address));
         let owners: HashMap<_, _> = others
-            .map(|(address, kept)| (object_key(kept), address))
+            .map(|(address, stored)| (object_key(stored), address))
             .collect();
         for (name, location) in places {
             let found = location.and_then(|address| {

@@ -244,12 +244,12 @@ impl Root {
         source: &str,
         constraint: &str,
     ) -> Result<Taken, InstallError> {
-        let tell = |event: Event<'_>| match event {
+        let listener = |event: Event<'_>| match event {
             Event::Download { .. } => {}
             Event::Waiting { why, .. } => self.reported.lock().unwrap().push(why.to_owned()),
             Event::Warning(text) => self.reported.lock().unwrap().push(text.to_owned()),
         };
-        Installer::new(self.options.clone(), &tell)?.install(source, constraint)
+        Installer::new(self.options.clone(), &listener)?.install(source, constraint)
     }
 
     /// The plugin that a later command finds, whose package was compared with the lock file.

@@ -93,9 +93,9 @@ impl Process {
         let tail = Tail::default();
         let reader = output::read_log(stderr, tail.clone(), plugin.to_owned(), log);
         let reader = tokio::spawn(reader);
-        let (tell, ended) = watch::channel(None);
+        let (sender, ended) = watch::channel(None);
         let kill = Arc::new(Notify::new());
-        tokio::spawn(watch_over(child, kill.clone(), reader, tail, tell));
+        tokio::spawn(watch_over(child, kill.clone(), reader, tail, sender));
         let killer = Arc::new(Killer::Own(kill));
         Ok((Self { ended, killer }, stdout))
     }
@@ -147,7 +147,7 @@ async fn watch_over(
     kill: Arc<Notify>,
     reader: JoinHandle<()>,
     tail: Tail,
-    tell: watch::Sender<Option<Ended>>,
+    sender: watch::Sender<Option<Ended>>,
 ) {
     let status = tokio::select! {
         status = child.wait() => status,
@@ -160,7 +160,7 @@ async fn watch_over(
     };
     // A grandchild may hold the output open; the words so far have to do then.
     let _ = tokio::time::timeout(LAST_WORDS, reader).await;
-    tell.send_replace(Some(Ended {
+    sender.send_replace(Some(Ended {
         status: describe(status),
         words: tail.text(),
     }));

@@ -48,7 +48,7 @@ pub(super) fn gaps(view: &View, path: &[Label], v: VId) -> Vec<Gap> {
         if unmade && matches!(part.part, Part::Value(_)) {
             continue;
         }
-        let position = view.place(view.ev.undecided_pos(part));
+        let position = view.locate(view.ev.undecided_pos(part));
         for below in view.ev.undecided_fields(part) {
             let outer = path.len() + affected_length(view, v, &below);
             gaps.push(Gap {
@@ -109,7 +109,7 @@ pub(super) fn whole(view: &View, path: &[Label], v: VId, kind: Option<Kind>) -> 
         outer: path.len(),
         part,
         position: part
-            .and_then(|part| view.place(view.ev.undecided_pos(&part)))
+            .and_then(|part| view.locate(view.ev.undecided_pos(&part)))
             .or_else(|| view.position(v)),
         whole: Some(whole),
     };

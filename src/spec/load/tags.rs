@@ -36,8 +36,8 @@ pub(super) fn wrong(view: &mut View, taken: &[Taken]) -> SpecErrors {
 }
 
 fn error(view: &View, field: &Taken, what: &str) -> SpecErrors {
-    let place = view.place(field.pos);
-    SpecErrors::at(format!("tag {}: {what}", field.tag), place.as_ref())
+    let position = view.locate(field.pos);
+    SpecErrors::at(format!("tag {}: {what}", field.tag), position.as_ref())
 }
 
 /// Returns the path of a field; `None` if a label on the way is computed.

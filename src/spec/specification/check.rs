@@ -31,11 +31,11 @@ pub(super) fn depends_on(
             Shape::Number(text) => text,
             _ => named(view, &path).unwrap_or_else(|| "something else".to_owned()),
         };
-        let place = view.position(element);
+        let position = view.position(element);
         let name = view.text(&path);
         errors.append(SpecErrors::at(
             format!("{name}: want a resource or data source, without quotes, found {found}"),
-            place.as_ref().or(thing.position.as_ref()),
+            position.as_ref().or(thing.position.as_ref()),
         ));
     }
     errors.into_result()
@@ -77,12 +77,14 @@ pub(super) fn wrong_names(
                 };
                 let meant = meant(view, &target, wrong);
                 let (name, wrong) = (view.text(&path), view.label(wrong));
-                let place = view.place(pos).map(|place| format!(":\n    {place}"));
+                let position = view
+                    .locate(pos)
+                    .map(|position| format!(":\n    {position}"));
                 errors.append(SpecErrors::with_detail(
                     "evaluating .:",
                     format!(
                         "{name}: undefined field: {wrong}{meant}{}",
-                        place.unwrap_or_default()
+                        position.unwrap_or_default()
                     ),
                 ));
             }
@@ -114,14 +116,14 @@ pub(super) fn own_names(view: &mut View, thing: &Found) -> SpecErrors {
         if path.len() > thing.path.len() && is_empty {
             let mut itself = view.own_positions(&path).into_iter();
             if let Some((_, pos)) = itself.find(|(target, _)| target.starts_with(&path)) {
-                let (name, place) = (view.text(&path), view.place(pos));
+                let (name, position) = (view.text(&path), view.locate(pos));
                 let last = path.last().map(|label| view.label(*label));
                 errors.append(SpecErrors::at(
                     format!(
                         "{name} refers to itself; nothing further out is called {}",
                         last.unwrap_or_default()
                     ),
-                    place.as_ref(),
+                    position.as_ref(),
                 ));
                 continue;
             }
@@ -156,7 +158,7 @@ pub(super) fn copied_containers(
             }
             let places = view.taken_from(path).into_iter();
             let mut copied = places.filter(|(from, _)| graph.is_container(from) && from != path);
-            let Some((from, place)) = copied.find(|(from, _)| !from.is_empty()) else {
+            let Some((from, position)) = copied.find(|(from, _)| !from.is_empty()) else {
                 continue;
             };
             let (name, from) = (view.text(path), view.text(&from));
@@ -165,7 +167,7 @@ pub(super) fn copied_containers(
                     "{name} takes over the resources of {from}, which would exist twice: write what \
                      both have into a definition and build each from that"
                 ),
-                view.place(place).as_ref(),
+                view.locate(position).as_ref(),
             ));
         }
     }

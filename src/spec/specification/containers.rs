@@ -16,8 +16,8 @@ impl Containers {
     pub(super) fn add(&mut self, container: OpenContainer) {
         let next = self.list.len();
         let key = (container.path.clone(), container.undecided.clone());
-        let place = *self.places.entry(key).or_insert(next);
-        match self.list.get_mut(place) {
+        let index = *self.places.entry(key).or_insert(next);
+        match self.list.get_mut(index) {
             Some(known) => {
                 merge(&mut known.waits_for, container.waits_for);
                 merge(&mut known.readers, container.readers);

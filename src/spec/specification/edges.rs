@@ -244,10 +244,10 @@ impl Edges {
             }
         }
         self.look_into(&open, reasons);
-        let mut places: HashMap<Path, usize> = HashMap::new();
+        let mut indexes: HashMap<Path, usize> = HashMap::new();
         for gap in &open {
-            let next = places.len();
-            if *places.entry(gap.path.clone()).or_insert(next) == next {
+            let next = indexes.len();
+            if *indexes.entry(gap.path.clone()).or_insert(next) == next {
                 reasons.graph.add_gap(&gap.path);
             }
         }
@@ -257,8 +257,8 @@ impl Edges {
             let (hits, mut positions) = graph.lead(references, *view);
             let seen = self.waits.of_unknown(view, graph, gap.error(), &hits);
             positions.extend(graph.lead(seen, *view).1);
-            let place = places[&gap.path];
-            if place == self.gaps.len() {
+            let index = indexes[&gap.path];
+            if index == self.gaps.len() {
                 self.gaps.push(Waiting {
                     gap,
                     nodes: BTreeSet::new(),
@@ -266,7 +266,7 @@ impl Edges {
                     outputs: BTreeSet::new(),
                 });
             }
-            self.gaps[place].nodes.extend(positions.into_keys());
+            self.gaps[index].nodes.extend(positions.into_keys());
         }
         self.look_through();
     }
@@ -402,9 +402,9 @@ impl Edges {
                     .filter(|(to, _)| group.contains(to));
                 for (to, pos) in inside {
                     let (from, to) = (&self.addresses[*from], &self.addresses[*to]);
-                    let place = view.place(*pos);
-                    let place = place.map(|p| format!(" ({p})")).unwrap_or_default();
-                    lines.push(format!("  {from} reads {to}{place}"));
+                    let at = view.locate(*pos);
+                    let at = at.map(|p| format!(" ({p})")).unwrap_or_default();
+                    lines.push(format!("  {from} reads {to}{at}"));
                 }
             }
             lines.sort();

@@ -176,7 +176,7 @@ impl Specification {
 
     /// Builds the error for a value that would be recorded but must not be.
     pub(super) fn would_record(&mut self, path: &[Label], source: &Hit<Label>) -> SpecErrors {
-        let place = self
+        let written = self
             .view
             .evaluated(path)
             .and_then(|v| self.view.position(v));
@@ -189,7 +189,7 @@ impl Specification {
              function calls and write-only attributes can take it",
             ephemeral.address
         );
-        let places = [place.as_ref(), ephemeral.position.as_ref()];
+        let places = [written.as_ref(), ephemeral.position.as_ref()];
         let places = places.into_iter().flatten().map(|p| format!("    {p}"));
         SpecErrors::with_detail(what, places.collect::<Vec<_>>().join("\n"))
     }

@@ -29,7 +29,7 @@ impl Specification {
     /// is written, or else that of the node.
     pub fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
         let number = self.number(address).ok()?;
-        let mut place = self.position(number).cloned();
+        let mut position = self.position(number).cloned();
         let mut at = self.view.vertex(&self.links[number].path)?;
         for step in &path.0 {
             let label = match step {
@@ -40,9 +40,9 @@ impl Specification {
             let Some(next) = inner.and_then(|inner| self.view.ev.field(inner, label)) else {
                 break;
             };
-            place = self.view.position(next).or(place);
+            position = self.view.position(next).or(position);
             at = next;
         }
-        place
+        position
     }
 }

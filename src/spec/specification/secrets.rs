@@ -245,7 +245,7 @@ impl Specification {
 
     pub(super) fn is_call(&self, number: usize) -> bool {
         let ephemeral = number.checked_sub(self.nodes.len());
-        let ephemeral = ephemeral.and_then(|place| self.ephemerals.get(place));
+        let ephemeral = ephemeral.and_then(|index| self.ephemerals.get(index));
         ephemeral.is_some_and(|ephemeral| matches!(ephemeral.what, Ephemeral::Call(_)))
     }
 
@@ -294,7 +294,7 @@ impl Specification {
         let Some(first) = references.first() else {
             return Ok(());
         };
-        let position = self.view.place(first.position);
+        let position = self.view.locate(first.position);
         let hits = self.graph.sources_of(references, &mut self.view);
         let Some(secret) = self.search(None, hits, &mut stop_at(&Self::is_secret)) else {
             return Ok(());
@@ -312,8 +312,8 @@ impl Specification {
     /// Returns true if a read is of a secret variable, or of an attribute that its schema declares
     /// sensitive.
     pub(super) fn is_secret(&self, hit: &Hit<Label>) -> bool {
-        if let Some(place) = hit.node.checked_sub(self.nodes.len()) {
-            return match self.ephemerals[place].what {
+        if let Some(index) = hit.node.checked_sub(self.nodes.len()) {
+            return match self.ephemerals[index].what {
                 Ephemeral::Ephemeral(_) => {
                     self.is_flagged(&self.links[hit.node].path, self.view.attribute_of(hit))
                 }

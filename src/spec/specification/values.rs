@@ -163,7 +163,7 @@ impl Specification {
             return Err(self.would_record(&path, &source));
         }
         let body = self.extract(&path, Some(number), |e, path, v| e.value_at(path, v))?;
-        let place = self.view.vertex(&path).and_then(|v| self.view.position(v));
+        let position = self.view.vertex(&path).and_then(|v| self.view.position(v));
         let at = format!("{address}.{IMPORT}");
         let mut errors = SpecErrors::default();
         let what = match plain(&body, &at, &mut errors) {
@@ -175,7 +175,7 @@ impl Specification {
             Data::Map(identity) if !identity.is_empty() => return Ok(Data::Map(identity)),
             _ => "want the ID of the object as a string, or the attributes of its identity",
         };
-        Err(SpecErrors::at(format!("{at}: {what}"), place.as_ref()))
+        Err(SpecErrors::at(format!("{at}: {what}"), position.as_ref()))
     }
 
     /// Returns the attributes of a node that the specification sets, by name.
@@ -236,8 +236,8 @@ impl Specification {
     /// Returns the number of a node or ephemeral value.
     pub(super) fn number(&self, address: &Address) -> Result<usize, SpecErrors> {
         let ephemeral = || {
-            let place = self.ephemerals.iter().position(|t| t.address == *address)?;
-            Some(self.nodes.len() + place)
+            let index = self.ephemerals.iter().position(|t| t.address == *address)?;
+            Some(self.nodes.len() + index)
         };
         let number = self.numbers.get(address).copied().or_else(ephemeral);
         number.ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))

@@ -68,16 +68,16 @@ fn explain(view: &mut View, path: &[Label], report: &mut Report) {
     } else if let Some(reported) = wrong_length(message) {
         *message = reported;
     } else if message.starts_with("invalid interpolation: cannot use {") {
-        if let Some((node, place)) = node_in(view, path) {
+        if let Some((node, position)) = node_in(view, path) {
             let (name, read) = (view.text(&node), read(view, &node));
             *message = format!("the whole of {name} is not a string; write {read}");
-            report.primary = place;
+            report.primary = position;
             report.more.clear();
         }
     } else if let Some((one, other)) = mismatch(message) {
-        if let Some((reported, place)) = whole_node(view, path, &one, &other) {
+        if let Some((reported, position)) = whole_node(view, path, &one, &other) {
             *message = reported;
-            report.primary = place;
+            report.primary = position;
             report.more.clear();
         } else if let Some(advice) = list_or_struct(path, view, &one, &other) {
             *message = advice;
@@ -223,10 +223,10 @@ fn mismatch(message: &str) -> Option<(Side, Side)> {
 /// attributes.
 fn whole_node(view: &mut View, path: &[Label], one: &Side, other: &Side) -> Option<(String, Pos)> {
     let (_, wanted) = [one, other].into_iter().find(|side| side.1 != "struct")?;
-    let (node, place) = node_in(view, path)?;
+    let (node, position) = node_in(view, path)?;
     let (name, read) = (view.text(&node), read(view, &node));
     let message = format!("want a {wanted}, found the whole of {name}; write {read}");
-    Some((message, place))
+    Some((message, position))
 }
 
 /// Returns a node that a value refers to as a whole, and the position of that reference.

@@ -201,7 +201,7 @@ fn wanted(reports: &[&Report]) -> Option<Report> {
     };
     one.message = format!("want {wanted}, found {}", found.text);
     let common = one.more.iter().copied();
-    let mut common = common.filter(|place| reports.iter().all(|r| r.more.contains(place)));
+    let mut common = common.filter(|position| reports.iter().all(|r| r.more.contains(position)));
     one.primary = common.next().unwrap_or(one.primary);
     Some(one)
 }

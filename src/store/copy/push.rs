@@ -131,7 +131,7 @@ impl Locker {
         }
         let policies = push.policies.iter().map(|(policy, _)| &policy.addr);
         let policies = policies.filter(|addr| !from.policies.contains_key(*addr));
-        let records = push.removed.iter().map(|kept| record_key(&kept.addr));
+        let records = push.removed.iter().map(|stored| record_key(&stored.addr));
         Ok(Copied {
             written: push.written.len(),
             removed: policies.map(policy_key).chain(records).collect(),
@@ -168,15 +168,17 @@ impl Locker {
         let addrs = from.policies.keys().chain(to.policies.keys());
         let mut differing = Vec::new();
         for addr in BTreeSet::from_iter(addrs.chain(faulty.keys())) {
-            let (new, kept) = (from.policies.get(addr), to.policies.get(addr));
-            let before = kept.map(|kept| kept.version).max(faulty.get(addr).copied());
+            let (new, stored) = (from.policies.get(addr), to.policies.get(addr));
+            let before = stored
+                .map(|stored| stored.version)
+                .max(faulty.get(addr).copied());
             let before = before.unwrap_or(0);
-            let is_current = new.and_then(Policy::in_force) == kept.and_then(Policy::in_force)
+            let is_current = new.and_then(Policy::in_force) == stored.and_then(Policy::in_force)
                 && new.is_none_or(|new| new.version <= before);
             if is_current && !faulty.contains_key(addr) {
                 continue;
             }
-            let mut policy = new.or(kept).cloned().unwrap_or_else(|| Policy {
+            let mut policy = new.or(stored).cloned().unwrap_or_else(|| Policy {
                 addr: addr.clone(),
                 version: 0,
                 description: String::new(),
@@ -244,17 +246,20 @@ async fn overwrite_object(state: &State, key: &str, text: String) -> Result<(), 
 fn differing_records<'a>(from: &'a Side, to: &'a Side) -> Push<'a> {
     let mut push = Push::default();
     for (addr, new) in &from.records {
-        let kept: Option<&Versioned<Record>> = to.records.get(addr).map(AsRef::as_ref);
+        let stored: Option<&Versioned<Record>> = to.records.get(addr).map(AsRef::as_ref);
         let known = to.faulty.get(&record_key(addr));
-        if known.is_some() || kept.is_none_or(|kept| !is_same(kept, new)) {
+        if known.is_some() || stored.is_none_or(|stored| !is_same(stored, new)) {
             let mut new = new.value.clone();
             new.revision = new.revision.max(known.map_or(0, |known| known + 1));
-            push.written.push((new, kept));
+            push.written.push((new, stored));
         }
     }
     let is_dropped = |addr: &Address| !from.records.contains_key(addr);
-    let removed = to.records.values().filter(|kept| is_dropped(&kept.addr));
-    push.removed = removed.map(|kept| kept.as_ref().clone()).collect();
+    let removed = to
+        .records
+        .values()
+        .filter(|stored| is_dropped(&stored.addr));
+    push.removed = removed.map(|stored| stored.as_ref().clone()).collect();
     push.lost = to
         .faulty_in(RECORDS)
         .filter(|(addr, _)| is_dropped(addr) && !to.records.contains_key(addr))
@@ -263,33 +268,33 @@ fn differing_records<'a>(from: &'a Side, to: &'a Side) -> Push<'a> {
 }
 
 /// Compares records without what a refresh writes, which raises no revision either.
-fn is_same(kept: &Record, new: &Record) -> bool {
-    let (refreshed_at, updated_at) = (kept.refreshed_at, kept.updated_at);
-    *kept
+fn is_same(stored: &Record, new: &Record) -> bool {
+    let (refreshed_at, updated_at) = (stored.refreshed_at, stored.updated_at);
+    *stored
         == Record {
             refreshed_at,
             updated_at,
-            txn: kept.txn.clone(),
+            txn: stored.txn.clone(),
             ..new.clone()
         }
 }
 
 fn records_ahead<'a>(from: &Side, to: &'a Side) -> Vec<&'a Address> {
-    let ahead = to.records.values().filter(|kept| {
-        from.records.get(&kept.addr).is_none_or(|new| {
-            new.revision < kept.revision || new.at().fit(&kept.at()) == Fit::Recreated
+    let ahead = to.records.values().filter(|stored| {
+        from.records.get(&stored.addr).is_none_or(|new| {
+            new.revision < stored.revision || new.at().fit(&stored.at()) == Fit::Recreated
         })
     });
-    ahead.map(|kept| &kept.addr).collect()
+    ahead.map(|stored| &stored.addr).collect()
 }
 
 fn policies_ahead<'a>(from: &Side, to: &'a Side) -> Vec<&'a Address> {
-    let ahead = to.policies.values().filter(|kept| {
-        let new = from.policies.get(&kept.addr);
-        new.and_then(Policy::in_force) != kept.in_force()
-            && new.is_none_or(|new| new.version < kept.version)
+    let ahead = to.policies.values().filter(|stored| {
+        let new = from.policies.get(&stored.addr);
+        new.and_then(Policy::in_force) != stored.in_force()
+            && new.is_none_or(|new| new.version < stored.version)
     });
-    ahead.map(|kept| &kept.addr).collect()
+    ahead.map(|stored| &stored.addr).collect()
 }
 
 /// Returns the reason why a state must be assumed to be newer than a copy of it, if there is one.

@@ -60,7 +60,7 @@ struct Entry {
     file: Name,
     stamp: Stamp,
     address: Address,
-    kept: Arc<Versioned<Record>>,
+    stored: Arc<Versioned<Record>>,
 }
 
 struct Index<'a> {
@@ -125,7 +125,7 @@ pub(super) fn records(root: &Root) -> Result<Option<Indexed>, Error> {
         tracing::warn!(%error, "the index of the records could not be saved");
     }
     let entries = known.into_iter().flatten().chain(read);
-    let records = entries.map(|entry| (entry.address, entry.kept)).collect();
+    let records = entries.map(|entry| (entry.address, entry.stored)).collect();
     Ok(Some(Indexed { records, others }))
 }
 
@@ -234,10 +234,10 @@ impl<'a> Index<'a> {
             entries.chunks(BLOCK).try_for_each(|entries| {
                 let files = entries
                     .iter()
-                    .map(|e| (e.file.as_str(), e.stamp, e.kept.version.as_str()));
+                    .map(|e| (e.file.as_str(), e.stamp, e.stored.version.as_str()));
                 let block: Block<'_> = (
                     files.collect(),
-                    Packed::new(entries.iter().map(|e| &e.kept.value)),
+                    Packed::new(entries.iter().map(|e| &e.stored.value)),
                 );
                 let bytes = self.key.encrypt(&block)?;
                 file.write_all(
@@ -268,7 +268,7 @@ impl Entry {
             file: file.into(),
             stamp,
             address: value.addr.clone(),
-            kept: Arc::new(Versioned { value, version }),
+            stored: Arc::new(Versioned { value, version }),
         }
     }
 }

@@ -15,7 +15,7 @@ impl Locker {
         records: &[Versioned<Record>],
         source: &str,
     ) -> Result<(), LockError> {
-        let addrs = records.iter().map(|kept| kept.addr.clone()).collect();
+        let addrs = records.iter().map(|stored| stored.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
         let done = edit.replace_provider(records, source).await;
         edit.end(open, done, &format!("given to {source}")).await
@@ -28,15 +28,15 @@ impl Edit {
         records: &[Versioned<Record>],
         source: &str,
     ) -> Result<usize, Error> {
-        for kept in records {
-            let mut next = self.next(kept);
+        for stored in records {
+            let mut next = self.next(stored);
             next.origin_mut().provider = source.into();
             let state = self.locker.state();
-            state.put_record(&next, Some(&kept.version)).await?;
+            state.put_record(&next, Some(&stored.version)).await?;
             self.note(
-                &kept.addr,
+                &stored.addr,
                 Action::ReplaceProvider,
-                kept.revision,
+                stored.revision,
                 next.revision,
             );
         }

@@ -84,10 +84,10 @@ async fn count(locker: &Locker, held: &[HeldLock], side: &Path) -> Result<(), Bo
     fs::write(&inside, std::process::id().to_string())?;
     let state = locker.state();
     let addr = &held[0].lock.addr;
-    let kept = state.record(addr).await?.ok_or("the record is gone")?;
-    let mut next = kept.value.clone();
+    let stored = state.record(addr).await?.ok_or("the record is gone")?;
+    let mut next = stored.value.clone();
     next.revision += 1;
-    state.put_record(&next, Some(&kept.version)).await?;
+    state.put_record(&next, Some(&stored.version)).await?;
     let mut counted = OpenOptions::new().append(true).open(side.join("counted"))?;
     counted.write_all(b".")?;
     fs::write(&inside, "0")?;

@@ -107,13 +107,15 @@ impl Locker {
     }
 
     async fn forget_refresh(&self, record: Option<Versioned<Record>>) -> Result<(), Error> {
-        let Some(kept) = record.filter(|kept| kept.refreshed_at.is_some()) else {
+        let Some(stored) = record.filter(|stored| stored.refreshed_at.is_some()) else {
             return Ok(());
         };
-        let mut record = kept.value;
+        let mut record = stored.value;
         record.refreshed_at = None;
         record.updated_at = Some(self.clock.now());
-        self.state.put_record(&record, Some(&kept.version)).await?;
+        self.state
+            .put_record(&record, Some(&stored.version))
+            .await?;
         Ok(())
     }
 

@@ -24,21 +24,21 @@ impl Locker {
     /// # Errors
     /// A state that can't be read or written.
     pub async fn end_reservations(&self, id: &str) -> Result<(), Error> {
-        for mut kept in self.state.list_locks().await?.found {
-            if kept.kind != LockKind::Reservation || kept.holder.plan.as_deref() != Some(id) {
+        for mut stored in self.state.list_locks().await?.found {
+            if stored.kind != LockKind::Reservation || stored.holder.plan.as_deref() != Some(id) {
                 continue;
             }
-            let key = lock_key(&kept.addr);
-            if kept.txn.is_none() {
-                self.state.delete(&key, &kept.version).await?;
+            let key = lock_key(&stored.addr);
+            if stored.txn.is_none() {
+                self.state.delete(&key, &stored.version).await?;
                 continue;
             }
             // It also holds the trace of a stopped apply, which the next plan has to find.
-            kept.value.expires = Some(kept.since);
-            let (text, durability) = (kept.to_text(), Durability::Synced);
+            stored.value.expires = Some(stored.since);
+            let (text, durability) = (stored.to_text(), Durability::Synced);
             let _ = self
                 .state
-                .replace(&key, text, &kept.version, durability)
+                .replace(&key, text, &stored.version, durability)
                 .await?;
         }
         Ok(())

@@ -175,7 +175,7 @@ impl Locker {
                             held.version = found.version;
                         }
                         other => {
-                            let by = other.map(|kept| Box::new(kept.value));
+                            let by = other.map(|stored| Box::new(stored.value));
                             return Err(LockLost::Lost { addr, by });
                         }
                     }

@@ -67,8 +67,8 @@ impl Scene {
     }
 
     async fn lock_of(&self, addr: &str) -> Option<Lock> {
-        let kept = self.state.lock(&address(addr)).await.unwrap();
-        kept.map(|kept| kept.value)
+        let stored = self.state.lock(&address(addr)).await.unwrap();
+        stored.map(|stored| stored.value)
     }
 
     fn lock_keys(&self) -> Vec<String> {

@@ -179,7 +179,7 @@ impl Stored {
             .iter()
             .filter(|entry| claimed.contains(&entry.addr))
         {
-            let record = records.get(&entry.addr).map(|kept| &kept.value);
+            let record = records.get(&entry.addr).map(|stored| &stored.value);
             if is_made_by(entry, record, txn) {
                 let done = Done {
                     txn: txn.clone(),
@@ -212,7 +212,7 @@ impl Stored {
                 .get(&entry.addr)
                 .map_or(&entry.expects, |done| &done.left);
             // An apply that still runs marks its changes when it ends.
-            let record = records.get(&entry.addr).map(|kept| &kept.value);
+            let record = records.get(&entry.addr).map(|stored| &stored.value);
             let is_at_work = claims
                 .iter()
                 .filter_map(|claim| claim.txn.as_ref())

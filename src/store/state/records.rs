@@ -30,11 +30,11 @@ impl State {
         let Some(object) = self.objects.get(&key).await? else {
             return Ok(None);
         };
-        let kept = self.parse_record(&key, &object)?;
-        if kept.addr != *addr {
-            return Err(self.misplaced(&key, &kept.addr, addr));
+        let stored = self.parse_record(&key, &object)?;
+        if stored.addr != *addr {
+            return Err(self.misplaced(&key, &stored.addr, addr));
         }
-        Ok(Some(kept))
+        Ok(Some(stored))
     }
 
     /// Returns all records, read in parallel.
@@ -145,15 +145,15 @@ impl State {
         key: &str,
         object: &Object,
     ) -> Result<(Address, Arc<Versioned<Record>>), Error> {
-        let kept = self.parse_record(key, object)?;
-        if record_key(&kept.addr) != key {
+        let stored = self.parse_record(key, object)?;
+        if record_key(&stored.addr) != key {
             let problem = format!(
                 "is the record of {}, whose file has another name",
-                kept.addr
+                stored.addr
             );
             return Err(self.broken(key, problem));
         }
-        Ok((kept.addr.clone(), Arc::new(kept)))
+        Ok((stored.addr.clone(), Arc::new(stored)))
     }
 
     fn parse_record(&self, key: &str, object: &Object) -> Result<Versioned<Record>, Error> {

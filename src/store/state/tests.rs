@@ -323,10 +323,10 @@ async fn all_records_are_read_whatever_their_number_and_names() {
         ["a", "r[7]"]
     );
     for addr in addrs {
-        let kept = &records[&address(&addr)];
+        let stored = &records[&address(&addr)];
         assert_eq!(
-            kept.version,
-            state.record(&kept.addr).await.unwrap().unwrap().version
+            stored.version,
+            state.record(&stored.addr).await.unwrap().unwrap().version
         );
     }
 }
@@ -346,11 +346,11 @@ async fn fields_of_a_newer_pravo_survive_a_rewrite() {
         .to_text()
         .replacen('{', "{\n  \"new\": [1.5, {\"z\": 1}],", 1);
     memory.plant("resources/a.json", text);
-    let kept = state.record(&address("a")).await.unwrap().unwrap();
-    let mut changed = kept.value.clone();
+    let stored = state.record(&address("a")).await.unwrap().unwrap();
+    let mut changed = stored.value.clone();
     changed.revision += 1;
     state
-        .put_record(&changed, Some(&kept.version))
+        .put_record(&changed, Some(&stored.version))
         .await
         .unwrap();
     let again = state.record(&address("a")).await.unwrap().unwrap();

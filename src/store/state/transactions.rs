@@ -81,7 +81,7 @@ impl State {
         match begun.await? {
             Written::Done(version) => Ok(OpenTransaction {
                 state: self.clone(),
-                kept: Versioned {
+                stored: Versioned {
                     value: transaction,
                     version,
                 },
@@ -102,35 +102,35 @@ impl State {
 /// A transaction that is recorded as running. Only its run writes it.
 pub struct OpenTransaction {
     state: State,
-    kept: Versioned<Transaction>,
+    stored: Versioned<Transaction>,
 }
 
 impl OpenTransaction {
     /// Returns the transaction so far.
     pub fn transaction(&self) -> &Transaction {
-        &self.kept.value
+        &self.stored.value
     }
 
     /// Adds a change. It is written at the next renewal or at the end, so that the bytes written
     /// grow linearly with the changes.
     pub fn append(&mut self, touched: Touched) {
-        self.kept.value.changes.push(touched);
+        self.stored.value.changes.push(touched);
     }
 
     /// Notes the nodes that are being worked on and those that failed, for the next write.
     pub fn set_progress(&mut self, running: &BTreeSet<Address>, failed: &BTreeSet<Address>) {
-        self.kept.value.running.clone_from(running);
-        self.kept.value.failed.clone_from(failed);
+        self.stored.value.running.clone_from(running);
+        self.stored.value.failed.clone_from(failed);
     }
 
     /// Names the plan that is applied: id or digest.
     pub fn set_plan(&mut self, plan: impl Into<String>) {
-        self.kept.value.plan = Some(plan.into());
+        self.stored.value.plan = Some(plan.into());
     }
 
     /// Adds an error message, which must already be masked.
     pub fn add_error(&mut self, text: &str) {
-        let error = self.kept.value.error.get_or_insert_default();
+        let error = self.stored.value.error.get_or_insert_default();
         if !error.is_empty() {
             error.push('\n');
         }
@@ -143,7 +143,7 @@ impl OpenTransaction {
     /// Fails if the backend can't be written. A pruned log is not an error, because nothing depends
     /// on it.
     pub async fn renew(&mut self, now: Time) -> Result<(), Error> {
-        self.kept.value.renewed_at = Some(now);
+        self.stored.value.renewed_at = Some(now);
         self.write().await
     }
 
@@ -152,14 +152,14 @@ impl OpenTransaction {
     /// # Errors
     /// See [`OpenTransaction::renew`]. It may be called again.
     pub async fn finish(&mut self, status: Status, summary: &str, now: Time) -> Result<(), Error> {
-        self.kept.value.finish(status, summary, now);
+        self.stored.value.finish(status, summary, now);
         self.write().await
     }
 
     async fn write(&mut self) -> Result<(), Error> {
-        let key = transaction_key(&self.kept.id);
-        let text = self.kept.to_text();
-        let version: Version = self.kept.version.clone();
+        let key = transaction_key(&self.stored.id);
+        let text = self.stored.to_text();
+        let version: Version = self.stored.version.clone();
         let (state, durability) = (&self.state, Durability::Synced);
         let mut written = state
             .replace(&key, text.clone(), &version, durability)
@@ -178,7 +178,7 @@ impl OpenTransaction {
         }
         match written {
             Written::Done(version) => {
-                self.kept.version = version;
+                self.stored.version = version;
                 Ok(())
             }
             Written::Refused => Err(self.state.conflict(&key)),

@@ -193,8 +193,9 @@ impl State {
         let damaged = BTreeSet::from_iter(records.damaged.iter().map(|(key, _)| key));
         // A plan logs its moves when it ends, and may have been killed or still run.
         let all = records.whole.values();
-        let unlogged = all.filter(|kept| kept.txn.as_ref().is_some_and(|txn| !history.has(txn)));
-        let moved = BTreeSet::from_iter(unlogged.flat_map(|kept| &kept.extras.moved_from));
+        let unlogged =
+            all.filter(|stored| stored.txn.as_ref().is_some_and(|txn| !history.has(txn)));
+        let moved = BTreeSet::from_iter(unlogged.flat_map(|stored| &stored.extras.moved_from));
         let seen = self.objects.seal().map(|seal| seal.records_seen());
         verified.check_missing(&history, seen.unwrap_or_default(), |addr| {
             records.whole.contains_key(addr)

@@ -89,8 +89,8 @@ impl Activity {
             }));
         }
         log.sort_by(|a, b| b.transaction.id.cmp(&a.transaction.id));
-        let locks = locks.found.into_iter().map(|kept| {
-            let (is_stale, lock) = (reader.standing(&kept) == Standing::Stale, kept.value);
+        let locks = locks.found.into_iter().map(|stored| {
+            let (is_stale, lock) = (reader.standing(&stored) == Standing::Stale, stored.value);
             (lock.addr.clone(), Held { lock, is_stale })
         });
         let locks = locks.collect();

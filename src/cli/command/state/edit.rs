@@ -61,7 +61,7 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
     let mut document = json!({"moved": {"from": from.as_str(), "to": to.as_str()}});
     let moved = moves
         .iter()
-        .map(|(kept, to)| (kept.addr.as_str(), to.as_str()));
+        .map(|(stored, to)| (stored.addr.as_str(), to.as_str()));
     document["records"] = moved
         .clone()
         .map(|(from, to)| json!({"from": from, "to": to}))

@@ -66,7 +66,7 @@ pub(super) fn graph(
 fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, Failure> {
     let edges = records
         .iter()
-        .flat_map(|(from, kept)| kept.value.dependencies.iter().map(move |to| (from, to)));
+        .flat_map(|(from, stored)| stored.value.dependencies.iter().map(move |to| (from, to)));
     let all = records.keys().chain(edges.clone().map(|(_, to)| to));
     let addresses = Vec::from_iter(BTreeSet::from_iter(all));
     let index = |address: &Address| addresses.partition_point(|other| *other < address);
@@ -74,7 +74,7 @@ fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, 
         label: address.to_string(),
         detail: records
             .get(*address)
-            .map_or(NOT_RECORDED, |kept| &kept.origin.type_name)
+            .map_or(NOT_RECORDED, |stored| &stored.origin.type_name)
             .to_owned(),
     };
     let graph = Graph {

@@ -12,7 +12,7 @@ pub(super) fn replace(context: &Context, from: &str, to: &str) -> Result<Code, F
         to,
         records: chosen,
     } = replace_provider(&context.project, from, to)?;
-    let names: Vec<&str> = chosen.iter().map(|kept| kept.addr.as_str()).collect();
+    let names: Vec<&str> = chosen.iter().map(|stored| stored.addr.as_str()).collect();
     let lines: String = names.iter().map(|name| format!("  {name}\n")).collect();
     context.report(
         &format!("Replaced {from} with {to} in:\n{lines}"),

@@ -28,7 +28,7 @@ pub fn export(project: &Project, path: &Path) -> Result<Vec<(Address, String)>, 
         let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
         return Err(Error::locked(format!("{}; {advice}", lock.refusal())));
     }
-    let mut records = Vec::from_iter(records.values().map(|kept| kept.value.clone()));
+    let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
     keep_configured_marks(context, &mut records);
     let records = Vec::from_iter(&records);
     let lineage = state.lineage().unwrap_or_default();

@@ -31,7 +31,7 @@ pub(super) fn decide(
             ) else {
                 continue;
             };
-            let record = recorded.get(&node.address).map(|kept| &kept.value);
+            let record = recorded.get(&node.address).map(|stored| &stored.value);
             let record = match node.mode {
                 Mode::Managed => record.or(sources.remove(&node.address)),
                 Mode::Data => data_source(specification, file, node, schema).or(record),

@@ -20,7 +20,7 @@ const CLAUSE: &str = "package policy, ";
 pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {
     let Some(directory) = path.parent().filter(|_| !path.is_dir()) else {
         let place = |inside: &str| shown.join(inside).display().to_string();
-        return load(&Disk::default(), path, options).map_err(|errors| placed(errors, place));
+        return load(&Disk::default(), path, options).map_err(|errors| located(errors, place));
     };
     let mut bytes = std::fs::read(path)
         .map_err(|error| SpecErrors::outside(format!("cannot be read: {error}"), None))?;
@@ -42,7 +42,7 @@ pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rul
             None => format!("{}{position}", shown.display()),
         }
     };
-    load(&disk, directory, options).map_err(|errors| placed(errors, place))
+    load(&disk, directory, options).map_err(|errors| located(errors, place))
 }
 
 fn load(disk: &Disk, root: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {
@@ -61,7 +61,7 @@ fn load(disk: &Disk, root: &Path, options: LoadOptions) -> Result<Rules, SpecErr
 }
 
 /// Rewrites the positions in errors, which are relative to the loaded directory.
-fn placed(mut errors: SpecErrors, place: impl Fn(&str) -> String) -> SpecErrors {
+fn located(mut errors: SpecErrors, place: impl Fn(&str) -> String) -> SpecErrors {
     for error in &mut errors.0 {
         let lines = error.detail.split('\n').map(|line| {
             let position = line.strip_prefix("    ./");

@@ -40,7 +40,7 @@ pub(super) enum Meaning {
 /// Returns the document path that an expression stands for, if that is its only meaning.
 pub(super) fn sole_path(meanings: &[Meaning]) -> Option<&DocumentPath> {
     match meanings {
-        [Meaning::DocumentPath(place)] => Some(place),
+        [Meaning::DocumentPath(path_in_plan)] => Some(path_in_plan),
         _ => None,
     }
 }
@@ -95,15 +95,18 @@ impl<'a> Scopes<'a> {
     }
 
     fn enter(&mut self, outer: Term, index: usize, binder: Binder) -> Term {
-        let place = match &binder {
-            Binder::Struct(_, place) => place.clone(),
+        let path_in_plan = match &binder {
+            Binder::Struct(_, path_in_plan) => path_in_plan.clone(),
             Binder::Clause(_) => None,
         };
-        let scope = *self.known.entry((outer, index, place)).or_insert_with(|| {
-            let parent = Some(outer.scope);
-            self.all.push(Scope { parent, binder });
-            self.all.len() - 1
-        });
+        let scope = *self
+            .known
+            .entry((outer, index, path_in_plan))
+            .or_insert_with(|| {
+                let parent = Some(outer.scope);
+                self.all.push(Scope { parent, binder });
+                self.all.len() - 1
+            });
         Term { scope, ..outer }
     }
 
@@ -112,9 +115,9 @@ impl<'a> Scopes<'a> {
         &mut self,
         outer: Term,
         decls: Decls,
-        place: Option<&DocumentPath>,
+        path_in_plan: Option<&DocumentPath>,
     ) -> Term {
-        self.enter(outer, 0, Binder::Struct(decls, place.cloned()))
+        self.enter(outer, 0, Binder::Struct(decls, path_in_plan.cloned()))
     }
 
     /// Returns the operands of the clauses of a comprehension, and the scope of its body.
@@ -242,8 +245,8 @@ impl<'a> Scopes<'a> {
                 scope: parent,
             };
             match self.all[scope].binder.clone() {
-                Binder::Struct(decls, place) => {
-                    let found = self.declared(Term { scope, ..from }, decls, place, name);
+                Binder::Struct(decls, path_in_plan) => {
+                    let found = self.declared(Term { scope, ..from }, decls, path_in_plan, name);
                     if found.is_some() {
                         return found;
                     }
@@ -275,7 +278,7 @@ impl<'a> Scopes<'a> {
         &self,
         inside: Term,
         decls: Decls,
-        place: Option<DocumentPath>,
+        path_in_plan: Option<DocumentPath>,
         name: Name,
     ) -> Option<Vec<Meaning>> {
         let mut found = Vec::new();
@@ -286,12 +289,14 @@ impl<'a> Scopes<'a> {
                 } if own.name == name => found.push(Meaning::Term(inside.with(value))),
                 Decl::Field(field) if self.is_called(&field, name) => {
                     let label = self.label(&field);
-                    let of_plan = place.as_ref().filter(|_| !self.is_helper(label));
+                    let of_plan = path_in_plan.as_ref().filter(|_| !self.is_helper(label));
                     found.push(match of_plan {
-                        Some(place) => match self.name(label).and_then(|own| place.field(&own)) {
-                            Some(own) => Meaning::DocumentPath(own),
-                            None => return Some(Vec::new()),
-                        },
+                        Some(path_in_plan) => {
+                            match self.name(label).and_then(|own| path_in_plan.field(&own)) {
+                                Some(own) => Meaning::DocumentPath(own),
+                                None => return Some(Vec::new()),
+                            }
+                        }
                         None => Meaning::Term(inside.with(field.value)),
                     });
                 }
@@ -315,8 +320,8 @@ impl<'a> Scopes<'a> {
         for meaning in self.follow(vec![Meaning::Term(base)], depth) {
             let term = match meaning {
                 Meaning::Term(term) => term,
-                Meaning::DocumentPath(place) => {
-                    found.extend(place.field(name).map(Meaning::DocumentPath));
+                Meaning::DocumentPath(path_in_plan) => {
+                    found.extend(path_in_plan.field(name).map(Meaning::DocumentPath));
                     continue;
                 }
             };
@@ -340,8 +345,8 @@ impl<'a> Scopes<'a> {
         for meaning in self.follow(vec![Meaning::Term(list)], depth) {
             let term = match meaning {
                 Meaning::Term(term) => term,
-                Meaning::DocumentPath(place) => {
-                    found.extend(place.element().map(Meaning::DocumentPath));
+                Meaning::DocumentPath(path_in_plan) => {
+                    found.extend(path_in_plan.element().map(Meaning::DocumentPath));
                     continue;
                 }
             };

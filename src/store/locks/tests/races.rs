@@ -91,12 +91,12 @@ async fn a_held_node_has_one_writer_in_a_directory() {
                 };
                 let held = locker.acquire_all(&set(&["a"]), &purpose).await.unwrap();
                 assert_eq!(inside.fetch_add(1, Ordering::SeqCst), 0);
-                let kept = locker.state().record(&address("a")).await.unwrap().unwrap();
-                let mut next = kept.value.clone();
+                let stored = locker.state().record(&address("a")).await.unwrap().unwrap();
+                let mut next = stored.value.clone();
                 next.revision += 1;
                 locker
                     .state()
-                    .put_record(&next, Some(&kept.version))
+                    .put_record(&next, Some(&stored.version))
                     .await
                     .unwrap();
                 inside.fetch_sub(1, Ordering::SeqCst);
@@ -105,8 +105,8 @@ async fn a_held_node_has_one_writer_in_a_directory() {
         });
     }
     writers.join_all().await;
-    let kept = scene.state.record(&address("a")).await.unwrap().unwrap();
-    assert_eq!(kept.revision, 1 + 6 * rounds);
+    let stored = scene.state.record(&address("a")).await.unwrap().unwrap();
+    assert_eq!(stored.revision, 1 + 6 * rounds);
     assert!(scene.state.locks().await.unwrap().is_empty());
 }
 
