@@ -101,14 +101,14 @@ const WRONG: &[Case] = &[
         "versions",
         |_| Reply::good("<html>"),
         "",
-        ["/versions", "something else than expected"],
+        ["/versions", "an unexpected response"],
     ),
     ("versions", around, "", ["/versions", "redirects"]),
     (
         ".zip",
         spoilt,
         "",
-        ["does not have the checksum", "nothing was installed"],
+        ["has the wrong checksum", "nothing was installed"],
     ),
     (".zip", |_| Reply::status(404), "", [".zip", "answered 404"]),
     (
@@ -295,7 +295,7 @@ fn a_network_mirror_needs_no_registry_and_says_what_it_lacks() {
     let server = serve(&[trouble(".zip", 9, spoilt)]);
     let root = Root::new(server.port, NETWORK);
     let error = root.install("").unwrap_err().to_string();
-    assert!(error.contains("does not have the checksum"), "{error}");
+    assert!(error.contains("has the wrong checksum"), "{error}");
     assert!(root.installed().is_empty());
 }
 
@@ -342,8 +342,12 @@ fn a_packed_mirror_is_unpacked_and_a_bad_archive_is_refused() {
             archive(&[("LICENSE", "")]),
             "no executable terraform-provider-thing",
         ),
-        ("text", b"no archive".to_vec(), "no usable archive"),
-        ("cut", package("1.0.0")[..500].to_vec(), "no usable archive"),
+        ("text", b"no archive".to_vec(), "not a usable archive"),
+        (
+            "cut",
+            package("1.0.0")[..500].to_vec(),
+            "not a usable archive",
+        ),
     ] {
         let root = Root::new(1, DIRECTORY);
         packed(&root, "1.0.0", &bytes);

@@ -68,7 +68,7 @@ fn the_default_registry_is_held_to_its_checksums_and_to_the_keys_it_has() {
         ),
         (
             json!({"signing_keys": null, "download_url": "/files/1.0.0/x"}),
-            "does not have the checksum",
+            "has the wrong checksum",
         ),
         (json!({"shasums_signature_url": ""}), "no signature"),
         (with_key(&other), "made with none"),

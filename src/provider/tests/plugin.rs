@@ -128,8 +128,8 @@ async fn bad_starts_say_why() {
     let (kind, text) = failure("slow").await;
     assert!(matches!(kind, LaunchFailure::Slow(_)), "{text}");
     for (start, problem) in [
-        ("stray", "may be no plugin"),
-        ("endless", "may be no plugin"),
+        ("stray", "may not be a plugin"),
+        ("endless", "may not be a plugin"),
         ("old", "protocol 4"),
         ("plain", "no certificate"),
     ] {
@@ -160,7 +160,7 @@ async fn what_the_kernel_does_not_start_is_never_run_as_a_script() {
             "foreign",
             &foreign[..],
             0o755,
-            "it is made for linux_s390x, but this machine is",
+            "it is built for linux_s390x, but this machine is",
         ),
         (
             "text",
@@ -368,7 +368,7 @@ async fn failures_have_kinds() {
     assert!(!error.is_outcome_unknown());
     for (action, problem) in [
         ("defer", "something it needs"),
-        ("garbage", "a plan that does not fit"),
+        ("garbage", "a plan that does not match"),
     ] {
         let error = plan_error(&client, action).await;
         assert!(matches!(error, CallError::Breach { .. }), "{error}");

@@ -47,8 +47,8 @@ fn good_lines_are_read() {
 fn each_bad_line_says_why() {
     let long = "*".repeat(60);
     for (line, problem) in [
-        ("hello\n".to_owned(), "may be no plugin"),
-        ("1|6|unix".to_owned(), "may be no plugin"),
+        ("hello\n".to_owned(), "may not be a plugin"),
+        ("1|6|unix".to_owned(), "may not be a plugin"),
         ("2|6|unix|/x|grpc".to_owned(), "version \"2\""),
         ("1|4|unix|/x|grpc".to_owned(), "protocol 4"),
         ("1|6|pipe|/x|grpc".to_owned(), "\"pipe\""),
