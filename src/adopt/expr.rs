@@ -335,7 +335,7 @@ fn guards(expr: &Expr) -> bool {
     matches!(*expr.kind, Kind::Null | Kind::Call { .. }) || any_child(&expr.kind, guards)
 }
 
-fn any_child(kind: &Kind, test: fn(&Expr) -> bool) -> bool {
+fn any_child(kind: &Kind, test: impl Fn(&Expr) -> bool) -> bool {
     let mut found = false;
     kind.for_each_child(&mut |child| found = found || test(child));
     found

@@ -196,10 +196,11 @@ impl Scope<'_> {
         let (name, is_root) = (&block.labels[0], self.index == 0);
         let given = self.shared.job.inputs.values.get(name).filter(|_| is_root);
         let is_secret = is_true(block, "sensitive");
+        let passed = passed_default(self.module, block);
         let default = block
             .body
             .get("default")
-            .filter(|_| given.is_none() && passed_default(self.module, block).is_none());
+            .filter(|_| given.is_none() && passed.is_none());
         let tag = tag_type(block, given.or(block.body.get("default"))).filter(|_| is_root);
         let mut text = block
             .body
@@ -212,8 +213,7 @@ impl Scope<'_> {
         } else {
             self.with_default(block.body.get("type"), default)
         };
-        let passes_null =
-            passed_default(self.module, block).is_some_and(|it| *it.kind == Kind::Null);
+        let passes_null = passed.is_some_and(|it| *it.kind == Kind::Null);
         let null = if passes_null && constraint != "_" && !self.is_cautious() {
             " | null"
         } else {

@@ -1,7 +1,7 @@
 //! Translates `for` expressions and splats, and the clauses that all loops begin with.
 
-use super::element_of;
 use super::references::ELEMENT;
+use super::{any_child, element_of};
 use crate::code::{Code, PRIMARY, Shape, member, quote};
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Loop};
@@ -19,10 +19,8 @@ pub(crate) struct Clause {
 
 /// Returns true if an expression has the name anywhere in it.
 pub(super) fn mentions(expr: &Expr, name: &str) -> bool {
-    let mut found = matches!(&*expr.kind, Kind::Name(own) if own == name);
-    expr.kind
-        .for_each_child(&mut |child| found = found || mentions(child, name));
-    found
+    matches!(&*expr.kind, Kind::Name(own) if own == name)
+        || any_child(&expr.kind, |child| mentions(child, name))
 }
 
 fn is_empty(expr: &Expr) -> bool {
