@@ -3,10 +3,10 @@
 //! The session starts it, and the planner and the nodes send it requests. It sends no messages
 //! itself. If it ends, the run fails before anything more is applied.
 //!
-//! It holds the values that nodes have published ([`state::EvalState`]), and evaluates the nodes
-//! that it is asked about with them.
+//! The evaluator stores the values that nodes have published in [`state::EvalState`], and uses them
+//! to evaluate the configuration of other nodes.
 //!
-//! It runs on the same thread as the other actors, because waking another thread takes longer than
+//! The actor shares a thread with the other actors, because waking another thread takes longer than
 //! most requests. Passes over many nodes run on a second thread, so that they block nothing else.
 
 pub(crate) mod client;

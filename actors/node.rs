@@ -36,7 +36,7 @@ pub(crate) enum NodeState {
     /// In an apply: it holds its planned change and its record until its next step.
     Planned(Box<ApplyWork>),
     Working,
-    /// It has reported its plan.
+    /// The node has sent its planned change to the planner.
     Done,
 }
 

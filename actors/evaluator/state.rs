@@ -137,7 +137,8 @@ pub(crate) enum NodeDecision {
         planned: Arc<Data>,
         causes: Vec<Reason>,
     },
-    /// It needs ephemeral resources or functions first, and is then compared again.
+    /// The node is compared with its record again once its ephemeral resources are opened and its
+    /// provider functions are called.
     Needs,
     /// Its configuration is wrong.
     Failed(SpecErrors),

@@ -82,13 +82,14 @@ pub(crate) struct ApplyWork {
 /// The result of a step.
 #[derive(Clone, Debug)]
 pub(crate) enum Ended {
-    /// It succeeded, and the result is recorded.
+    /// The step succeeded, and its result was written to the state.
     Done,
-    /// It failed, and whatever is known is recorded.
+    /// The step failed. Any partial result was written to the state.
     Failed(RunError),
-    /// It was not started.
+    /// The step was not started.
     NotStarted,
-    /// It depends on a node that only this apply has added, so it waits for the next apply.
+    /// The node depends on one that only this apply has added, so the step waits for the next
+    /// apply.
     Postponed,
 }
 

@@ -16,7 +16,7 @@ pub(crate) enum Finding {
     Decided(NodeDecision),
     /// Its provider was asked.
     Asked(Box<plan::Report>),
-    /// It failed before its provider was called.
+    /// The node failed before its provider was called.
     Failed(RunError),
 }
 

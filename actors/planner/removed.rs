@@ -27,7 +27,7 @@ pub(super) enum Follows {
     Left(Box<Entry>, Objection),
     /// No instance of its provider can be used.
     Missing,
-    /// It must not be removed, or can't be.
+    /// Removing the record is forbidden or impossible.
     Failed(RunError),
 }
 

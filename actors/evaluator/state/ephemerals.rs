@@ -9,7 +9,7 @@ use std::sync::Arc;
 /// The status of an ephemeral value in this run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Passing {
-    /// It has not been requested yet.
+    /// No node has asked for the value yet.
     #[default]
     Asleep,
     /// Its arguments are not known yet, or it depends on a change that is not applied yet.
@@ -33,9 +33,9 @@ pub(crate) struct EphemeralCall {
 /// The next step in getting the value of an ephemeral resource or a function call.
 #[derive(Clone, Debug)]
 pub(crate) enum Next {
-    /// There is nothing to do: the value is available, or is already deferred.
+    /// No provider call is needed, because the value is available or is already deferred.
     Nothing,
-    /// It has to wait for an apply.
+    /// The value is known only after an apply.
     Defer,
     Run(EphemeralCall),
 }

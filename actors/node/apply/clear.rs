@@ -176,7 +176,7 @@ impl Run<'_> {
                 && (versioned.txn.as_ref() == Some(&self.work.txn) || is_of_earlier_part)
         };
         let Some(versioned) = found.filter(is_made) else {
-            // It is created after this destroy, as intended.
+            // The successor has not been created yet, so this destroy cannot have removed it.
             return Ok(());
         };
         self.permit = None;

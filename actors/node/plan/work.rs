@@ -110,7 +110,7 @@ pub(crate) enum Aim {
     /// A planned node depends on it, so its record is read and its provider is asked whether it
     /// would change the object. If so, the next pass plans it.
     Input(ProviderNow),
-    /// It is to be destroyed.
+    /// The recorded object is to be destroyed.
     Delete {
         read: Option<ReadCause>,
         causes: Vec<Reason>,
@@ -167,7 +167,7 @@ pub(crate) enum Planned {
         /// The object, if a refresh returned new values that need no action.
         news: Option<Arc<Data>>,
     },
-    /// It has an entry in the plan.
+    /// The node has an entry in the plan.
     Entry(Box<Entry>),
 }
 

@@ -19,11 +19,11 @@ const MAX_WITHOUT_PERMIT: usize = 48;
 /// The work that an actor was given. A declared node is identified by its index.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Role {
-    /// It plans a declared node.
+    /// The actor plans a declared node.
     Visit(usize),
-    /// It reads the record of a dependency of a planned node.
+    /// The actor reads the record of a dependency of a planned node.
     Input(usize),
-    /// It works on a record after the declared nodes are planned.
+    /// The actor works on a record after the declared nodes are planned.
     Record,
 }
 

@@ -1,4 +1,4 @@
-//! The evaluator, under the path by which earlier releases offered it.
+//! Re-exports the evaluator and its record of reads, whose paths here are public.
 
 pub use super::Evaluator;
 pub use super::store::reads::Unsettled;

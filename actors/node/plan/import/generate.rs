@@ -8,9 +8,9 @@ use pravo_state::{Data, Severity};
 /// The provider's reaction to a configuration. Smaller is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Outcome {
-    /// It plans to change this much of the object.
+    /// The provider plans an update. The number is the size of the change.
     Changes(usize),
-    /// It refuses the configuration with this many errors.
+    /// The provider rejects the configuration with this many errors.
     Errors(usize),
 }
 
