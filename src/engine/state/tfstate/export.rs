@@ -74,13 +74,17 @@ fn write_new(path: &Path, text: &str) -> io::Result<()> {
 /// Drops the sensitive marks of the attributes that only a provider sets.
 ///
 /// pravo also marks a result that repeats a secret. Terraform derives its marks from the schema and
-/// the configuration alone, and would plan an update to remove any other. All marks stay if the
-/// specification can't be evaluated.
+/// the configuration alone, and would plan an update to remove any other. If the specification
+/// can't be evaluated, all marks stay and a warning says so.
 fn keep_configured_marks(context: &Context, records: &mut [Record]) {
     if records.iter().all(|it| it.extras.sensitive.is_empty()) {
         return;
     }
     let Ok(mut specification) = context.load() else {
+        context.warn(
+            "the specification can't be evaluated, so all sensitive marks are exported and \
+             Terraform may plan updates that only remove one; run \"pravo validate\" to see why",
+        );
         return;
     };
     for record in records
