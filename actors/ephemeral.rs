@@ -8,7 +8,7 @@ use crate::evaluator::ephemeral::{Forget, Give, PrepareCall};
 use crate::evaluator::state::{EphemeralCall, Next};
 use crate::graph::ResourceGraph;
 use crate::graph::current::CurrentGraph;
-use crate::graph::ephemerals::{Passing, Reader, What};
+use crate::graph::ephemerals::{EphemeralValue, Reader, What};
 use crate::plugin::Problem;
 use crate::progress::Progress;
 use crate::provider::calls::{CallFunction, CloseEphemeral, OpenEphemeral, RenewEphemeral};
@@ -130,18 +130,19 @@ impl Ephemerals {
     /// called.
     pub(crate) fn used(&self) -> Vec<UsedEphemeral> {
         let describe = |(index, deferred): (&usize, &bool)| {
-            let passing = &self.graph.ephemerals.list[*index];
-            let (What::Ephemeral(resource_type, _) | What::Call(resource_type, ..)) = &passing.what
+            let ephemeral = &self.graph.ephemerals.list[*index];
+            let (What::Ephemeral(resource_type, _) | What::Call(resource_type, ..)) =
+                &ephemeral.what
             else {
                 return None;
             };
             Some(UsedEphemeral {
-                address: passing.address().clone(),
-                is_call: passing.is_call(),
+                address: ephemeral.address().clone(),
+                is_call: ephemeral.is_call(),
                 deferred: *deferred,
                 type_name: resource_type.type_name.to_string(),
                 provider: resource_type.provider_key.to_string(),
-                dependencies: passing.decl.dependencies.clone(),
+                dependencies: ephemeral.decl.dependencies.clone(),
             })
         };
         self.calls
@@ -154,7 +155,7 @@ impl Ephemerals {
 
     /// Carries the calls over to the graph of the next round, before that replaces the current one.
     pub(crate) fn renumber(&self, graph: &ResourceGraph) {
-        let addresses = graph.ephemerals.list.iter().map(Passing::address);
+        let addresses = graph.ephemerals.list.iter().map(EphemeralValue::address);
         let indexes: BTreeMap<&Address, usize> = addresses.zip(0..).collect();
         let before = self.graph.ephemerals.list.iter();
         let moved: Vec<_> = before
@@ -168,10 +169,10 @@ impl Ephemerals {
         let cell = Rc::clone(self.calls.done.borrow_mut().entry(index).or_default());
         let mut done = cell.lock().await;
         let request = self.evaluator.ask(PrepareCall { index, for_delete }).await;
-        let passing = &self.graph.ephemerals.list[index];
+        let ephemeral = &self.graph.ephemerals.list[index];
         let request = match request?? {
             Next::Run(request) => request,
-            Next::Defer if !passing.is_call() => {
+            Next::Defer if !ephemeral.is_call() => {
                 self.calls.used.borrow_mut().insert(index, true);
                 return Ok(());
             }
@@ -181,7 +182,7 @@ impl Ephemerals {
             |done: &Done| done.config == request.config && done.pending == request.pending;
         let value = match done.take().filter(is_current) {
             Some(done) => done.value,
-            None => self.run(passing, &request).await,
+            None => self.run(ephemeral, &request).await,
         };
         *done = Some(Done {
             config: request.config,
@@ -194,17 +195,21 @@ impl Ephemerals {
         Ok(given??)
     }
 
-    async fn run(&self, passing: &Passing, request: &EphemeralCall) -> Result<Data, RunError> {
+    async fn run(
+        &self,
+        ephemeral: &EphemeralValue,
+        request: &EphemeralCall,
+    ) -> Result<Data, RunError> {
         if self.cancellation.is_set() {
-            let address = passing.address();
+            let address = ephemeral.address();
             return Err(RunError::failed(format!(
                 "{address}: not checked, because the run was stopped"
             )));
         }
-        let result = match &passing.what {
+        let result = match &ephemeral.what {
             What::Variable => Ok(Data::Unknown),
             What::Ephemeral(resource_type, _) => {
-                self.open(passing.address(), &resource_type.type_name, request)
+                self.open(ephemeral.address(), &resource_type.type_name, request)
                     .await
             }
             What::Call(resource_type, _, function) => {
@@ -219,17 +224,17 @@ impl Ephemerals {
         };
         match result {
             Ok(value) => Ok(value),
-            Err(problem) => Err(self.annotate(passing, problem).await),
+            Err(problem) => Err(self.annotate(ephemeral, problem).await),
         }
     }
 
     /// Adds the address and the source position of an ephemeral value to a provider's errors.
-    async fn annotate(&self, passing: &Passing, problem: Problem) -> RunError {
-        let address = passing.address();
+    async fn annotate(&self, ephemeral: &EphemeralValue, problem: Problem) -> RunError {
+        let address = ephemeral.address();
         let named = problem.diagnostics().into_iter();
         let diagnostics = named.map(|mut diagnostic| {
             // An error about an attribute gets the position of that attribute.
-            let index = passing.decl.position.as_ref();
+            let index = ephemeral.decl.position.as_ref();
             let index = index.filter(|_| diagnostic.attribute.is_none());
             diagnostic = about(address, diagnostic);
             if let Some(index) = index {

@@ -25,7 +25,7 @@ use pravo_spec::saved::InputDigest;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Mode, Record, Time, hash};
 
-use ephemerals::Passing;
+use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, Next};
 pub(crate) use opinion::{Claims, Objection, Opinion};
 use pravo_store::Records;
@@ -213,7 +213,7 @@ pub(crate) struct EvalState {
     /// Those of them that no record holds.
     hidden: Secrets,
     flow: SecretFlow,
-    passing: Vec<Passing>,
+    ephemerals: Vec<EphemeralStatus>,
     /// True once an applied value has replaced a planned one.
     is_applying: bool,
 }
@@ -228,7 +228,7 @@ impl EvalState {
             log_mask,
             hidden: Secrets::default(),
             flow: SecretFlow::default(),
-            passing: Vec::new(),
+            ephemerals: Vec::new(),
             is_applying: false,
             spec,
             input: PlanInput::of(Known::new(&graph, Records::new()), Time::EPOCH),
@@ -252,7 +252,7 @@ impl EvalState {
             self.hidden.all(&Data::String(secret.clone()));
         }
         self.nodes = vec![NodeEvalState::default(); graph.nodes.len()];
-        self.passing = vec![Passing::Asleep; graph.ephemerals.list.len()];
+        self.ephemerals = vec![EphemeralStatus::NotRequested; graph.ephemerals.list.len()];
         self.providers.clear();
         self.secrets = None;
         self.flow.add_sources(&graph);

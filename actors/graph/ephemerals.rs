@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// All declared ephemeral values, which are identified by their index.
 #[derive(Debug)]
 pub(crate) struct Ephemerals {
-    pub(crate) list: Vec<Passing>,
+    pub(crate) list: Vec<EphemeralValue>,
     /// The keys of the provider instances that read an ephemeral value or a secret variable.
     secretive: Vec<String>,
     /// For each node, the ephemeral values that it reads.
@@ -25,7 +25,7 @@ pub(crate) struct Ephemerals {
 
 /// A value that exists only while a command runs.
 #[derive(Debug)]
-pub(crate) struct Passing {
+pub(crate) struct EphemeralValue {
     pub(crate) decl: EphemeralDecl,
     pub(crate) what: What,
 }
@@ -38,7 +38,7 @@ pub(crate) enum What {
     Call(ResourceType, Arc<Typed>, Function),
 }
 
-impl Passing {
+impl EphemeralValue {
     pub(crate) fn address(&self) -> &Address {
         &self.decl.address
     }
@@ -68,7 +68,7 @@ impl Ephemerals {
         let mut list = Vec::with_capacity(declared.len());
         for decl in declared {
             let what = what(&decl, installed)?;
-            list.push(Passing { decl, what });
+            list.push(EphemeralValue { decl, what });
         }
         // Variables are available from the start, so nothing waits for them.
         let durability = |mut all: Vec<Vec<usize>>| {

@@ -8,14 +8,14 @@ use std::sync::Arc;
 
 /// The status of an ephemeral value in this run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Passing {
+pub(super) enum EphemeralStatus {
     /// No node has asked for the value yet.
     #[default]
-    Asleep,
+    NotRequested,
     /// Its arguments are not known yet, or it depends on a change that is not applied yet.
-    Waits,
+    Deferred,
     /// Its value has been filled into the specification.
-    Given,
+    Available,
 }
 
 /// An ephemeral resource to open, or a function to call.
@@ -44,41 +44,46 @@ impl EvalState {
     /// Returns true if the reader needs an ephemeral value that has not been requested yet.
     pub(super) fn lacks(&self, reader: Reader<'_>) -> bool {
         let mut indexes = self.graph.ephemerals.of(reader).iter();
-        indexes.any(|index| self.passing[*index] == Passing::Asleep)
+        indexes.any(|index| self.ephemerals[*index] == EphemeralStatus::NotRequested)
     }
 
     /// Returns true if the reader needs an ephemeral value that is not available now.
     pub(super) fn lacks_value(&self, reader: Reader<'_>) -> bool {
         let mut indexes = self.graph.ephemerals.of(reader).iter();
-        indexes.any(|index| self.passing[*index] != Passing::Given)
+        indexes.any(|index| self.ephemerals[*index] != EphemeralStatus::Available)
     }
 
     /// Returns true if the reader needs a function that has not been called yet.
     pub(super) fn lacks_call(&self, reader: Reader<'_>) -> bool {
         let ephemerals = &self.graph.ephemerals;
-        let asleep = |index: &usize| self.passing[*index] == Passing::Asleep;
+        let not_requested =
+            |index: &usize| self.ephemerals[*index] == EphemeralStatus::NotRequested;
         let mut indexes = ephemerals.of(reader).iter();
-        indexes.any(|index| asleep(index) && ephemerals.list[*index].is_call())
+        indexes.any(|index| not_requested(index) && ephemerals.list[*index].is_call())
     }
 
     /// Returns the next step for getting an ephemeral value. `for_delete` is true if it is needed
     /// to destroy an object, which may have to happen before its dependencies are replaced.
     pub(crate) fn request(&mut self, index: usize, for_delete: bool) -> Result<Next, SpecErrors> {
-        let passing = self.passing[index];
-        if passing == Passing::Given || passing == Passing::Waits && !for_delete {
+        let status = self.ephemerals[index];
+        if status == EphemeralStatus::Available
+            || status == EphemeralStatus::Deferred && !for_delete
+        {
             return Ok(Next::Nothing);
         }
         let graph = Arc::clone(&self.graph);
-        let passing = &graph.ephemerals.list[index];
-        let (typed, key) = match &passing.what {
+        let ephemeral = &graph.ephemerals.list[index];
+        let (typed, key) = match &ephemeral.what {
             What::Variable => return Ok(Next::Nothing),
             What::Ephemeral(resource_type, typed) => (typed, Some(&resource_type.provider_key)),
             What::Call(_, typed, _) => (typed, None),
         };
-        self.fill_addresses(&passing.decl.dependencies)?;
-        let config = self.spec.evaluate_config(passing.address(), &typed.schema);
+        self.fill_addresses(&ephemeral.decl.dependencies)?;
+        let config = self
+            .spec
+            .evaluate_config(ephemeral.address(), &typed.schema);
         let config = self.discreet(config)?;
-        self.note_ephemeral_config(passing.address(), &typed.block, &config)?;
+        self.note_ephemeral_config(ephemeral.address(), &typed.block, &config)?;
         let provider = key.map(|key| self.provider(key)).transpose()?;
         let is_known = provider.as_ref().is_none_or(ProviderNow::is_known);
         let pending = self.pending_before_opening(index);
@@ -98,7 +103,7 @@ impl EvalState {
                 pending,
             }));
         }
-        self.pass(index, Passing::Waits, &Data::Unknown)?;
+        self.set_ephemeral(index, EphemeralStatus::Deferred, &Data::Unknown)?;
         Ok(Next::Defer)
     }
 
@@ -137,10 +142,15 @@ impl EvalState {
         if let What::Ephemeral(_, typed) = &graph.ephemerals.list[index].what {
             self.learn_ephemeral(&typed.block, value);
         }
-        self.pass(index, Passing::Given, value)
+        self.set_ephemeral(index, EphemeralStatus::Available, value)
     }
 
-    fn pass(&mut self, index: usize, passing: Passing, value: &Data) -> Result<(), SpecErrors> {
+    fn set_ephemeral(
+        &mut self,
+        index: usize,
+        status: EphemeralStatus,
+        value: &Data,
+    ) -> Result<(), SpecErrors> {
         let graph = Arc::clone(&self.graph);
         let ephemeral = &graph.ephemerals.list[index];
         if let What::Ephemeral(_, typed) | What::Call(_, typed, _) = &ephemeral.what {
@@ -150,24 +160,25 @@ impl EvalState {
             self.providers
                 .retain(|key, _| !graph.ephemerals.configure(key));
         }
-        self.passing[index] = passing;
+        self.ephemerals[index] = status;
         Ok(())
     }
 
     /// Drops all ephemeral values, because they are closed or their inputs may have changed.
     pub(crate) fn forget_ephemerals(&mut self) {
-        for index in 0..self.passing.len() {
+        for index in 0..self.ephemerals.len() {
             self.forget_ephemeral(index);
         }
     }
 
     fn forget_ephemeral(&mut self, index: usize) {
-        if self.passing[index] == Passing::Given
-            && let Err(errors) = self.pass(index, Passing::Asleep, &Data::Unknown)
+        if self.ephemerals[index] == EphemeralStatus::Available
+            && let Err(errors) =
+                self.set_ephemeral(index, EphemeralStatus::NotRequested, &Data::Unknown)
         {
             tracing::debug!(%errors, "could not drop an ephemeral value");
         }
-        self.passing[index] = Passing::Asleep;
+        self.ephemerals[index] = EphemeralStatus::NotRequested;
     }
 
     /// Asks again for the values that waited for an apply or that depend on the applied node.
@@ -175,7 +186,8 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         for (index, ephemeral) in graph.ephemerals.list.iter().enumerate() {
             let dependencies = &ephemeral.decl.dependencies;
-            if self.passing[index] == Passing::Waits || dependencies.binary_search(applied).is_ok()
+            if self.ephemerals[index] == EphemeralStatus::Deferred
+                || dependencies.binary_search(applied).is_ok()
             {
                 self.forget_ephemeral(index);
             }

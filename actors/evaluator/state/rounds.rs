@@ -1,6 +1,6 @@
 //! Finds the nodes of the specification again between the rounds of a plan.
 
-use super::{EvalState, Passing};
+use super::{EphemeralStatus, EvalState};
 use crate::graph::ResourceGraph;
 use crate::known::Known;
 use crate::run::RunError;
@@ -20,9 +20,9 @@ impl EvalState {
         let indexes: Vec<usize> = (0..planned.len()).filter(|at| planned[*at]).collect();
         self.fill(&indexes)?;
         // The results of calls stay in the specification: planned nodes are made of them.
-        for (passing, ephemeral) in self.passing.iter_mut().zip(&self.graph.ephemerals.list) {
+        for (status, ephemeral) in self.ephemerals.iter_mut().zip(&self.graph.ephemerals.list) {
             if ephemeral.is_call() {
-                *passing = Passing::Asleep;
+                *status = EphemeralStatus::NotRequested;
             }
         }
         self.forget_ephemerals();
