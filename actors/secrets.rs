@@ -34,6 +34,8 @@ pub struct Secrets {
     /// The first [`LONG`] bytes of each form, or all of a shorter one. Few positions of a text
     /// begin with one, so masking costs little however many secrets there are.
     starts: FxHashSet<Box<[u8]>>,
+    /// True if a form is shorter than [`LONG`]. Searching for those takes most of the time.
+    has_short: bool,
 }
 
 impl Secrets {
@@ -101,6 +103,7 @@ impl Secrets {
     fn insert(&mut self, form: String) {
         let start = &form.as_bytes()[..form.len().min(LONG)];
         self.starts.insert(start.into());
+        self.has_short |= form.len() < LONG;
         self.forms.insert(form);
     }
 
@@ -116,6 +119,7 @@ impl Secrets {
     pub(crate) fn join(&mut self, others: &Self) {
         self.forms.extend(others.forms.iter().cloned());
         self.starts.extend(others.starts.iter().cloned());
+        self.has_short |= others.has_short;
     }
 
     /// Masks the secrets in a text. If two overlap, the longer one wins.
@@ -173,7 +177,7 @@ impl Secrets {
 
     /// Returns the length of the longest short secret that stands alone at a position.
     fn short_at(&self, text: &str, at: usize) -> Option<usize> {
-        if text[..at].ends_with(char::is_alphanumeric) {
+        if !self.has_short || text[..at].ends_with(char::is_alphanumeric) {
             return None;
         }
         (1..LONG).rev().find(|length| {

@@ -65,6 +65,14 @@ fn secrets_are_masked_in_each_form_and_nothing_else_is() {
 }
 
 #[test]
+fn joined_secrets_are_masked_whatever_their_length() {
+    let mut secrets = Secrets::default();
+    secrets.join(&known());
+    secrets.join(&Secrets::default());
+    assert_eq!(secrets.mask("42, line one"), "(sensitive), (sensitive)");
+}
+
+#[test]
 fn only_a_file_with_line_and_column_is_a_place() {
     for (line, is) in [
         ("    ./web.cue:12:3", true),
