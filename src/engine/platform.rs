@@ -174,6 +174,13 @@ pub(crate) fn with_ticks<T>(
     tick: impl Fn() + Send,
     work: impl FnOnce() -> T,
 ) -> T {
+    let mut output = None;
+    tick_during(every, Box::new(tick), Box::new(|| output = Some(work())));
+    output.expect("the work ran to its end")
+}
+
+/// The part of [`with_ticks`] that is not generic, so that it is compiled only once.
+fn tick_during(every: Duration, tick: Box<dyn Fn() + Send + '_>, work: Box<dyn FnOnce() + '_>) {
     std::thread::scope(|scope| {
         let (_working, ended) = crossbeam_channel::bounded::<()>(0);
         scope.spawn(move || {
@@ -184,8 +191,8 @@ pub(crate) fn with_ticks<T>(
                 tick();
             }
         });
-        work()
-    })
+        work();
+    });
 }
 
 /// Turns core dumps off for this process and its plugins, which are about to hold sealed values.

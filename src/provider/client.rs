@@ -148,12 +148,15 @@ impl Client {
     /// Makes one call of the provider's service.
     async fn call<Q, A>(&self, name: &str, request: Q) -> Result<A, CallError>
     where
-        Q: prost::Message + 'static,
-        A: prost::Message + Default + 'static,
+        Q: prost::Message,
+        A: prost::Message + Default,
     {
         let path = [self.names().service, name].concat();
-        let answer = wire::unary(self.0.channel.clone(), path, request);
-        self.guarded(name, answer).await
+        let exchange = wire::exchange(self.0.channel.clone(), path, request.encode_to_vec());
+        match wire::decode(self.guarded(name, exchange).await?) {
+            Ok(response) => Ok(response),
+            Err(status) => Err(Box::pin(self.explain(name, status)).await),
+        }
     }
 
     /// Runs a call to its end, among at most [`IN_FLIGHT`].

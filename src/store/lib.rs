@@ -45,13 +45,23 @@ pub use state::{
     State, Verified, Versioned, address_of,
 };
 
+use std::pin::{Pin, pin};
+
 /// Runs a future to completion on the calling thread, for callers without a runtime.
 ///
 /// # Errors
 /// Fails if the runtime can't be created.
 pub fn block_on<F: Future>(work: F) -> std::io::Result<F::Output> {
+    let mut output = None;
+    run_to_end(pin!(async { output = Some(work.await) }))?;
+    Ok(output.expect("the future ran to its end"))
+}
+
+/// The part of [`block_on`] that is not generic, so that tokio's scheduler is compiled only once.
+fn run_to_end(work: Pin<&mut dyn Future<Output = ()>>) -> std::io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .build()?;
-    Ok(runtime.block_on(work))
+    runtime.block_on(work);
+    Ok(())
 }

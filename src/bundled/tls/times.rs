@@ -51,7 +51,7 @@ pub(super) fn describe(time: Time) -> String {
 
 /// A time in the zone of this machine, with as much of a second as there is.
 pub(super) fn local(moment: Timestamp) -> String {
-    let zoned = moment.to_zoned(TimeZone::system());
+    let zoned = moment.to_zoned_datetime(TimeZone::system());
     let zone = if zoned.offset().is_zero() { "Z" } else { "%:z" };
     zoned
         .strftime(&format!("%Y-%m-%dT%H:%M:%S%.f{zone}"))
