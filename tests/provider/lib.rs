@@ -2,6 +2,8 @@
 //!
 //! - `TEST_START` says how it starts and behaves beside its calls.
 //! - `TEST_PROTOCOL` says which version it speaks: 5, or 6.
+//! - `TEST_CURVE=P-521` gives its certificate the curve that plugins in Go use. The default is
+//!   P-256, which is much faster in a development build.
 //! - `TEST_RULES` says what its calls do (`Rule`).
 //! - `TEST_LOG` names a file where each request is noted.
 //!

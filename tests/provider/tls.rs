@@ -1,5 +1,5 @@
-//! TLS as plugins in Go do it: a P-521 certificate that claims to be an authority, and a host that
-//! must show the certificate it announced.
+//! TLS as plugins in Go do it: a certificate that claims to be an authority, and a host that must
+//! show the certificate it announced.
 
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -25,7 +25,11 @@ pub(crate) struct Identity {
 }
 
 pub(crate) fn identity() -> Identity {
-    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P521_SHA512).unwrap();
+    let algorithm = match std::env::var("TEST_CURVE").as_deref() {
+        Ok("P-521") => &rcgen::PKCS_ECDSA_P521_SHA512,
+        _ => &rcgen::PKCS_ECDSA_P256_SHA256,
+    };
+    let key = rcgen::KeyPair::generate_for(algorithm).unwrap();
     let mut parameters = rcgen::CertificateParams::new(vec!["localhost".to_owned()]).unwrap();
     parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     let mut name = rcgen::DistinguishedName::new();

@@ -196,6 +196,13 @@ impl Estate {
         log
     }
 
+    /// Counts the calls of a kind. It does not parse the log, so it is cheap enough to poll.
+    pub(crate) fn count_asked(&self, call: &str) -> usize {
+        let log = fs::read_to_string(self.world.dir.join("log")).unwrap_or_default();
+        let whole_lines = &log[..log.rfind('\n').unwrap_or_default()];
+        whole_lines.matches(&format!(r#""call":"{call}""#)).count()
+    }
+
     /// Waits until a call of a kind has begun.
     pub(crate) fn wait_for(&self, call: &str) -> Value {
         let timeout = Instant::now() + Duration::from_secs(60);

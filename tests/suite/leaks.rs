@@ -161,14 +161,25 @@ fn secrets_stand_in_no_text_no_log_and_no_readable_file() {
     }
     assert_eq!(secrets.len(), 50);
     secrets.push(PASS.to_owned());
-    let secret = regex::Regex::new(&secrets.join("|")).unwrap();
     for (words, text) in &printed {
-        let line = text.lines().find(|line| secret.is_match(line));
-        assert_eq!(line, None, "printed by pravo {words}");
+        assert_eq!(leak(text, &secrets), None, "printed by pravo {words}");
     }
     for ((file, text), words) in &readable {
-        assert!(!secret.is_match(text), "{} after {words}", file.display());
+        assert_eq!(
+            leak(text, &secrets),
+            None,
+            "{} after {words}",
+            file.display()
+        );
     }
+}
+
+/// Returns a line of a text that contains one of the secrets.
+fn leak<'a>(text: &'a str, secrets: &[String]) -> Option<&'a str> {
+    // The logs are large, and `memchr` is optimised even in a development build.
+    let is_in_text = |it: &&String| memchr::memmem::find(text.as_bytes(), it.as_bytes()).is_some();
+    let secret = secrets.iter().find(is_in_text)?;
+    text.lines().find(|line| line.contains(secret))
 }
 
 #[test]

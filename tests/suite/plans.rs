@@ -59,6 +59,6 @@ pub(crate) fn wait_until(holds: impl Fn() -> bool) {
     let timeout = Instant::now() + Duration::from_secs(60);
     while !holds() {
         assert!(Instant::now() < timeout, "it does not happen");
-        std::thread::sleep(Duration::from_millis(2));
+        std::thread::sleep(Duration::from_millis(10));
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// Most lines of a source file; tests and generated code aside.
 const FILE_LINES: usize = 700;
@@ -280,10 +281,11 @@ type Module = Vec<String>;
 
 /// Returns what a file names by `crate::`, `super::` or the name of a submodule, as paths below the crate.
 fn imports(module: &Module, text: &str) -> Vec<Module> {
-    let comment = regex::Regex::new("//.*").unwrap();
-    let path =
-        regex::Regex::new(r"(?:\buse |\b(crate|super)::)((?:\w+::)*)(\w+|\{[^;]*\})").unwrap();
-    let name = regex::Regex::new(r"\w+").unwrap();
+    static PATTERNS: LazyLock<[regex::Regex; 3]> = LazyLock::new(|| {
+        let path = r"(?:\buse |\b(crate|super)::)((?:\w+::)*)(\w+|\{[^;]*\})";
+        ["//.*", path, r"\w+"].map(|pattern| regex::Regex::new(pattern).unwrap())
+    });
+    let [comment, path, name] = &*PATTERNS;
     let text = comment.replace_all(text, "");
     let mut found = Vec::new();
     for parts in path.captures_iter(&text) {

@@ -65,6 +65,7 @@ fn options(start: &str, protocol: &str) -> LaunchOptions {
     let own = std::env::vars_os().filter(|(name, _)| !name.to_string_lossy().starts_with("TF_"));
     let mut env: Vec<(OsString, OsString)> = own.collect();
     env.push(("TEST_START".into(), start.into()));
+    env.push(("TEST_CURVE".into(), "P-521".into()));
     env.push(("TEST_PROTOCOL".into(), protocol.into()));
     env.push(("TEST_RULES".into(), rules().to_string().into()));
     env.push(("PLUGIN_MULTIPLEX_GRPC".into(), "true".into()));

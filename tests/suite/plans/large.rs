@@ -40,7 +40,7 @@ fn in_doubt(estate: &Estate) -> BTreeSet<String> {
 fn hanging(estate: &mut Estate) -> Child {
     estate.rules = json!([{"call": "apply", "until_stop": true}]);
     let apply = start(estate);
-    wait_until(|| estate.asked("apply").len() == 10);
+    wait_until(|| estate.count_asked("apply") == 10);
     estate.rules = json!([]);
     apply
 }
@@ -115,7 +115,7 @@ fn creates_that_wait_behind_slow_ones_are_not_in_doubt() {
         {"call": "apply", "until_stop": true},
     ]);
     let apply = start(&estate);
-    wait_until(|| estate.asked("apply").len() == 260);
+    wait_until(|| estate.count_asked("apply") == 260);
     let asked = asked_to_create(&estate);
     let unrecorded = |estate: &Estate| {
         let names = asked.iter().filter(|name| estate.record(name).is_none());
@@ -214,7 +214,7 @@ fn a_killed_create_over_a_gone_record_stays_in_doubt() {
     estate.ends(2, "drift -quiet");
     let apply = start(&estate);
     let is_recorded = |n| estate.record(&format!("t{n}")).unwrap()["gone"].is_null();
-    wait_until(|| estate.asked("apply").len() == 130);
+    wait_until(|| estate.count_asked("apply") == 130);
     wait_until(|| (0..130).all(|n| n == 99 || is_recorded(n)));
     kill(apply);
     estate.rules = json!([]);
@@ -279,7 +279,7 @@ fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
     for _ in 0..4 {
         let estate = fresh(&things(400, 1));
         let (apply, calls) = (start(&estate), 100 + dice.index(300));
-        wait_until(|| estate.asked("apply").len() >= calls);
+        wait_until(|| estate.count_asked("apply") >= calls);
         kill(apply);
         estate.world.wait_for_silence();
         let asked = asked_to_create(&estate);

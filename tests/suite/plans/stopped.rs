@@ -51,7 +51,7 @@ fn signals_at_any_moment_leave_a_state_that_opens() {
         let apply = estate.start(APPLY);
         // The first round is stopped before there is a state.
         let calls = dice.index(30) * round.min(1);
-        wait_until(|| estate.asked("apply").len() >= calls);
+        wait_until(|| estate.count_asked("apply") >= calls);
         for signal in [Signal::TERM, Signal::INT].into_iter().take(1 + round % 2) {
             std::thread::sleep(Duration::from_millis(dice.below(10)));
             kill_process(Pid::from_child(&apply), signal).unwrap();
@@ -75,7 +75,7 @@ fn no_plugin_outlives_a_signal() {
             );
             estate.rules = json!([{"call": call, "until_stop": true}]);
             let apply = estate.start(APPLY);
-            wait_until(|| estate.asked(call).len() == 3);
+            wait_until(|| estate.count_asked(call) == 3);
             kill_process(Pid::from_child(&apply), signal).unwrap();
             apply.wait_with_output().unwrap();
             match signal {
@@ -91,7 +91,7 @@ fn the_first_interrupt_counts_what_runs_and_the_second_frees_the_locks() {
     let mut estate = fresh(&things(15, 1));
     estate.rules = json!([{"call": "apply", "delay": 600_000}]);
     let apply = estate.start(APPLY);
-    wait_until(|| estate.asked("apply").len() == 10);
+    wait_until(|| estate.count_asked("apply") == 10);
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
     estate.wait_for("stop");
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
@@ -110,7 +110,7 @@ fn a_failing_state_is_told_last_and_its_record_is_put_back() {
         {"call": "apply", "name": "z", "error": "no room", "state": "null"},
     ]);
     let apply = estate.start(APPLY);
-    wait_until(|| estate.asked("apply").len() == 2);
+    wait_until(|| estate.count_asked("apply") == 2);
     estate.world.write("pravo.state/resources", "in the way");
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
     let reported = text(&apply.wait_with_output().unwrap().stderr);

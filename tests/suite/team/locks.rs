@@ -23,7 +23,7 @@ fn on_any_store_one_of_64_gets_a_node_and_the_others_learn_who() {
         assert!(estate.asked("apply").len() <= 2, "two applies run");
         std::thread::sleep(Duration::from_millis(50));
     }
-    wait_until(|| estate.asked("apply").len() == 2);
+    wait_until(|| estate.count_asked("apply") == 2);
     let winner = applies
         .iter_mut()
         .position(|apply| apply.try_wait().unwrap().is_none());

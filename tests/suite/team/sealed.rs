@@ -46,7 +46,7 @@ fn no_value_lies_in_the_clear_anywhere() {
             .then_some(Fault::Refuse(403, ""))
     });
     let apply = estate.start(APPLY);
-    wait_until(|| estate.asked("apply").len() == 2);
+    wait_until(|| estate.count_asked("apply") == 2);
     if cfg!(target_os = "linux") {
         let script = format!(
             "for p in {0} $(cat /proc/{0}/task/*/children); do cd /proc/$p; cat cmdline \

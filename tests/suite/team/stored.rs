@@ -194,7 +194,7 @@ fn a_plan_in_use_stays_and_a_killed_apply_leaves_its_marks() {
     let id = store(&estate, "");
     estate.rules = json!([{"call": "apply", "name": "b", "until_stop": true}]);
     let mut apply = estate.start(&format!("apply {id}"));
-    wait_until(|| estate.asked("apply").len() == 2);
+    wait_until(|| estate.count_asked("apply") == 2);
     assert_eq!(status(&estate, &id), "pending");
     has(
         &estate.ends(4, &format!("apply {id}")),
