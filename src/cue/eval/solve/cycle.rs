@@ -17,9 +17,10 @@ use crate::eval::view::View;
 /// The way in which a reference closes a cycle.
 #[derive(Clone, Copy, PartialEq)]
 enum Cycle {
-    /// It points to a vertex that encloses it.
+    /// The reference points to a struct or list that contains the reference itself, as in
+    /// `a: b: a`.
     Ancestor,
-    /// The conjunct has come through the same reference before.
+    /// The same reference was already followed on the way to this conjunct.
     Path,
 }
 
@@ -153,7 +154,8 @@ impl Cycles<'_> {
         self.ev.vertices.same(owner, v) || parent.is_some() && self.ev.vertices.same(owner, parent)
     }
 
-    /// Marks a conjunct as cyclic. The flag is true if it is held back until another arrives.
+    /// Marks a conjunct as cyclic. Also returns true if the caller has to skip the conjunct for
+    /// now, because the vertex has only cyclic conjuncts so far.
     fn mark_cyclic(
         &mut self,
         v: VId,
