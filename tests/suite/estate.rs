@@ -180,13 +180,16 @@ impl Estate {
 
     /// All requests since the last [`Self::forget`].
     pub(crate) fn log(&self) -> Vec<Value> {
-        let log = fs::read_to_string(self.world.dir.join("log")).unwrap_or_default();
-        // The last line may be half written.
-        let lines = log
-            .split_inclusive('\n')
-            .filter(|line| line.ends_with('\n'))
-            .map(|line| serde_json::from_str(line).unwrap());
+        let log = self.log_text();
+        let lines = log.lines().map(|line| serde_json::from_str(line).unwrap());
         lines.collect()
+    }
+
+    /// Returns the complete lines of the provider's log. The last line may be half written.
+    fn log_text(&self) -> String {
+        let mut log = fs::read_to_string(self.world.dir.join("log")).unwrap_or_default();
+        log.truncate(log.rfind('\n').map_or(0, |end| end + 1));
+        log
     }
 
     /// Those of a kind.
@@ -198,9 +201,8 @@ impl Estate {
 
     /// Counts the calls of a kind. It does not parse the log, so it is cheap enough to poll.
     pub(crate) fn count_asked(&self, call: &str) -> usize {
-        let log = fs::read_to_string(self.world.dir.join("log")).unwrap_or_default();
-        let whole_lines = &log[..log.rfind('\n').unwrap_or_default()];
-        whole_lines.matches(&format!(r#""call":"{call}""#)).count()
+        let field = format!(r#""call":"{call}""#);
+        self.log_text().matches(&field).count()
     }
 
     /// Waits until a call of a kind has begun.

@@ -177,9 +177,10 @@ fn secrets_stand_in_no_text_no_log_and_no_readable_file() {
 /// Returns a line of a text that contains one of the secrets.
 fn leak<'a>(text: &'a str, secrets: &[String]) -> Option<&'a str> {
     // The logs are large, and `memchr` is optimised even in a development build.
-    let is_in_text = |it: &&String| memchr::memmem::find(text.as_bytes(), it.as_bytes()).is_some();
-    let secret = secrets.iter().find(is_in_text)?;
-    text.lines().find(|line| line.contains(secret))
+    let find = |secret: &String| memchr::memmem::find(text.as_bytes(), secret.as_bytes());
+    let at = secrets.iter().find_map(find)?;
+    let start = text[..at].rfind('\n').map_or(0, |end| end + 1);
+    text[start..].lines().next()
 }
 
 #[test]
