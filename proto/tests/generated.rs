@@ -1,4 +1,6 @@
-//! The committed code is what the `.proto` files beside it generate. `PRAVO_UPDATE=1` rewrites it.
+//! Checks that the committed code matches the `.proto` files. `PRAVO_UPDATE=1` rewrites it.
+//!
+//! Run with `cargo test --workspace --features generator --test generated`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -374,9 +374,9 @@ fn no_cycle(mut edges: BTreeSet<(String, String)>) {
 }
 
 /// Returns each package that is built along these kinds of edges, with its features.
-fn packages_with_features(edges: &str) -> BTreeSet<String> {
+fn packages_with_features(edges: &str) -> BTreeSet<(String, String)> {
     let output = std::process::Command::new(env!("CARGO"))
-        .args(["tree", "--locked", "--prefix=none", "--format={p} {f}"])
+        .args(["tree", "--locked", "--prefix=none", "--format={p}|{f}"])
         .args(["--edges", edges])
         .current_dir(root())
         .output()
@@ -384,16 +384,22 @@ fn packages_with_features(edges: &str) -> BTreeSet<String> {
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{errors}");
     let lines = String::from_utf8(output.stdout).unwrap();
-    let package = |line: &str| line.trim_end_matches("(*)").trim().to_owned();
-    lines.lines().map(package).collect()
+    (lines.lines())
+        .filter_map(|line| line.trim_end_matches(" (*)").split_once('|'))
+        .map(|(package, features)| (package.to_owned(), features.to_owned()))
+        .collect()
 }
 
-/// A dev-dependency that turns on another feature of a package makes `cargo test` compile that
-/// package, and all that depend on it, a second time.
+/// `cargo test` compiles a package a second time if a dev-dependency needs it with other features.
+/// That also happens when pravo needs it in a macro and a test needs it directly, or the reverse.
 #[test]
 fn building_and_testing_use_the_same_features() {
     let built = packages_with_features("normal,build");
     let tested = packages_with_features("normal,build,dev");
-    assert!(built.iter().any(|package| package.starts_with("tokio ")));
-    none(built.difference(&tested).cloned().collect());
+    let names: BTreeSet<_> = built.iter().map(|(package, _)| package).collect();
+    assert!(names.iter().any(|package| package.starts_with("tokio ")));
+    let again = (tested.difference(&built)).filter(|(package, _)| names.contains(package));
+    none(Vec::from_iter(again.map(|(package, features)| {
+        format!("the tests compile {package} again, with the features [{features}]")
+    })));
 }
