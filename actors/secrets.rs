@@ -6,6 +6,7 @@
 mod inputs;
 pub(crate) mod log;
 mod repeated;
+mod starts;
 
 pub use inputs::marked_paths;
 pub(crate) use inputs::{NodeSecrets, recorded_paths};
@@ -16,26 +17,18 @@ use pravo_plan::decide::value_at;
 use pravo_spec::SpecErrors;
 use pravo_state::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
 use repeated::MIN_INFIX_BYTES;
-use rustc_hash::FxHashSet;
+use starts::{LONG, Starts};
 use std::collections::BTreeSet;
 use std::ops::Bound::{Included, Unbounded};
 
 /// The text that replaces a secret.
 const MASK: &str = "(sensitive)";
 
-/// A secret of at least this length is masked wherever it occurs, and a shorter one only as a whole
-/// word. Otherwise the password `a` would mask every `a`.
-const LONG: usize = 6;
-
 /// Known secrets, in the forms in which a text may repeat them.
 #[derive(Clone, Debug, Default)]
 pub struct Secrets {
     forms: BTreeSet<String>,
-    /// The first [`LONG`] bytes of each form, or all of a shorter one. Few positions of a text
-    /// begin with one, so masking costs little however many secrets there are.
-    starts: FxHashSet<Box<[u8]>>,
-    /// True if a form is shorter than [`LONG`]. Searching for those takes most of the time.
-    has_short: bool,
+    starts: Starts,
 }
 
 impl Secrets {
@@ -101,9 +94,7 @@ impl Secrets {
     }
 
     fn insert(&mut self, form: String) {
-        let start = &form.as_bytes()[..form.len().min(LONG)];
-        self.starts.insert(start.into());
-        self.has_short |= form.len() < LONG;
+        self.starts.insert(form.as_bytes());
         self.forms.insert(form);
     }
 
@@ -118,8 +109,7 @@ impl Secrets {
     /// Adds those of others.
     pub(crate) fn join(&mut self, others: &Self) {
         self.forms.extend(others.forms.iter().cloned());
-        self.starts.extend(others.starts.iter().cloned());
-        self.has_short |= others.has_short;
+        self.starts.join(&others.starts);
     }
 
     /// Masks the secrets in a text. If two overlap, the longer one wins.
@@ -165,7 +155,7 @@ impl Secrets {
 
     /// Returns the length of the longest long secret that a text begins with.
     fn long_at(&self, text: &str) -> Option<usize> {
-        if !self.starts.contains(text.as_bytes().get(..LONG)?) {
+        if !self.starts.begins_long(text.as_bytes()) {
             return None;
         }
         let start = &text[..(LONG..).find(|end| text.is_char_boundary(*end))?];
@@ -177,12 +167,12 @@ impl Secrets {
 
     /// Returns the length of the longest short secret that stands alone at a position.
     fn short_at(&self, text: &str, at: usize) -> Option<usize> {
-        if !self.has_short || text[..at].ends_with(char::is_alphanumeric) {
+        if !self.starts.has_short() || text[..at].ends_with(char::is_alphanumeric) {
             return None;
         }
         (1..LONG).rev().find(|length| {
             text.get(at..at + length).is_some_and(|word| {
-                self.starts.contains(word.as_bytes())
+                self.starts.is_short(word.as_bytes())
                     && !text[at + length..].starts_with(char::is_alphanumeric)
             })
         })
