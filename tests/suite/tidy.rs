@@ -391,15 +391,19 @@ fn packages_with_features(edges: &str) -> BTreeSet<(String, String)> {
 }
 
 /// `cargo test` compiles a package a second time if a dev-dependency needs it with other features.
-/// That also happens when pravo needs it in a macro and a test needs it directly, or the reverse.
+/// Cargo picks the features for build scripts and procedural macros separately, so a package such
+/// as `syn` can be compiled twice even if the tests need fewer of its features.
 #[test]
 fn building_and_testing_use_the_same_features() {
     let built = packages_with_features("normal,build");
     let tested = packages_with_features("normal,build,dev");
     let names: BTreeSet<_> = built.iter().map(|(package, _)| package).collect();
     assert!(names.iter().any(|package| package.starts_with("tokio ")));
-    let again = (tested.difference(&built)).filter(|(package, _)| names.contains(package));
-    none(Vec::from_iter(again.map(|(package, features)| {
-        format!("the tests compile {package} again, with the features [{features}]")
-    })));
+    let differences = built
+        .symmetric_difference(&tested)
+        .filter(|(package, _)| names.contains(package))
+        .map(|(package, features)| {
+            format!("only one of the two builds has {package} with the features [{features}]")
+        });
+    none(differences.collect());
 }
