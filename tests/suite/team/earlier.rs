@@ -8,6 +8,15 @@ use serde_json::Value;
 use std::path::Path;
 use std::process::Output;
 
+/// The archives in `tests/earlier`. Those without a commit in their name are from `b997fe3`.
+const ARCHIVES: [&str; 5] = [
+    "clear",
+    "sealed",
+    "bucket",
+    "07a6207-clear",
+    "07a6207-sealed",
+];
+
 /// The files of one archive, with those below `bucket/` on a server.
 struct Earlier {
     world: World,
@@ -106,7 +115,7 @@ fn assert_contains(now: &Value, before: &Value, path: &str) {
 
 #[test]
 fn earlier_states_open_whole_and_their_plans_apply() {
-    for name in ["clear", "sealed", "bucket"] {
+    for name in ARCHIVES {
         let earlier = Earlier::unpack(name);
         earlier.assert_opens_whole();
         earlier.assert_plans_apply();
@@ -115,7 +124,7 @@ fn earlier_states_open_whole_and_their_plans_apply() {
 
 #[test]
 fn earlier_states_match_their_specification() {
-    for name in ["clear", "sealed", "bucket"] {
+    for name in ARCHIVES {
         Earlier::unpack(name).ok("plan -detailed-exitcode -full -refresh=all");
     }
 }
