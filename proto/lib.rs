@@ -23,24 +23,24 @@ pub use error::ValueError;
 
 /// Messages, client and server of version 6.
 pub mod tfplugin6 {
-    #![allow(missing_docs, unreachable_pub, clippy::all, clippy::too_many_lines)]
+    #![allow(missing_docs, unreachable_pub, clippy::all)]
     include!("generated/tfplugin6.rs");
 }
 
 /// Client and server of version 5, and those of its messages that differ from version 6.
 pub mod tfplugin5 {
-    #![allow(missing_docs, unreachable_pub, clippy::all, clippy::too_many_lines)]
+    #![allow(missing_docs, unreachable_pub, clippy::all)]
     include!("generated/tfplugin5.rs");
 }
 
 /// The services beside the provider: broker, controller and what the process prints.
 pub mod plugin {
-    #![allow(missing_docs, unreachable_pub, clippy::all, clippy::too_many_lines)]
+    #![allow(missing_docs, unreachable_pub, clippy::all)]
     include!("generated/plugin.rs");
 }
 
 /// The health service.
 pub mod health {
-    #![allow(missing_docs, unreachable_pub, clippy::all, clippy::too_many_lines)]
+    #![allow(missing_docs, unreachable_pub, clippy::all)]
     include!("generated/grpc.health.v1.rs");
 }

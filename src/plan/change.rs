@@ -272,9 +272,6 @@ impl Change {
             Action::Read => match self.read {
                 Some(ReadKind::Differs) => "was read and differs from its record",
                 Some(ReadKind::First) => "was read",
-                _ if !self.awaited_changes().is_empty() => {
-                    "will be read (it depends on a resource with changes pending)"
-                }
                 _ => "will be read (configuration depends on values known after apply)",
             },
             Action::Forget if self.gone => "will be forgotten; its provider found no object",

@@ -7,7 +7,9 @@ mod values;
 use pravo_engine::surroundings::{Surroundings, Unchanged};
 use pravo_plan::{Action, Change, Order, Plan, Reason};
 use pravo_state::record::tfstate::{InstanceName, Names};
-use pravo_state::{Address, AttributePath, Data, Mode, PathStep, json::from_plain, sensitive};
+use pravo_state::{
+    Address, AttributePath, Data, Mode, PathStep, Step, json::from_plain, sensitive,
+};
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
 use values::Side;
@@ -196,13 +198,31 @@ impl<'a> Resource<'a> {
         entry
     }
 
+    /// Returns the key of an instance of a block with `count` or `for_each`, or null.
+    fn index(&self, names: &Names) -> Value {
+        match names.get(self.address).and_then(|name| name.key.as_ref()) {
+            Some(Step::Index(index)) => json!(index),
+            Some(Step::Field(key)) => json!(key),
+            None => Value::Null,
+        }
+    }
+
+    /// Returns an entry of `resource_changes`, which also names the module and the instance.
+    fn change_entry(&self, names: &Names, mut more: Value) -> Value {
+        let module = names.get(self.address).map(|name| name.module());
+        more["module_address"] = json!(module.filter(|module| !module.is_empty()));
+        more["index"] = self.index(names);
+        self.entry(names, more)
+    }
+
     fn with_values(&self, names: &Names, side: &Side<'_>) -> Value {
-        let (values, marks) = (side.value(), side.sensitive());
-        let version = self.schema_version;
-        self.entry(
-            names,
-            json!({"schema_version": version, "values": values, "sensitive_values": marks}),
-        )
+        let more = json!({
+            "index": self.index(names),
+            "schema_version": self.schema_version,
+            "values": side.value(),
+            "sensitive_values": side.sensitive(),
+        });
+        self.entry(names, more)
     }
 
     /// Returns its entries in `resource_changes`: its own, and one for each deposed object.
@@ -213,7 +233,7 @@ impl<'a> Resource<'a> {
             &self.after,
         );
         let Some(planned) = self.change else {
-            return vec![self.entry(names, json!({ "change": change }))];
+            return vec![self.change_entry(names, json!({ "change": change }))];
         };
         if !planned.extras.requires_replace.is_empty() {
             change["replace_paths"] = planned.extras.requires_replace.iter().map(steps).collect();
@@ -234,7 +254,7 @@ impl<'a> Resource<'a> {
         [own]
             .into_iter()
             .chain(deposed)
-            .map(|more| self.entry(names, more))
+            .map(|more| self.change_entry(names, more))
             .collect()
     }
 

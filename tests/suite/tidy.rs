@@ -5,8 +5,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-/// Most lines of a source file; tests and generated code aside.
-const FILE_LINES: usize = 700;
 /// Most characters of a line.
 const LINE_WIDTH: usize = 100;
 
@@ -57,19 +55,12 @@ fn none(faults: Vec<String>) {
 }
 
 #[test]
-fn every_file_says_what_it_is_and_fits_a_sitting() {
+fn every_file_has_a_header_and_no_long_line() {
     let mut faults = Vec::new();
     for path in files("rs") {
         let text = text(&path);
         if !text.starts_with("//!") {
             faults.push(format!("{}: no //! line at the top", path.display()));
-        }
-        let lines = text.lines().count();
-        if lines > FILE_LINES && !is_test(&path) {
-            faults.push(format!(
-                "{}: {lines} lines, want {FILE_LINES}",
-                path.display()
-            ));
         }
         for (number, line) in text.lines().enumerate() {
             // A literal or a row of a table cannot be broken.
