@@ -8,7 +8,7 @@ use pravo_spec::{
     Settings, SpecErrors,
 };
 use pravo_state::policy::Rules;
-use pravo_state::{Address, AttributePath, Data, Schema};
+use pravo_state::{Address, AttributePath, Data, Schema, SecretOrigins};
 use std::io;
 use std::sync::Arc;
 
@@ -221,6 +221,18 @@ pub trait Specified: Send + 'static {
         Ok(Vec::new())
     }
 
+    /// Returns where the values at these paths in a provider's configuration come from.
+    ///
+    /// # Errors
+    /// Fails if a value can't be evaluated.
+    fn secret_origins(
+        &mut self,
+        _key: &str,
+        _secrets: &[AttributePath],
+    ) -> Result<SecretOrigins, SpecErrors> {
+        Ok(SecretOrigins::default())
+    }
+
     /// Finds the file and line that set an attribute of a node.
     fn position_of(&mut self, _address: &Address, _path: &AttributePath) -> Option<Position> {
         None
@@ -411,6 +423,14 @@ impl Specified for CachedConfig {
         } else {
             Ok(self.specification()?.provider_secrets(key))
         }
+    }
+
+    fn secret_origins(
+        &mut self,
+        key: &str,
+        secrets: &[AttributePath],
+    ) -> Result<SecretOrigins, SpecErrors> {
+        Ok(self.specification()?.secret_origins(key, secrets))
     }
 
     fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {

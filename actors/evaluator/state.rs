@@ -7,12 +7,12 @@ mod ephemerals;
 mod memory;
 mod opinion;
 mod outcome;
+mod providers;
 mod rounds;
 mod secrets;
 
-use crate::graph::ephemerals::Reader;
+use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
-use crate::graph::{Instance, ResourceGraph};
 use crate::known::Known;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
@@ -23,12 +23,13 @@ use pravo_plan::{OutputValue, Reason, Refresh, Triggers};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
-use pravo_state::{Address, AttributePath, Data, Lock, Mode, Record, Time, hash};
+use pravo_state::{Address, AttributePath, Data, Lock, Mode, Record, Time};
 
 use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, Next};
 pub(crate) use opinion::{Claims, Objection, Opinion};
 use pravo_store::Records;
+pub(crate) use providers::ProviderNow;
 pub(crate) use rounds::Discovered;
 use rustc_hash::FxHashMap;
 pub(crate) use secrets::GivenSecrets;
@@ -75,28 +76,6 @@ impl PlanInput {
             requests: Arc::default(),
             full: false,
         }
-    }
-}
-
-/// A provider instance with its configuration.
-#[derive(Clone, Debug)]
-pub(crate) struct ProviderNow {
-    pub(crate) key: String,
-    pub(crate) config: Arc<Data>,
-    /// The digest of the configuration, or `None` if that is empty or not fully known.
-    pub(crate) digest: Option<String>,
-    /// True if the only unknown values come from ephemeral resources that are not open yet.
-    pub(crate) asleep: bool,
-}
-
-impl ProviderNow {
-    pub(crate) fn is_known(&self) -> bool {
-        self.config.is_wholly_known()
-    }
-
-    /// Returns true if it can be used without applying anything first.
-    pub(crate) fn is_usable(&self) -> bool {
-        self.asleep || self.is_known()
     }
 }
 
@@ -549,81 +528,6 @@ impl EvalState {
             Some(time) => LastChange::At(time),
             None => LastChange::Never,
         }
-    }
-
-    /// Returns a provider instance, configured with the values published so far.
-    pub(crate) fn provider(&mut self, key: &str) -> Result<ProviderNow, SpecErrors> {
-        if let Some(provider) = self.providers.get(key) {
-            return Ok(provider.clone());
-        }
-        let graph = Arc::clone(&self.graph);
-        let Some(instance) = graph.instances.get(key) else {
-            return Err(SpecErrors::one(format!("there is no provider {key}")));
-        };
-        self.fill_addresses(&instance.dependencies)?;
-        let provider = self.configured(instance)?;
-        if provider.is_known() {
-            self.keep_provider(key, provider.digest.clone());
-        }
-        self.providers.insert(key.to_owned(), provider.clone());
-        Ok(provider)
-    }
-
-    /// Returns a provider instance for destroying objects. If its configuration waits for an apply,
-    /// the recorded values are used, because that is where the objects still are.
-    pub(crate) fn provider_of_recorded(&mut self, key: &str) -> Result<ProviderNow, SpecErrors> {
-        let now = self.provider(key)?;
-        if now.is_known() {
-            return Ok(now);
-        }
-        let graph = Arc::clone(&self.graph);
-        let instance = &graph.instances[key];
-        let above = graph
-            .graph
-            .needed(instance.dependencies.iter().filter_map(|a| graph.index(a)));
-        let mut indexes: Vec<usize> = (0..above.len()).filter(|index| above[*index]).collect();
-        indexes.sort_by_key(|index| self.ranks[*index]);
-        for index in &indexes {
-            if let Some(object) = self.recorded(*index)? {
-                let node = &graph.nodes[*index];
-                let schema = &node.typed.schema;
-                let filled = self.spec.fill(&node.decl.address, schema, &object);
-                self.discreet(filled)?;
-                self.nodes[*index].filled = false;
-            }
-        }
-        let recorded = self.configured(instance);
-        self.fill(&indexes)?;
-        recorded
-    }
-
-    /// Returns a provider instance, configured with the values that are filled in now.
-    fn configured(&mut self, instance: &Instance) -> Result<ProviderNow, SpecErrors> {
-        let key = &instance.decl.key;
-        let schema = &instance.config.schema;
-        let config = self.spec.provider_config(key, schema);
-        let config = self.discreet(config)?;
-        self.note_provider_config(key, &schema.block, &config)?;
-        let points = if self.graph.ephemerals.configure(key) {
-            self.where_it_points(key, &schema.block, &config)?
-        } else {
-            config.clone()
-        };
-        let is_known = points.is_wholly_known();
-        let digest = if is_known {
-            hash::provider_config(&points, &schema.block)
-                .map_err(|problem| SpecErrors::one(format!("provider {key}: {problem}")))?
-                .or_else(|| hash::hidden_config(&config))
-        } else {
-            None
-        };
-        let asleep = is_known && !config.is_wholly_known() && self.lacks(Reader::Instance(key));
-        Ok(ProviderNow {
-            key: key.clone(),
-            config: Arc::new(config),
-            digest,
-            asleep,
-        })
     }
 
     /// Evaluates all outputs, and saves the evaluation cache. Outputs whose inputs are unchanged

@@ -1,7 +1,8 @@
 //! Chooses the provider instance that reads or destroys a recorded object.
 //!
 //! The wrong one looks in another region or account: it forgets the object, or destroys another one
-//! of the same name. Instances can be renamed, so the recorded key alone does not decide.
+//! of the same name. Instances can be renamed, so the recorded key alone does not decide. Nor does
+//! the digest of the configuration, which leaves out the credentials.
 
 use crate::evaluator::ConfigureForRecorded;
 use crate::evaluator::state::ProviderNow;
@@ -10,8 +11,7 @@ use crate::node::context::NodeContext;
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::propose::empty_value;
 use pravo_plan::reach::has_other_provider_config;
-use pravo_state::hash::HIDDEN_CONFIG;
-use pravo_state::{Address, Deposed, Diagnostic, Record};
+use pravo_state::{Address, Deposed, Diagnostic, ProviderConfig, Record};
 use std::sync::Arc;
 
 /// An instance, or `Err(None)` if there is none, or what is wrong with its configuration.
@@ -34,13 +34,15 @@ pub(crate) async fn instance_of_replaced(context: &NodeContext, record: &Record)
     }
 }
 
-/// Returns the instance for a deposed object. Of another instance than that of the record, only the
-/// key is known.
+/// Returns the instance for a deposed object. Earlier releases recorded only its key.
 pub(crate) async fn instance_of_deposed(
     context: &NodeContext,
     record: &Record,
     old: &Deposed,
 ) -> Chosen {
+    if old.provider_config.is_some() {
+        return instance_of(context, &record.of_deposed(old)).await;
+    }
     if old.provider_key.is_empty() || old.provider_key == record.origin.provider_key {
         return instance_of(context, record).await;
     }
@@ -53,38 +55,82 @@ pub(crate) async fn instance_of_deposed(
         .ok_or(None)
 }
 
-/// Returns the instance that has the recorded configuration, whatever it is called now. If there is
-/// none, returns the one with the recorded key.
+/// Returns the instance that is shown to have the recorded configuration, whatever it is called
+/// now. If there is none, returns the one with the recorded key, or else the one that the resource
+/// names if it differs only in its secrets.
 async fn declared_for(
     context: &NodeContext,
     record: &Record,
 ) -> Result<Option<ProviderNow>, RunError> {
+    let config = &record.extras.provider_config;
     let is_as_recorded = |instance: &ProviderNow| {
-        instance.is_known() && !has_other_provider_config(record, instance.digest.as_deref())
+        instance.is_known() && !has_other_provider_config(record, &instance.summary)
     };
-    let recorded = declared(context, record, &record.origin.provider_key).await?;
-    if recorded.as_ref().is_some_and(is_as_recorded) {
-        return Ok(recorded);
+
+    let by_key = declared(context, record, &record.origin.provider_key).await?;
+    if by_key.as_ref().is_some_and(is_as_recorded) {
+        return Ok(by_key);
     }
-    let renamed = of_resource(context, record).await?;
-    if renamed.as_ref().is_some_and(is_as_recorded) {
-        return Ok(renamed);
+    let named = of_resource(context, record).await?;
+    if named.as_ref().is_some_and(is_as_recorded) {
+        return Ok(named);
     }
-    // A record that does not say how its instance was configured would match any other.
-    let is_distinctive = match record.extras.provider_config.as_deref() {
-        Some(digest) => digest != HIDDEN_CONFIG,
-        None => recorded.is_some() && !record.is_from_tfstate(),
-    };
-    for key in context.graph.instances.keys().filter(|_| is_distinctive) {
+
+    let mut alike = alike_instances(context, record).await;
+    if may_stand_in(record, &alike, by_key.is_some()) {
+        return Ok(alike.pop());
+    }
+
+    match (by_key, alike.first()) {
+        (Some(by_key), Some(other)) if config.has_other_origins(&by_key.summary) => {
+            Err(ambiguous(record, other))
+        }
+        (Some(by_key), _) => Ok(Some(by_key)),
+        (None, _) => Ok(named.filter(|it| it.is_known() && it.summary.digest == config.digest)),
+    }
+}
+
+/// Returns the instances that nothing in a record tells from the one that wrote it. Those with
+/// equal configurations count as one.
+async fn alike_instances(context: &NodeContext, record: &Record) -> Vec<ProviderNow> {
+    let config = &record.extras.provider_config;
+    let mut alike: Vec<ProviderNow> = Vec::new();
+    for key in context.graph.instances.keys() {
         // The errors of an unrelated instance are reported by whatever needs it.
         if let Ok(Some(other)) = declared(context, record, key).await
             && other.is_known()
-            && other.digest == record.extras.provider_config
+            && other.summary.digest == config.digest
+            && (config.secrets.is_none() || other.summary.secrets == config.secrets)
+            && alike.iter().all(|known| known.config != other.config)
         {
-            return Ok(Some(other));
+            alike.push(other);
         }
     }
-    Ok(recorded)
+    alike
+}
+
+/// Returns true if just one instance is `alike`, and the record says enough to rely on that.
+fn may_stand_in(record: &Record, alike: &[ProviderNow], is_key_declared: bool) -> bool {
+    let config = &record.extras.provider_config;
+    let says_enough = match (&config.secrets, &config.digest) {
+        (Some(secrets), _) => !secrets.is_computed,
+        (None, Some(_)) => !config.is_hidden(),
+        (None, None) => is_key_declared && !record.is_from_tfstate(),
+    };
+    says_enough && alike.len() == 1
+}
+
+/// Builds the error for a record whose instance seems to have swapped its name with another.
+fn ambiguous(record: &Record, other: &ProviderNow) -> RunError {
+    let key = &record.origin.provider_key;
+    let error = RunError::failed(format!(
+        "{}: it is not certain which provider instance has its object: {key} made it, but {} now \
+         reads the secrets that {key} read then",
+        record.addr, other.key
+    ));
+    error.with_advice(&format!(
+        "call the instance that has the object {key} for one apply"
+    ))
 }
 
 /// Returns the instance of the resource that is declared at the address of a record.
@@ -126,13 +172,13 @@ fn unconfigured(graph: &ResourceGraph, record: &Record) -> Option<ProviderNow> {
     let needs_some =
         block.attributes.iter().any(|a| a.required) || block.blocks.iter().any(|b| b.min_items > 0);
     // A state file does not say how its providers were configured.
-    let may_have_had_some = record.extras.provider_config.is_some()
+    let may_have_had_some = record.extras.provider_config.digest.is_some()
         || record.is_from_tfstate() && is_configurable(graph, record);
     let is_usable = !needs_some && !may_have_had_some && !graph.instances.contains_key(key);
     is_usable.then(|| ProviderNow {
         key: key.to_owned(),
         config: Arc::new(empty_value(block)),
-        digest: None,
+        summary: ProviderConfig::EMPTY,
         asleep: false,
     })
 }
@@ -164,5 +210,14 @@ pub(crate) fn missing(
         _ if key.contains(['.', '[']) => format!("  put the instance {key} back for one apply"),
         _ => format!("  put ${key} back for one apply"),
     };
+    if graph
+        .instances
+        .values()
+        .any(|other| other.decl.source == source)
+    {
+        diagnostic
+            .detail
+            .push_str("; if it only has a new name, declare it under both");
+    }
     RunError::of(ErrorKind::Failed, diagnostic)
 }

@@ -327,6 +327,7 @@ async fn declared(
     let (prior, mut proposal) = (prior.object, proposed?);
     refreshed.plans_change = proposal.action != Action::NoOp;
     let must_record = refreshed.plans_change
+        || work.has_other_secret_origins()
         || refreshed
             .found
             .is_some_and(|found| found.is_drift() || found == Found::UnderOtherConfig);

@@ -58,7 +58,7 @@ impl Writer<'_> {
         record.extras.private = Opaque::new(object.private.clone());
         record.dependencies = Box::from(&*node.dependencies);
         record.config_hash = hash.to_owned();
-        record.extras.provider_config = provider.digest.clone();
+        record.extras.provider_config = provider.summary.clone();
         if let Some((identity, version)) = kept_identity(object.identity.as_ref()) {
             record.extras.identity = Some(identity);
             record.extras.identity_schema_version = Some(version);

@@ -132,7 +132,7 @@ fn work(
         own_age: declared.is_some_and(|node| node.own_age),
         looked_at: true,
         lock,
-        provider_config: Some(provider.digest.as_deref()),
+        provider_config: Some(&provider.summary),
     };
     let read = read_cause(stored, &look, now);
     PlanWork {

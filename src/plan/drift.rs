@@ -3,7 +3,9 @@
 use crate::saved::closure;
 use crate::{Action, Change, Plan, Reason};
 use pravo_state::schema::Schema;
-use pravo_state::{Address, Attributes, Data, Opaque, Record, Time, TransactionId, json};
+use pravo_state::{
+    Address, Attributes, Data, Opaque, ProviderConfig, Record, Time, TransactionId, json,
+};
 
 /// The result of comparing a read with the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,8 +116,8 @@ pub struct ReadBack<'a> {
     pub object: &'a Data,
     /// The provider's private data after the read.
     pub private: &'a [u8],
-    /// The digest of the provider's configuration, or `None` if that is empty.
-    pub provider_config: Option<&'a str>,
+    /// The configuration of the provider instance.
+    pub provider_config: &'a ProviderConfig,
     /// The identity that the provider gave with it, and the version of its schema.
     pub identity: Option<(Attributes, i64)>,
     /// The time of the read.
@@ -139,7 +141,7 @@ pub fn read_back(
     next.refreshed_at = Some(read.now);
     next.updated_at = Some(read.now);
     next.txn = Some(read.txn.clone());
-    next.extras.provider_config = read.provider_config.map(str::to_owned);
+    next.extras.provider_config = read.provider_config.clone();
     if next.generation.is_none() {
         next.generation = Some(read.txn.clone());
     }

@@ -7,7 +7,7 @@ pub use refresh::{Refresh, UnknownRefresh};
 use crate::{Path, Reason, Triggers};
 use pravo_state::record::Mode;
 use pravo_state::time::brief_span;
-use pravo_state::{Address, Lock, Name, Record, RecordedLifecycle, Time};
+use pravo_state::{Address, Lock, Name, ProviderConfig, Record, RecordedLifecycle, Time};
 use std::time::Duration;
 
 /// The refresh age: the maximum age of a record before a plan that uses it reads the object again.
@@ -201,8 +201,8 @@ pub struct Look<'a> {
     pub looked_at: bool,
     /// A lock that an apply left behind on it.
     pub lock: Option<&'a Lock>,
-    /// The digest of its provider's current configuration, or `None` while that is not fully known.
-    pub provider_config: Option<Option<&'a str>>,
+    /// Its provider's current configuration, or `None` while that is not fully known.
+    pub provider_config: Option<&'a ProviderConfig>,
 }
 
 /// The reason why a record is refreshed.
@@ -237,10 +237,12 @@ pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
 /// Returns true if the provider instance is configured differently than when the record was
 /// written. A record that comes from a state file does not say how it was configured, and one of
 /// an earlier release does not say whether it had a hidden configuration.
-pub fn has_other_provider_config(record: &Record, digest: Option<&str>) -> bool {
-    let recorded = record.extras.provider_config.as_deref();
-    let may_not_say = record.is_from_tfstate() || digest == Some(pravo_state::hash::HIDDEN_CONFIG);
-    recorded != digest && !(recorded.is_none() && may_not_say)
+pub fn has_other_provider_config(record: &Record, now: &ProviderConfig) -> bool {
+    let recorded = &record.extras.provider_config;
+    if recorded.digest.is_none() && (record.is_from_tfstate() || now.is_hidden()) {
+        return false;
+    }
+    recorded.digest != now.digest || recorded.has_other_origins(now)
 }
 
 /// Returns the reason why a plan refreshes a record, or `None` if it does not.
@@ -251,8 +253,8 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
     if let Some(doubt) = doubt(record, look.lock) {
         return Some(ReadCause::Forced(doubt));
     }
-    if let Some(digest) = look.provider_config
-        && has_other_provider_config(record, digest)
+    if let Some(config) = look.provider_config
+        && has_other_provider_config(record, config)
     {
         return Some(ReadCause::Forced(Reason::ProviderConfigChanged));
     }

@@ -18,8 +18,8 @@ use crate::{
     OpenContainer, OutputDecl, PlainEvaluation, ProviderDecl, ResourceType, Settings, SpecErrors,
 };
 use pravo_load::{Disk, Seen, Snapshot};
-use pravo_state::Address;
 use pravo_state::policy::Rules;
+use pravo_state::{Address, ProviderConfig};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
@@ -43,8 +43,8 @@ pub enum Subject<'a> {
 pub struct Configured {
     /// The digest of all its inputs.
     pub inputs: InputDigest,
-    /// The digest of the configuration without its secrets.
-    pub digest: Option<String>,
+    /// The configuration in the form that records keep.
+    pub summary: ProviderConfig,
 }
 
 /// The declarations of a specification, without their values.

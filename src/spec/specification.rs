@@ -10,6 +10,7 @@ mod ephemeral;
 mod foreign;
 mod former;
 mod mask;
+mod origins;
 mod policy;
 mod position;
 mod query;

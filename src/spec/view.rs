@@ -26,7 +26,7 @@ use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{ReportStyle, position_text};
 use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_state::address::push_step;
-use pravo_state::{Address, Name, Step};
+use pravo_state::{Address, AttributePath, Name, PathStep, Step};
 use rustc_hash::FxHashMap;
 use std::cell::{RefCell, RefMut};
 
@@ -426,6 +426,16 @@ impl View {
         };
         let steps: Option<Vec<Step>> = path.iter().map(step).collect();
         steps.map(|steps| Address::from_steps(&steps))
+    }
+
+    /// Returns the path of an attribute of the node or provider at `top`.
+    pub(crate) fn path_below(&mut self, top: &[Label], attribute: &AttributePath) -> Path {
+        let mut path = top.to_vec();
+        path.extend(attribute.0.iter().map(|step| match step {
+            PathStep::Attribute(name) | PathStep::Key(name) => self.ev.string_label(name),
+            PathStep::Index(index) => Label::index_of(*index),
+        }));
+        path
     }
 
     /// Returns the text of a label, without quotes.

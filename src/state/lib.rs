@@ -44,8 +44,8 @@ pub use number::Number;
 pub use output::{Output, OutputChanges, Outputs, Published};
 pub use path::{AttributePath, PathStep};
 pub use record::{
-    Attributes, Deposed, Fit, Mode, Opaque, Origin, Rare, Record, RecordExtras, RecordedLifecycle,
-    Revision, Usual,
+    Attributes, Deposed, Fit, Mode, Opaque, Origin, ProviderConfig, Rare, Record, RecordExtras,
+    RecordedLifecycle, Revision, SecretOrigins, Usual,
 };
 pub use schema::sensitive;
 pub use schema::{

@@ -3,15 +3,16 @@
 mod attributes;
 mod moves;
 mod packed;
+mod provider;
 mod rare;
 pub mod tfstate;
 
 pub use attributes::{Attributes, Opaque};
 pub use moves::Moves;
 pub use packed::Packed;
+pub use provider::{ProviderConfig, SecretOrigins};
 pub use rare::{Rare, Usual};
 
-use crate::hash::HIDDEN_CONFIG;
 use crate::json::{Fields, Writer};
 use crate::{Address, Name, Time, TransactionId};
 use serde::{Deserialize, Serialize};
@@ -131,6 +132,8 @@ pub struct Deposed {
     pub schema_version: i64,
     /// The key of its provider instance, or empty if that is the same as the record's.
     pub provider_key: Name,
+    /// The configuration of that instance, or `None` if it was empty or is not recorded.
+    pub provider_config: Option<ProviderConfig>,
     /// The nodes that it depended on directly, sorted. Earlier releases did not record them.
     pub dependencies: Vec<Address>,
     /// The transaction that replaced it.
@@ -202,8 +205,8 @@ pub struct Origin {
 pub struct RecordExtras {
     /// The provider's private data for the object.
     pub private: Option<Opaque>,
-    /// The digest of the provider's configuration, or [`HIDDEN_CONFIG`].
-    pub provider_config: Option<String>,
+    /// The configuration of the provider instance.
+    pub provider_config: ProviderConfig,
     /// The time at which drift was first found.
     pub drifted_at: Option<Time>,
     /// The attributes in which reads found a difference since then, sorted.
@@ -238,7 +241,7 @@ pub struct RecordExtras {
 impl Usual for RecordExtras {
     const USUAL: &'static Self = &Self {
         private: None,
-        provider_config: None,
+        provider_config: ProviderConfig::EMPTY,
         drifted_at: None,
         drifted_in: Vec::new(),
         deposed: Vec::new(),
@@ -330,12 +333,14 @@ impl Record {
     /// Returns its current object as a deposed one.
     pub fn deposed_by(&self, txn: &TransactionId) -> Deposed {
         let text = format!("{txn} {}", self.revision);
+        let config = &self.extras.provider_config;
         Deposed {
             key: crate::hash::sha256_hex(text.as_bytes())[..8].to_owned(),
             attributes: self.attributes.clone(),
             private: self.extras.private.clone(),
             schema_version: self.schema_version,
             provider_key: self.origin.provider_key.clone(),
+            provider_config: config.digest.is_some().then(|| config.clone()),
             dependencies: self.dependencies.to_vec(),
             txn: txn.clone(),
         }
@@ -350,10 +355,11 @@ impl Record {
         if !old.provider_key.is_empty() {
             record.origin_mut().provider_key = old.provider_key.clone();
         }
-        (
-            record.extras.identity,
-            record.extras.identity_schema_version,
-        ) = (None, None);
+        if let Some(config) = &old.provider_config {
+            record.extras.provider_config = config.clone();
+        }
+        record.extras.identity = None;
+        record.extras.identity_schema_version = None;
         record
     }
 
@@ -391,10 +397,11 @@ impl Record {
             .put("attributes", self.attributes.value())
             .put_some("private", self.extras.private.as_ref())
             .put("dependencies", dependency_texts(&self.dependencies))
-            .put("config_hash", self.config_hash.as_str())
-            .put_some("provider_config", self.extras.provider_digest())
-            .put_if("provider_config_hidden", self.extras.has_hidden_config())
-            .put_some("drifted_at", self.extras.drifted_at.as_ref())
+            .put("config_hash", self.config_hash.as_str());
+        self.extras
+            .provider_config
+            .put(&self.origin.provider_key, &mut out);
+        out.put_some("drifted_at", self.extras.drifted_at.as_ref())
             .put_if("gone", self.gone)
             .put("revision", self.revision)
             .put_some("generation", self.generation.as_ref())
@@ -500,7 +507,7 @@ impl Record {
                 .optional("create_before_destroy")?
                 .unwrap_or_default(),
         });
-        record.extras = RecordExtras::parse(fields)?.into();
+        record.extras = RecordExtras::parse(&record.origin.provider_key, fields)?.into();
         if record.revision == 0 {
             return Err("has the revision 0".to_owned());
         }
@@ -509,18 +516,8 @@ impl Record {
 }
 
 impl RecordExtras {
-    fn has_hidden_config(&self) -> bool {
-        self.provider_config.as_deref() == Some(HIDDEN_CONFIG)
-    }
-
-    fn provider_digest(&self) -> Option<&String> {
-        self.provider_config
-            .as_ref()
-            .filter(|_| !self.has_hidden_config())
-    }
-
     /// Takes the remaining fields of a record.
-    fn parse(mut fields: Fields<'_>) -> Result<Self, String> {
+    fn parse(provider_key: &str, mut fields: Fields<'_>) -> Result<Self, String> {
         let drifted_at: Option<Time> = fields.optional("drifted_at")?;
         // Earlier releases keep `drifted_in` when they clear `drifted_at`.
         let drifted_in = drifted_at.and(fields.optional("drifted_in")?);
@@ -529,12 +526,9 @@ impl RecordExtras {
             .into_iter()
             .flatten()
             .map(|raw| Deposed::parse(raw.get()));
-        let is_hidden = fields.optional("provider_config_hidden")? == Some(true);
         Ok(Self {
             private: fields.optional("private")?,
-            provider_config: fields
-                .optional("provider_config")?
-                .or(is_hidden.then(|| HIDDEN_CONFIG.to_owned())),
+            provider_config: ProviderConfig::parse(provider_key, &mut fields)?,
             drifted_at,
             drifted_in: drifted_in.unwrap_or_default(),
             deposed: deposed.collect::<Result<_, _>>()?,
@@ -565,6 +559,9 @@ impl Deposed {
         if !self.provider_key.is_empty() {
             out.put("provider_key", self.provider_key.as_str());
         }
+        if let Some(config) = &self.provider_config {
+            config.put(&self.provider_key, &mut out);
+        }
         if !self.dependencies.is_empty() {
             out.put("dependencies", dependency_texts(&self.dependencies));
         }
@@ -574,12 +571,15 @@ impl Deposed {
 
     fn parse(text: &str) -> Result<Self, String> {
         let mut fields = Fields::parse(text.as_bytes())?;
+        let provider_key: Name = fields.optional("provider_key")?.unwrap_or_default();
+        let config = ProviderConfig::parse(&provider_key, &mut fields)?;
         Ok(Self {
             key: fields.take("key")?,
             attributes: fields.take("attributes")?,
             private: fields.optional("private")?,
             schema_version: fields.optional("schema_version")?.unwrap_or_default(),
-            provider_key: fields.optional("provider_key")?.unwrap_or_default(),
+            provider_key,
+            provider_config: config.digest.is_some().then_some(config),
             dependencies: parse_addresses(fields.optional("dependencies")?)?.into(),
             txn: fields.take("txn")?,
         })

@@ -98,14 +98,14 @@ impl EvalState {
             Some(&record.config_hash),
             &[],
         );
-        let digest = provider.map(|provider| provider.digest.as_deref());
+        let config = provider.map(|provider| &provider.summary);
         let read = match present.mode {
-            Mode::Data => self.data_read(index, digest),
-            Mode::Managed => self.resource_read(index, record, &[], digest),
+            Mode::Data => self.data_read(index, config),
+            Mode::Managed => self.resource_read(index, record, &[], config),
         };
         input.full
             || read.is_some()
-            || self.must_plan(record, digest)
+            || self.must_plan(record, config)
             || input.requests.contains_key(address)
             || input.answers.contains_key(address)
             || self.graph.open.holds(index)

@@ -8,7 +8,7 @@ use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
 use pravo_plan::{Reason, Refresh, propose};
 use pravo_spec::SpecErrors;
-use pravo_state::{Address, Data, Mode, Record, hash};
+use pravo_state::{Address, Data, Mode, ProviderConfig, Record, hash};
 use std::sync::Arc;
 
 impl EvalState {
@@ -83,10 +83,10 @@ impl EvalState {
             causes.push(Reason::Full);
         }
         // A provider whose configuration is not final can plan, but it can't read.
-        let digest = provider.is_usable().then_some(provider.digest.as_deref());
-        let record = record.filter(|_| digest.is_some());
-        let read = record.and_then(|record| self.resource_read(index, record, &causes, digest));
-        let must_plan = record.is_some_and(|record| self.must_plan(record, digest));
+        let summary = provider.is_usable().then_some(&provider.summary);
+        let record = record.filter(|_| summary.is_some());
+        let read = record.and_then(|record| self.resource_read(index, record, &causes, summary));
+        let must_plan = record.is_some_and(|record| self.must_plan(record, summary));
         let decision = untouched(&causes, read.as_ref()).filter(|_| !must_plan);
         Ok(decision.unwrap_or_else(|| {
             NodeDecision::Reach(Box::new(Task {
@@ -104,7 +104,11 @@ impl EvalState {
 
     /// Returns true if the provider has to plan a resource that is not read now: this plan has
     /// read it before, or the configuration of the provider has changed.
-    pub(super) fn must_plan(&self, record: &Record, provider_config: Option<Option<&str>>) -> bool {
+    pub(super) fn must_plan(
+        &self,
+        record: &Record,
+        provider_config: Option<&ProviderConfig>,
+    ) -> bool {
         record.mode == Mode::Managed
             && (self.input.read.contains(&record.addr) || is_other_config(record, provider_config))
     }
@@ -115,7 +119,7 @@ impl EvalState {
         index: usize,
         record: &Record,
         causes: &[Reason],
-        provider_config: Option<Option<&str>>,
+        provider_config: Option<&ProviderConfig>,
     ) -> Option<ReadCause> {
         let node = &self.graph.nodes[index];
         let address = &node.decl.address;
@@ -140,7 +144,7 @@ impl EvalState {
     pub(super) fn data_read(
         &self,
         index: usize,
-        provider_config: Option<Option<&str>>,
+        provider_config: Option<&ProviderConfig>,
     ) -> Option<ReadCause> {
         match self.input.refresh {
             Refresh::Nothing => return None,
@@ -202,7 +206,7 @@ impl EvalState {
                 answer: Arc::clone(answer),
             };
         }
-        let read = self.data_read(index, Some(provider.digest.as_deref()));
+        let read = self.data_read(index, Some(&provider.summary));
         untouched(&causes, read.as_ref()).unwrap_or_else(|| {
             NodeDecision::Reach(Box::new(Task {
                 config,
@@ -246,8 +250,8 @@ impl EvalState {
 }
 
 /// Returns true if the provider's configuration is known and is not the recorded one.
-fn is_other_config(record: &Record, provider_config: Option<Option<&str>>) -> bool {
-    provider_config.is_some_and(|digest| reach::has_other_provider_config(record, digest))
+fn is_other_config(record: &Record, provider_config: Option<&ProviderConfig>) -> bool {
+    provider_config.is_some_and(|summary| reach::has_other_provider_config(record, summary))
 }
 
 /// Returns true if a data source has no recorded result for its current configuration.

@@ -1,9 +1,9 @@
-//! Decides when ephemeral values are needed, and keeps them out of messages and digests.
+//! Decides when ephemeral values are needed, and keeps them out of messages.
 
 use super::{EvalState, ProviderNow};
 use crate::graph::ephemerals::{Reader, What};
 use pravo_spec::SpecErrors;
-use pravo_state::{Address, AttributePath, Block, Data, Nesting, PathStep};
+use pravo_state::{Address, Data};
 use std::sync::Arc;
 
 /// The status of an ephemeral value in this run.
@@ -197,102 +197,5 @@ impl EvalState {
     /// Masks the known secrets in the errors of a result.
     pub(super) fn discreet<T>(&mut self, answer: Result<T, SpecErrors>) -> Result<T, SpecErrors> {
         answer.map_err(|errors| self.secrets().mask_errors(errors))
-    }
-
-    /// Returns the configuration of a provider without the values that come from secrets.
-    pub(super) fn where_it_points(
-        &mut self,
-        key: &str,
-        block: &Block,
-        config: &Data,
-    ) -> Result<Data, SpecErrors> {
-        let hidden = self.spec.provider_secrets(key);
-        let mut config = config.clone();
-        for AttributePath(path) in self.discreet(hidden)? {
-            take_out(block, &mut config, &path);
-        }
-        Ok(config)
-    }
-}
-
-/// Removes the value at a path. A path into a set removes the whole set.
-fn take_out(block: &Block, object: &mut Data, path: &[PathStep]) -> Option<Data> {
-    let (PathStep::Attribute(name) | PathStep::Key(name), rest) = path.split_first()? else {
-        return None;
-    };
-    let Data::Map(entries) = object else {
-        return None;
-    };
-    let value = entries.get_mut(name)?;
-    let nested = block.nested(name).filter(|_| !rest.is_empty());
-    let inner = match (
-        nested.map(|nested| nested.nesting),
-        rest.split_first(),
-        value,
-    ) {
-        (Some(Nesting::Single | Nesting::Group), _, value) => Some((value, rest)),
-        (Some(Nesting::List), Some((PathStep::Index(index), rest)), Data::List(items)) => {
-            items.get_mut(*index).map(|item| (item, rest))
-        }
-        (Some(Nesting::Map), Some((step, rest)), Data::Map(entries)) => match step {
-            PathStep::Attribute(key) | PathStep::Key(key) => {
-                entries.get_mut(key).map(|entry| (entry, rest))
-            }
-            PathStep::Index(_) => None,
-        },
-        _ => None,
-    };
-    match (inner, nested) {
-        (Some((value, rest)), Some(nested)) if !rest.is_empty() => {
-            take_out(&nested.block, value, rest)
-        }
-        _ => entries.insert(name.clone(), Data::Null),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    //! Tests for removing secrets from a configuration.
-
-    use super::take_out;
-    use crate::secrets::strings;
-    use pravo_state::{AttributePath, Block, Data, NestedBlock, Nesting, json};
-
-    #[test]
-    fn a_value_is_taken_out_where_it_has_a_place() {
-        let nested = |name: &str, nesting| NestedBlock {
-            name: name.to_owned(),
-            nesting,
-            block: Block::default(),
-            min_items: 0,
-            max_items: 0,
-        };
-        let block = Block {
-            blocks: vec![nested("list", Nesting::List), nested("set", Nesting::Set)],
-            ..Block::default()
-        };
-        let object = serde_json::json!({
-            "a": "x", "list": [{"a": "1", "b": "2"}], "set": [{"a": "1"}, {"b": "2"}],
-        });
-        for (path, left) in [
-            (
-                "a",
-                r#"{"a":null,"list":[{"a":"1","b":"2"}],"set":[{"a":"1"},{"b":"2"}]}"#,
-            ),
-            (
-                "list[0].a",
-                r#"{"a":"x","list":[{"a":null,"b":"2"}],"set":[{"a":"1"},{"b":"2"}]}"#,
-            ),
-            (
-                "set[1].b",
-                r#"{"a":"x","list":[{"a":"1","b":"2"}],"set":null}"#,
-            ),
-        ] {
-            let mut data: Data = json::from_plain(&object).unwrap();
-            let AttributePath(steps) = AttributePath::parse(path).unwrap();
-            let taken = take_out(&block, &mut data, &steps).unwrap();
-            assert!(!strings(&taken).is_empty(), "{path}");
-            assert_eq!(json::to_plain(&data).unwrap().to_string(), left, "{path}");
-        }
     }
 }

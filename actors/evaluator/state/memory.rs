@@ -11,7 +11,7 @@ use pravo_plan::OutputValue;
 
 use pravo_spec::OutputDecl;
 use pravo_spec::saved::{Configured, InputDigest, Subject};
-use pravo_state::{Address, Record, hash, json};
+use pravo_state::{Address, ProviderConfig, Record, hash, json};
 use sha2::{Digest, Sha256};
 
 /// A hasher that prefixes each part with its length.
@@ -119,9 +119,9 @@ impl EvalState {
     }
 
     /// Caches the configuration digest of a provider instance.
-    pub(super) fn keep_provider(&mut self, key: &str, digest: Option<String>) {
+    pub(super) fn keep_provider(&mut self, key: &str, summary: ProviderConfig) {
         if let Some(inputs) = self.instance_inputs(key) {
-            self.spec.configure(key, Configured { inputs, digest });
+            self.spec.configure(key, Configured { inputs, summary });
         }
     }
 

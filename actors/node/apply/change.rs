@@ -58,7 +58,7 @@ impl Run<'_> {
         };
         self.check_still_gone(node, &asked).await?;
         let replaces = self.work.subject.is_replaced();
-        if replaces && !self.work.subject.ends_first() {
+        if replaces && !self.work.subject.ends_first() && !self.is_unplanned_config(&provider) {
             let prior = self.prior();
             if self
                 .needs_no_change(node, &asked, &prior, &provider)
@@ -72,6 +72,7 @@ impl Run<'_> {
         } else {
             (self.work.subject.change.action, self.prior())
         };
+        self.check_same_object(&asked, &provider, &prior).await?;
         let tainted = self.work.subject.planned_state.tainted && !replaces;
         let proposed = asked.propose(&prior, tainted, node.wants(&config, false));
         let operation = match agreed {
@@ -559,6 +560,7 @@ impl Run<'_> {
         };
         let planned_state = Arc::clone(&self.work.subject.planned_state);
         let prior = self.prior();
+        self.check_same_object(&asked, &provider, &prior).await?;
         let mut private = planned_state.planned_private.to_vec();
         let mut operation = Operation::Delete;
         if let Some(node) = successor {

@@ -196,7 +196,7 @@ impl Run<'_> {
             found: Found::Gone,
             object: &Data::Null,
             private: &[],
-            provider_config: within.provider.digest.as_deref(),
+            provider_config: &within.provider.summary,
             identity: None,
             now: self.context.clock.now(),
             txn: &self.work.txn,

@@ -13,6 +13,7 @@ use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
 use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Append, Write};
+use pravo_plan::reach::has_other_provider_config;
 use pravo_plan::{ReadKind, Reason, Triggers};
 use pravo_spec::SpecErrors;
 use pravo_state::{
@@ -317,8 +318,7 @@ impl Run<'_> {
             record.refreshed_at = Some(self.context.clock.now());
         } else if let Some(old) = old.filter(|old| !old.is_from_tfstate()) {
             // A provider configuration that only this apply made known has yet to be planned.
-            let reasons = &self.work.subject.change.reasons;
-            if !reasons.contains(&Reason::ProviderConfigChanged) {
+            if self.is_unplanned_config(&provider) {
                 record.extras.provider_config = old.extras.provider_config.clone();
             }
         }
@@ -362,7 +362,7 @@ impl Run<'_> {
             old.attributes == record.attributes
                 && old.config_hash == record.config_hash
                 && old.dependencies == record.dependencies
-                && old.extras.provider_config == record.extras.provider_config
+                && !has_other_provider_config(old, &provider.summary)
         });
         if same && !matches!(*node.age, pravo_plan::Age::Every(..)) {
             self.report.touched = true;

@@ -1,13 +1,18 @@
-//! Brings the type, provider and instance of a record up to date before the step of its node.
+//! Brings the type, provider and instance of a record up to date before the step of its node,
+//! and checks that the instance still finds the recorded object.
 //!
 //! The record is updated in memory only. The first write of the step saves it to the state.
 
 use super::{Part, Run, Stopped};
+use crate::evaluator::state::ProviderNow;
 use crate::graph::Declared;
 use crate::graph::is_foreign;
-use crate::node::ask::{Asked, kept_identity};
+use crate::node::ask::{Asked, Object, kept_identity};
 use crate::node::instance::{instance_of, instance_of_replaced};
-use pravo_state::{Attributes, Mode, Name, Opaque};
+use crate::run::RunError;
+use pravo_plan::Reason;
+use pravo_plan::reach::has_other_provider_config;
+use pravo_state::{Attributes, Data, Mode, Name, Opaque};
 
 impl Run<'_> {
     pub(super) async fn update_origin(&mut self, node: &Declared) -> Result<(), Stopped> {
@@ -23,6 +28,43 @@ impl Run<'_> {
             Box::pin(self.follow_instance()).await;
         }
         Ok(())
+    }
+
+    /// Returns true if a provider is configured otherwise than the record says, and the plan did
+    /// not know that.
+    pub(super) fn is_unplanned_config(&self, provider: &ProviderNow) -> bool {
+        let reasons = &self.work.subject.change.reasons;
+        let differs = |record| has_other_provider_config(record, &provider.summary);
+        self.recorded().is_some_and(differs) && !reasons.contains(&Reason::ProviderConfigChanged)
+    }
+
+    /// Reads an object before it is changed through a configuration that the plan did not know.
+    /// Fails unless the read finds the object that was planned.
+    pub(super) async fn check_same_object(
+        &mut self,
+        asked: &Asked<'_>,
+        provider: &ProviderNow,
+        prior: &Object,
+    ) -> Result<(), Stopped> {
+        if prior.data.is_null() || !self.is_unplanned_config(provider) {
+            return Ok(());
+        }
+
+        let read = Box::pin(asked.refresh(prior)).await;
+        let (found, _) = read.map_err(|problem| self.problem(problem))?;
+        let finding = match &found.data {
+            Data::Null => "is not found",
+            data if data.means(&prior.data) => return Ok(()),
+            _ => "has other values",
+        };
+
+        let error = RunError::failed(format!(
+            "{}: the configuration of the provider {} has changed since the plan, and with it the \
+             object {finding}",
+            self.address, provider.key
+        ));
+        let advice = "the object was left alone; run \"pravo plan\" to see what is to be done now";
+        Err(Stopped::Failed(error.with_advice(advice)))
     }
 
     /// Gives the objects that are to be destroyed the present key of their instance. If there is
@@ -85,7 +127,7 @@ impl Run<'_> {
         record.schema_version = node.typed.schema.version;
         record.config_hash.clear();
         record.extras.private = Opaque::new(planned_state.private.to_vec());
-        record.extras.provider_config = provider.digest.clone();
+        record.extras.provider_config = provider.summary.clone();
         record.extras.configured = None;
         (
             record.extras.identity,

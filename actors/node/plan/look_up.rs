@@ -92,11 +92,10 @@ async fn clear_stale_lock(work: &PlanWork, task: &Task) -> Result<(), Problem> {
 /// Updates the record of an unchanged data source, if its age counts or its provider has changed.
 fn note_read(work: &PlanWork, task: &Task, refreshed: &mut Refreshed) {
     if let Some(stored) = &work.record
-        && (matches!(*work.age, Age::Every(..))
-            || stored.extras.provider_config != task.provider.digest)
+        && (matches!(*work.age, Age::Every(..)) || work.has_other_provider_config())
     {
         let mut next = stored.value.clone();
-        next.extras.provider_config = task.provider.digest.clone();
+        next.extras.provider_config = task.provider.summary.clone();
         next.refreshed_at = Some(work.now);
         next.updated_at = Some(work.now);
         next.txn = Some(work.txn.clone());

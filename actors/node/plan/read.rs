@@ -128,12 +128,18 @@ impl Prior {
             refreshed.warnings.extend(self.warning(work));
             return Ok(());
         }
-        let mut provider_config = work.aim.provider().digest.as_deref();
+        let mut provider_config = work.aim.provider().summary.clone();
+        if stored.extras.provider_config.secrets.is_none()
+            && work.aim.provider().key != stored.origin.provider_key
+        {
+            // The record still belongs to another instance, which may have other secrets.
+            provider_config.secrets = None;
+        }
         if work.has_other_provider_config() {
             let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);
             if found == Found::Same && matches!(work.aim, Aim::Read(_)) {
-                provider_config = stored.extras.provider_config.as_deref();
-            } else if !(found == Found::Same && is_no_op) {
+                provider_config = stored.extras.provider_config.clone();
+            } else if found != Found::Same || !is_no_op || work.has_other_secret_origins() {
                 refreshed.found = Some(found);
                 refreshed.warnings.extend(self.warning(work));
                 return Ok(());
@@ -148,7 +154,7 @@ impl Prior {
             found,
             object: &object.data,
             private: &object.private,
-            provider_config,
+            provider_config: &provider_config,
             identity: kept_identity(object.identity.as_ref()),
             now: work.now,
             txn: &work.txn,

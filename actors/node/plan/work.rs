@@ -39,9 +39,16 @@ impl PlanWork {
     /// Returns true if the provider is configured differently than when the record was written.
     pub(super) fn has_other_provider_config(&self) -> bool {
         let provider = self.aim.provider();
-        let differs =
-            |record: &Record| has_other_provider_config(record, provider.digest.as_deref());
+        let differs = |record: &Record| has_other_provider_config(record, &provider.summary);
         provider.is_known() && self.record.as_ref().is_some_and(|kept| differs(kept))
+    }
+
+    /// Returns true if the provider takes a secret from elsewhere than the record says. Only an
+    /// apply may record that, because it decides in which account the object is destroyed.
+    pub(super) fn has_other_secret_origins(&self) -> bool {
+        let now = &self.aim.provider().summary;
+        let record = self.record.as_ref();
+        record.is_some_and(|record| record.extras.provider_config.has_other_origins(now))
     }
 
     /// Returns the record and the declared node, if the record has to be converted for this work.

@@ -87,7 +87,7 @@ impl PlanRun<'_> {
     /// Fails the plan if the apply would find no instance to destroy a deposed object with.
     async fn check_instance_of_deposed(&mut self, record: &Record, old: &Deposed) {
         let key = &old.provider_key;
-        if key.is_empty() || *key == record.origin.provider_key {
+        if old.provider_config.is_none() && (key.is_empty() || *key == record.origin.provider_key) {
             return;
         }
         if let Err(error) = instance_of_deposed(&self.context.nodes, record, old).await {

@@ -37,7 +37,7 @@ pub fn is_held_twice(block: &Block, one: &Record, other: &Record) -> bool {
         return one == other;
     }
     // An id may be used again in another account or region.
-    let is_same_place = one.extras.provider_config == other.extras.provider_config;
+    let is_same_place = one.extras.provider_config.digest == other.extras.provider_config.digest;
     let (one, other) = (one.attributes.value(), other.attributes.value());
     let agree = |name: &str| one[name] == other[name] || is_unset(&one[name], &other[name]);
     let mut telling = block.attributes.iter();

@@ -31,7 +31,10 @@ fn read(record: &Record, object: Data) -> Record {
         found: Found::classify(record, &recorded, &object),
         object: &object,
         private: b"p",
-        provider_config: Some("d"),
+        provider_config: &pravo_state::ProviderConfig {
+            digest: Some("d".into()),
+            secrets: None,
+        },
         identity: None,
         now: Time::from_unix_ms(5000).unwrap(),
         txn: &txn,
@@ -44,7 +47,7 @@ fn the_same_object_moves_only_the_times() {
     let next = read(&record(), object(&[("a", "1".into())]));
     assert_eq!(next.revision, 3);
     assert_eq!(next.refreshed_at, Time::from_unix_ms(5000));
-    assert_eq!(next.extras.provider_config.as_deref(), Some("d"));
+    assert_eq!(next.extras.provider_config.digest.as_deref(), Some("d"));
     assert!(!next.is_marked());
     assert_eq!(next.extras.private.as_ref().unwrap().bytes(), b"p");
 }

@@ -192,7 +192,7 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
     let forced = ReadCause::Forced(Reason::OutcomeUnknown);
     assert_eq!(read_cause(&uncertain, &look, at(0)), Some(forced));
     let mut pointed = record();
-    pointed.extras.provider_config = Some("d1".into());
+    pointed.extras.provider_config.digest = Some("d1".into());
     let forced = Some(ReadCause::Forced(Reason::ProviderConfigChanged));
     for (now, expected) in [
         (None, None),
@@ -200,8 +200,12 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
         (Some(Some("d2")), forced.clone()),
         (Some(None), forced),
     ] {
+        let config = now.map(|digest| pravo_state::ProviderConfig {
+            digest: digest.map(str::to_owned),
+            secrets: None,
+        });
         let look = Look {
-            provider_config: now,
+            provider_config: config.as_ref(),
             ..look
         };
         assert_eq!(read_cause(&pointed, &look, at(0)), expected);

@@ -266,7 +266,7 @@ impl Specification {
     }
 
     pub(super) fn path_of_hit(&self, hit: &Hit<Label>) -> Path {
-        [&self.links[hit.node].path[..], &hit.rest].concat()
+        [self.graph.node(hit.node), &hit.rest].concat()
     }
 
     /// Rejects labels that are made from secrets, in these nodes and in open containers. Addresses

@@ -1,17 +1,20 @@
 //! Many records in a form that is read several times faster than their JSON. Only the build that
 //! packed them reads them, from a file that nobody else can write.
 
-use super::{Attributes, Mode, Opaque, Origin, Record, RecordExtras};
+use super::{Attributes, Mode, Opaque, Origin, ProviderConfig, Record, RecordExtras};
 use crate::{Address, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::Arc;
 
+/// The type and the provider of a record, with the configuration of that provider.
+type Instance = (Arc<Origin>, ProviderConfig);
+
 /// Records, with what they repeat in tables.
 #[derive(Serialize, Deserialize)]
 pub struct Packed<'a> {
-    origins: Vec<Arc<Origin>>,
+    origins: Vec<Instance>,
     transactions: Vec<TransactionId>,
     #[serde(borrow)]
     entries: Vec<Entry<'a>>,
@@ -32,7 +35,6 @@ struct Entry<'a> {
     private: &'a [u8],
     dependencies: Vec<&'a str>,
     config_hash: &'a str,
-    provider_config: Option<&'a str>,
     identity: Option<(&'a str, i64)>,
     /// The whole record as JSON, if it has any other field.
     text: Option<String>,
@@ -68,7 +70,7 @@ impl<'a> Packed<'a> {
 impl<'a> Entry<'a> {
     fn new(
         record: &'a Record,
-        origins: &mut Table<Arc<Origin>>,
+        origins: &mut Table<Instance>,
         transactions: &mut Table<TransactionId>,
     ) -> Self {
         let times = [record.refreshed_at, record.applied_at, record.updated_at];
@@ -77,7 +79,10 @@ impl<'a> Entry<'a> {
             addr: record.addr.as_str(),
             name: &record.name,
             mode: record.mode,
-            origin: origins.index(&record.origin),
+            origin: origins.index(&(
+                Arc::clone(&record.origin),
+                record.extras.provider_config.clone(),
+            )),
             transactions: [&record.generation, &record.txn]
                 .map(|id| Some(transactions.index(id.as_ref()?))),
             times: times.map(|time| time.map(Time::unix_ms)),
@@ -87,13 +92,12 @@ impl<'a> Entry<'a> {
             private: record.extras.private.as_ref().map_or(&[], Opaque::bytes),
             dependencies: record.dependencies.iter().map(Address::as_str).collect(),
             config_hash: &record.config_hash,
-            provider_config: record.extras.provider_config.as_deref(),
             identity: identity.zip(record.extras.identity_schema_version),
             text: None,
         }
     }
 
-    fn record(&self, origins: &[Arc<Origin>], transactions: &[TransactionId]) -> Option<Record> {
+    fn record(&self, origins: &[Instance], transactions: &[TransactionId]) -> Option<Record> {
         let dependencies = self
             .dependencies
             .iter()
@@ -107,7 +111,7 @@ impl<'a> Entry<'a> {
                 ..Record::parse(text.as_bytes()).ok()?
             });
         }
-        let origin = Arc::clone(origins.get(self.origin)?);
+        let (origin, provider_config) = origins.get(self.origin)?.clone();
         let [generation, txn] = self.transactions.map(|at| transactions.get(at?).cloned());
         let [refreshed_at, applied_at, updated_at] =
             self.times.map(|time| Time::from_unix_ms(time?));
@@ -117,7 +121,7 @@ impl<'a> Entry<'a> {
         );
         let extras = RecordExtras {
             private: Opaque::new(self.private.to_vec()),
-            provider_config: self.provider_config.map(str::to_owned),
+            provider_config,
             identity: self.identity.map(|(text, _)| Attributes::restored(text)),
             identity_schema_version: self.identity.map(|(_, version)| version),
             ..RecordExtras::default()

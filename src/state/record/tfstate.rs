@@ -233,6 +233,7 @@ impl Resource {
         let attributes = |object: &Object| object.attributes.clone().ok_or(LeftOut::Flat);
         let deposed = deposed.iter().map(|old| {
             Ok(Deposed {
+                provider_config: None,
                 key: old.deposed.clone().unwrap_or_default(),
                 attributes: attributes(old)?,
                 private: old.private.clone(),

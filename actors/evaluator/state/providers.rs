@@ -1,0 +1,215 @@
+//! Evaluates the configurations of provider instances, and sums them up for the records.
+
+use super::EvalState;
+use crate::graph::Instance;
+use crate::graph::ephemerals::Reader;
+use pravo_spec::SpecErrors;
+use pravo_state::{AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive};
+use std::sync::Arc;
+
+/// A provider instance with its configuration.
+#[derive(Clone, Debug)]
+pub(crate) struct ProviderNow {
+    pub(crate) key: String,
+    pub(crate) config: Arc<Data>,
+    /// The configuration in the form that records keep. It is empty until the instance is usable.
+    pub(crate) summary: ProviderConfig,
+    /// True if the only unknown values come from ephemeral resources that are not open yet.
+    pub(crate) asleep: bool,
+}
+
+impl ProviderNow {
+    pub(crate) fn is_known(&self) -> bool {
+        self.config.is_wholly_known()
+    }
+
+    /// Returns true if it can be used without applying anything first.
+    pub(crate) fn is_usable(&self) -> bool {
+        self.asleep || self.is_known()
+    }
+}
+
+impl EvalState {
+    /// Returns a provider instance, configured with the values published so far.
+    pub(crate) fn provider(&mut self, key: &str) -> Result<ProviderNow, SpecErrors> {
+        if let Some(provider) = self.providers.get(key) {
+            return Ok(provider.clone());
+        }
+        let graph = Arc::clone(&self.graph);
+        let Some(instance) = graph.instances.get(key) else {
+            return Err(SpecErrors::one(format!("there is no provider {key}")));
+        };
+        self.fill_addresses(&instance.dependencies)?;
+        let provider = self.configured(instance)?;
+        if provider.is_known() {
+            self.keep_provider(key, provider.summary.clone());
+        }
+        self.providers.insert(key.to_owned(), provider.clone());
+        Ok(provider)
+    }
+
+    /// Returns a provider instance for destroying objects. If its configuration waits for an apply,
+    /// the recorded values are used, because that is where the objects still are.
+    pub(crate) fn provider_of_recorded(&mut self, key: &str) -> Result<ProviderNow, SpecErrors> {
+        let now = self.provider(key)?;
+        if now.is_known() {
+            return Ok(now);
+        }
+        let graph = Arc::clone(&self.graph);
+        let instance = &graph.instances[key];
+        let above = graph
+            .graph
+            .needed(instance.dependencies.iter().filter_map(|a| graph.index(a)));
+        let mut indexes: Vec<usize> = (0..above.len()).filter(|index| above[*index]).collect();
+        indexes.sort_by_key(|index| self.ranks[*index]);
+        for index in &indexes {
+            if let Some(object) = self.recorded(*index)? {
+                let node = &graph.nodes[*index];
+                let schema = &node.typed.schema;
+                let filled = self.spec.fill(&node.decl.address, schema, &object);
+                self.discreet(filled)?;
+                self.nodes[*index].filled = false;
+            }
+        }
+        let recorded = self.configured(instance);
+        self.fill(&indexes)?;
+        recorded
+    }
+
+    /// Returns a provider instance, configured with the values that are filled in now.
+    fn configured(&mut self, instance: &Instance) -> Result<ProviderNow, SpecErrors> {
+        let key = &instance.decl.key;
+        let schema = &instance.config.schema;
+        let config = self.spec.provider_config(key, schema);
+        let config = self.discreet(config)?;
+        self.note_provider_config(key, &schema.block, &config)?;
+
+        let summary = self.summary_of(key, &schema.block, &config)?;
+        let asleep =
+            summary.is_some() && !config.is_wholly_known() && self.lacks(Reader::Instance(key));
+        Ok(ProviderNow {
+            key: key.clone(),
+            config: Arc::new(config),
+            summary: summary.unwrap_or_default(),
+            asleep,
+        })
+    }
+
+    /// Returns what records keep of a configuration, or `None` if that is not known yet.
+    fn summary_of(
+        &mut self,
+        key: &str,
+        block: &Block,
+        config: &Data,
+    ) -> Result<Option<ProviderConfig>, SpecErrors> {
+        let mut secrets = Vec::new();
+        if self.graph.ephemerals.configure(key) {
+            let paths = self.spec.provider_secrets(key);
+            secrets = self.discreet(paths)?;
+        }
+
+        let mut rest = config.clone();
+        for AttributePath(path) in &secrets {
+            take_out(block, &mut rest, path);
+        }
+        if !rest.is_wholly_known() {
+            return Ok(None);
+        }
+
+        let digest = hash::provider_config(&rest, block)
+            .map_err(|problem| SpecErrors::one(format!("provider {key}: {problem}")))?
+            .or_else(|| hash::hidden_config(config));
+        if digest.is_none() {
+            return Ok(Some(ProviderConfig::EMPTY));
+        }
+
+        secrets.extend(sensitive(block, &rest));
+        let origins = self.spec.secret_origins(key, &secrets)?;
+        Ok(Some(ProviderConfig {
+            digest,
+            secrets: Some(Arc::new(origins)),
+        }))
+    }
+}
+
+/// Removes the value at a path. A path into a set removes the whole set.
+fn take_out(block: &Block, object: &mut Data, path: &[PathStep]) -> Option<Data> {
+    let (PathStep::Attribute(name) | PathStep::Key(name), rest) = path.split_first()? else {
+        return None;
+    };
+    let Data::Map(entries) = object else {
+        return None;
+    };
+    let value = entries.get_mut(name)?;
+    let nested = block.nested(name).filter(|_| !rest.is_empty());
+    let inner = match (
+        nested.map(|nested| nested.nesting),
+        rest.split_first(),
+        value,
+    ) {
+        (Some(Nesting::Single | Nesting::Group), _, value) => Some((value, rest)),
+        (Some(Nesting::List), Some((PathStep::Index(index), rest)), Data::List(items)) => {
+            items.get_mut(*index).map(|item| (item, rest))
+        }
+        (Some(Nesting::Map), Some((step, rest)), Data::Map(entries)) => match step {
+            PathStep::Attribute(key) | PathStep::Key(key) => {
+                entries.get_mut(key).map(|entry| (entry, rest))
+            }
+            PathStep::Index(_) => None,
+        },
+        _ => None,
+    };
+    match (inner, nested) {
+        (Some((value, rest)), Some(nested)) if !rest.is_empty() => {
+            take_out(&nested.block, value, rest)
+        }
+        _ => entries.insert(name.clone(), Data::Null),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! Tests for removing secrets from a configuration.
+
+    use super::take_out;
+    use crate::secrets::strings;
+    use pravo_state::{AttributePath, Block, Data, NestedBlock, Nesting, json};
+
+    #[test]
+    fn a_value_is_taken_out_where_it_has_a_place() {
+        let nested = |name: &str, nesting| NestedBlock {
+            name: name.to_owned(),
+            nesting,
+            block: Block::default(),
+            min_items: 0,
+            max_items: 0,
+        };
+        let block = Block {
+            blocks: vec![nested("list", Nesting::List), nested("set", Nesting::Set)],
+            ..Block::default()
+        };
+        let object = serde_json::json!({
+            "a": "x", "list": [{"a": "1", "b": "2"}], "set": [{"a": "1"}, {"b": "2"}],
+        });
+        for (path, left) in [
+            (
+                "a",
+                r#"{"a":null,"list":[{"a":"1","b":"2"}],"set":[{"a":"1"},{"b":"2"}]}"#,
+            ),
+            (
+                "list[0].a",
+                r#"{"a":"x","list":[{"a":null,"b":"2"}],"set":[{"a":"1"},{"b":"2"}]}"#,
+            ),
+            (
+                "set[1].b",
+                r#"{"a":"x","list":[{"a":"1","b":"2"}],"set":null}"#,
+            ),
+        ] {
+            let mut data: Data = json::from_plain(&object).unwrap();
+            let AttributePath(steps) = AttributePath::parse(path).unwrap();
+            let taken = take_out(&block, &mut data, &steps).unwrap();
+            assert!(!strings(&taken).is_empty(), "{path}");
+            assert_eq!(json::to_plain(&data).unwrap().to_string(), left, "{path}");
+        }
+    }
+}
