@@ -70,13 +70,8 @@ impl Secrets {
 
     /// Adds every string and number in a value.
     pub(crate) fn all(&mut self, value: &Data) {
-        match value {
-            Data::String(text) => self.text(text),
-            Data::Number(number) => self.text(&number.to_string()),
-            Data::List(items) => items.iter().for_each(|item| self.all(item)),
-            Data::Map(entries) => entries.values().for_each(|entry| self.all(entry)),
-            Data::Dynamic(_, inner) => self.all(inner),
-            Data::Null | Data::Bool(_) | Data::Unknown => {}
+        for text in scalars(value) {
+            self.text(&text);
         }
     }
 
@@ -215,6 +210,18 @@ pub(crate) fn strings(value: &Data) -> Vec<String> {
         Data::Map(entries) => entries.values().flat_map(strings).collect(),
         Data::Dynamic(_, inner) => strings(inner),
         Data::Null | Data::Bool(_) | Data::Number(_) | Data::Unknown => Vec::new(),
+    }
+}
+
+/// Returns the text of every string and number in a value.
+fn scalars(value: &Data) -> Vec<String> {
+    match value {
+        Data::String(text) => vec![text.clone()],
+        Data::Number(number) => vec![number.to_string()],
+        Data::List(items) => items.iter().flat_map(scalars).collect(),
+        Data::Map(entries) => entries.values().flat_map(scalars).collect(),
+        Data::Dynamic(_, inner) => scalars(inner),
+        Data::Null | Data::Bool(_) | Data::Unknown => Vec::new(),
     }
 }
 

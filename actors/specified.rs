@@ -3,9 +3,9 @@
 
 use pravo_spec::saved::{CachedConfig, Configured, InputDigest, Subject, UnreadProtection};
 use pravo_spec::{
-    Answer, AttributeReads, EphemeralDecl, FormerName, Marks, Needs, NodeDecl, OpenContainer,
-    OutputDecl, OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs,
-    Settings, SpecErrors,
+    Answer, AttributeReads, EphemeralDecl, FormerName, Needs, NodeDecl, OpenContainer, OutputDecl,
+    OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs, Settings,
+    SpecErrors,
 };
 use pravo_state::policy::Rules;
 use pravo_state::{Address, AttributePath, Data, Schema, SecretOrigins};
@@ -158,11 +158,7 @@ pub trait Specified: Send + 'static {
     ///
     /// # Errors
     /// Fails if a value can't be evaluated.
-    fn sensitive_inputs(
-        &mut self,
-        _address: &Address,
-        _marks: &Marks<'_>,
-    ) -> Result<SensitiveInputs, SpecErrors> {
+    fn sensitive_inputs(&mut self, _address: &Address) -> Result<SensitiveInputs, SpecErrors> {
         Ok(SensitiveInputs::default())
     }
 
@@ -170,25 +166,15 @@ pub trait Specified: Send + 'static {
     ///
     /// # Errors
     /// See [`Specified::sensitive_inputs`].
-    fn sensitive_provider_inputs(
-        &mut self,
-        _key: &str,
-        _marks: &Marks<'_>,
-    ) -> Result<SensitiveInputs, SpecErrors> {
+    fn sensitive_provider_inputs(&mut self, _key: &str) -> Result<SensitiveInputs, SpecErrors> {
         Ok(SensitiveInputs::default())
     }
 
-    /// Returns true if any part of an output is made from a secret.
-    ///
-    /// # Errors
-    /// See [`Specified::sensitive_inputs`].
-    fn is_sensitive_output(
-        &mut self,
-        _address: &Address,
-        _marks: &Marks<'_>,
-    ) -> Result<bool, SpecErrors> {
-        Ok(false)
-    }
+    /// Sets the parts of a node's answer that are sensitive although its schema does not say so.
+    fn mark(&mut self, _address: &Address, _paths: Vec<AttributePath>) {}
+
+    /// Removes the addresses that may be made from secrets from a list of undiscovered nodes.
+    fn keep_plain_addresses(&mut self, _addresses: &mut Vec<Address>) {}
 
     /// Checks that no label is made from a sensitive value, in the addresses of these nodes and in
     /// the open containers.
@@ -381,28 +367,26 @@ impl Specified for CachedConfig {
         }
     }
 
-    fn sensitive_inputs(
-        &mut self,
-        address: &Address,
-        marks: &Marks<'_>,
-    ) -> Result<SensitiveInputs, SpecErrors> {
-        Ok(self.specification()?.sensitive_inputs(address, marks))
+    fn sensitive_inputs(&mut self, address: &Address) -> Result<SensitiveInputs, SpecErrors> {
+        Ok(self.specification()?.sensitive_inputs(address))
     }
 
-    fn sensitive_provider_inputs(
-        &mut self,
-        key: &str,
-        marks: &Marks<'_>,
-    ) -> Result<SensitiveInputs, SpecErrors> {
-        Ok(self.specification()?.sensitive_provider_inputs(key, marks))
+    fn sensitive_provider_inputs(&mut self, key: &str) -> Result<SensitiveInputs, SpecErrors> {
+        Ok(self.specification()?.sensitive_provider_inputs(key))
     }
 
-    fn is_sensitive_output(
-        &mut self,
-        address: &Address,
-        marks: &Marks<'_>,
-    ) -> Result<bool, SpecErrors> {
-        Ok(self.specification()?.is_sensitive_output(address, marks))
+    fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {
+        if let Ok(specification) = self.specification() {
+            specification.mark(address, paths);
+        }
+    }
+
+    fn keep_plain_addresses(&mut self, addresses: &mut Vec<Address>) {
+        if !addresses.is_empty()
+            && let Ok(specification) = self.specification()
+        {
+            specification.keep_plain_addresses(addresses);
+        }
     }
 
     fn check_labels(&mut self, nodes: &[Address]) -> Result<(), SpecErrors> {

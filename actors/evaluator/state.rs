@@ -560,7 +560,7 @@ impl EvalState {
         let output = self.discreet(output)?;
         let output = OutputValue {
             value: output.value,
-            sensitive: output.sensitive || self.is_sensitive_output(&decl.address)?,
+            sensitive: output.sensitive,
         };
         self.cache_output_digest(decl, &output);
         Ok(output)

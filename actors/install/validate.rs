@@ -154,7 +154,7 @@ fn checks(
             ))
         })?;
         let config = specification.evaluate_config(&address, schema)?;
-        let mut secrets = secrets_at(&config, &specification.secrets(&address));
+        let mut secrets = secrets_at(&config, &specification.sensitive_inputs(&address).paths);
         secrets.take(&schema.block, &config);
         checks.push(Check {
             subject: user.subject,

@@ -1,7 +1,7 @@
 //! The secrets that went into one node. Only these are looked for in what its provider returns.
 
-use super::repeated::Search;
-use super::{each_secret, strings};
+use super::repeated::{MIN_INFIX_BYTES, Search, end_at_set};
+use super::{each_secret, scalars};
 use pravo_plan::decide::value_at;
 use pravo_spec::SensitiveInputs;
 use pravo_state::{AttributePath, Block, Data, PathStep, Record, sensitive};
@@ -14,10 +14,12 @@ pub(crate) struct NodeSecrets {
     paths: Vec<AttributePath>,
     /// The values of those parts.
     derived: Vec<(AttributePath, Data)>,
+    /// The keys in those parts that are made from sensitive values.
+    keys: BTreeSet<String>,
     /// The lists, sets and maps that the record marks, as it has them.
     marked_collections: Vec<(AttributePath, Data)>,
     secrets: BTreeSet<String>,
-    /// The strings that are shown in any case. A secret inside one of them is not looked for.
+    /// The scalars that are shown in any case. A secret inside one of them is not looked for.
     plain: BTreeSet<String>,
 }
 
@@ -26,14 +28,28 @@ impl NodeSecrets {
     pub(crate) fn of_config(block: &Block, config: &Data, inputs: SensitiveInputs) -> Self {
         let mut secrets: BTreeSet<String> = BTreeSet::new();
         for (_, value) in &inputs.values {
-            secrets.extend(strings(value));
+            secrets.extend(scalars(value));
         }
-        let mut plain = strings_outside_secrets(block, config);
+        let mut plain = scalars_outside_secrets(block, config);
         plain.retain(|text| !secrets.contains(text));
-        secrets.extend(inputs.origins.iter().flat_map(strings));
-        each_secret(block, config, &mut |value| secrets.extend(strings(value)));
+        secrets.extend(inputs.origins.iter().flat_map(scalars));
+        each_secret(block, config, &mut |value| secrets.extend(scalars(value)));
+        secrets.extend(
+            inputs
+                .keys
+                .iter()
+                .filter(|key| key.len() >= MIN_INFIX_BYTES)
+                .cloned(),
+        );
+
+        let mut paths = inputs.paths;
+        if !paths.is_empty() {
+            let kind = block.implied_type();
+            paths.iter_mut().for_each(|path| end_at_set(&kind, path));
+        }
         Self {
-            paths: inputs.paths,
+            paths,
+            keys: inputs.keys.into_iter().collect(),
             derived: inputs.values,
             marked_collections: Vec::new(),
             secrets,
@@ -51,9 +67,9 @@ impl NodeSecrets {
         // A record that was imported from a tfstate file has never been searched.
         let was_searched = !record.extras.sensitive.is_empty() || this.secrets.is_empty();
         if was_searched {
-            this.plain = strings_outside_secrets(block, object);
+            this.plain = scalars_outside_secrets(block, object);
             let marked = this.paths.iter().filter_map(|path| value_at(object, path));
-            for text in marked.flat_map(strings) {
+            for text in marked.flat_map(scalars) {
                 this.plain.remove(&text);
             }
         }
@@ -63,14 +79,14 @@ impl NodeSecrets {
     /// Adds the secrets that went into the object earlier, which it may still hold.
     pub(crate) fn add_record(&mut self, block: &Block, record: &Record, object: &Data) {
         each_secret(block, object, &mut |value| {
-            self.secrets.extend(strings(value));
+            self.secrets.extend(scalars(value));
         });
         for path in marked_paths(block, record, object) {
             match value_at(object, &path) {
                 Some(value) if is_collection(value) => {
                     self.marked_collections.push((path, value.clone()));
                 }
-                Some(value) => self.secrets.extend(strings(value)),
+                Some(value) => self.secrets.extend(scalars(value)),
                 None => {}
             }
         }
@@ -80,11 +96,12 @@ impl NodeSecrets {
     pub(crate) fn has_unmarked_part(&self, record: &Record, object: &Data) -> bool {
         let marked = recorded_paths(record);
         let is_marked = |path: &AttributePath| {
-            let overlaps = |mark: &AttributePath| {
+            let covers = |mark: &AttributePath| {
                 let mut steps = mark.0.iter().zip(&path.0);
-                steps.all(|(one, other)| one == other || step_name(one) == step_name(other))
+                mark.0.len() <= path.0.len()
+                    && steps.all(|(one, other)| one == other || step_name(one) == step_name(other))
             };
-            marked.iter().any(overlaps)
+            marked.iter().any(covers)
         };
         let has_value =
             |path: &&AttributePath| value_at(object, path).is_some_and(|v| !v.is_null());
@@ -115,7 +132,7 @@ impl NodeSecrets {
     /// Prepares a search for these secrets and for some others.
     fn search<'a>(&'a self, others: impl Iterator<Item = &'a str>) -> Search<'a> {
         let others = others.filter(|secret| !self.is_shown(secret));
-        Search::new(self.secrets().chain(others), &self.derived)
+        Search::new(self.secrets().chain(others), &self.derived, &self.keys)
     }
 
     /// Returns true if a string holds a secret of the node or of its provider.
@@ -136,7 +153,7 @@ impl NodeSecrets {
         paths.extend(unchanged.map(|(path, _)| path.clone()));
         paths.extend(self.paths.iter().cloned());
         let mut own = Vec::new();
-        each_secret(block, object, &mut |value| own.extend(strings(value)));
+        each_secret(block, object, &mut |value| own.extend(scalars(value)));
         let search = self.search(provider.secrets().chain(own.iter().map(String::as_str)));
         search.add_matches(block, object, paths);
     }
@@ -175,11 +192,11 @@ fn is_collection(value: &Data) -> bool {
     }
 }
 
-/// Returns the strings of an object, without those of sensitive and of write-only attributes.
-fn strings_outside_secrets(block: &Block, object: &Data) -> BTreeSet<String> {
+/// Returns the scalars of an object, without those of sensitive and of write-only attributes.
+fn scalars_outside_secrets(block: &Block, object: &Data) -> BTreeSet<String> {
     let (mut object, _) = pravo_plan::normal::without_write_only(block, object.clone());
     for path in sensitive(block, &object) {
         pravo_plan::written::clear(&mut object, &path.0);
     }
-    strings(&object).into_iter().collect()
+    scalars(&object).into_iter().collect()
 }

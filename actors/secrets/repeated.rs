@@ -19,17 +19,21 @@ pub(super) struct Search<'a> {
     /// Sensitive values of any length and type, with their paths in the configuration. They are
     /// found at the same path below another attribute, as in `tags.a` and `tags_all.a`.
     derived: &'a [(AttributePath, Data)],
+    /// Sensitive keys of any length. They are found as the keys of maps.
+    keys: &'a BTreeSet<String>,
 }
 
 impl<'a> Search<'a> {
     pub(super) fn new<'s>(
         secrets: impl Iterator<Item = &'s str>,
         derived: &'a [(AttributePath, Data)],
+        keys: &'a BTreeSet<String>,
     ) -> Self {
         let secrets = secrets.filter(|secret| secret.trim().len() >= MIN_EQUAL_BYTES);
         Self {
             secrets: secrets.flat_map(encodings).collect(),
             derived,
+            keys,
         }
     }
 
@@ -54,7 +58,7 @@ impl<'a> Search<'a> {
             }
         }
         let mut found = Vec::new();
-        if !self.secrets.is_empty() || !self.derived.is_empty() {
+        if !self.secrets.is_empty() || !self.derived.is_empty() || !self.keys.is_empty() {
             let top = AttributePath::default();
             self.find(&block.implied_type(), object, &top, &mut found);
             let by_schema = sensitive(block, object);
@@ -78,8 +82,7 @@ impl<'a> Search<'a> {
     fn is_copy(&self, value: &Data, at: &AttributePath) -> bool {
         self.derived.iter().any(|(path, derived)| {
             let mut steps = path.0.iter().zip(&at.0).skip(1);
-            at.0.len() > 1
-                && path.0.len() == at.0.len()
+            path.0.len() == at.0.len()
                 && derived == value
                 && steps.all(|(one, other)| is_same_step(one, other))
         })
@@ -88,10 +91,15 @@ impl<'a> Search<'a> {
     fn find(&self, kind: &Type, value: &Data, at: &AttributePath, found: &mut Vec<AttributePath>) {
         match value {
             Data::String(text) if self.is_in(text) => found.push(at.clone()),
-            Data::String(_) | Data::Number(_) | Data::Bool(_) if self.is_copy(value, at) => {
+            Data::Number(number) if self.is_in(number.as_str()) => found.push(at.clone()),
+            // Two typed attributes of a resource are often equal by chance.
+            Data::String(_) | Data::Number(_) | Data::Bool(_)
+                if (at.0.len() > 1 || *kind == Type::Dynamic) && self.is_copy(value, at) =>
+            {
                 found.push(at.clone());
             }
-            Data::Dynamic(kind, inner) => self.find(kind, inner, at, found),
+            // The names in an object of a dynamic type are data, like the keys of a map.
+            Data::Dynamic(_, inner) => self.find(&Type::Dynamic, inner, at, found),
             Data::List(items) => {
                 let mut inside = Vec::new();
                 for (index, item) in items.iter().enumerate() {
@@ -108,19 +116,16 @@ impl<'a> Search<'a> {
             }
             Data::Map(entries)
                 if !matches!(kind, Type::Object(..))
-                    && entries.keys().any(|k| self.is_in_key(k)) =>
+                    && entries
+                        .keys()
+                        .any(|key| self.keys.contains(key) || self.is_in_key(key)) =>
             {
                 found.push(at.clone());
             }
             Data::Map(entries) => {
                 for (name, entry) in entries {
-                    let kind = match kind {
-                        Type::Object(fields, _) => fields.get(name).unwrap_or(&Type::Dynamic),
-                        Type::Map(kind) => kind,
-                        _ => &Type::Dynamic,
-                    };
                     let at = at.then(PathStep::Attribute(name.to_owned()));
-                    self.find(kind, entry, &at, found);
+                    self.find(field(kind, name), entry, &at, found);
                 }
             }
             _ => {}
@@ -143,6 +148,26 @@ fn name(step: &PathStep) -> Option<&str> {
     match step {
         PathStep::Attribute(name) | PathStep::Key(name) => Some(name),
         PathStep::Index(_) => None,
+    }
+}
+
+/// Cuts a path off at the first set, whose elements have another order than in the text.
+pub(super) fn end_at_set(mut kind: &Type, path: &mut AttributePath) {
+    for (at, step) in path.0.iter().enumerate() {
+        kind = match (kind, step) {
+            (Type::Set(_), _) => return path.0.truncate(at),
+            (_, PathStep::Index(index)) => element(kind, *index),
+            (_, PathStep::Attribute(name) | PathStep::Key(name)) => field(kind, name),
+        };
+    }
+}
+
+/// Returns the type of a field of an object or a map.
+fn field<'a>(kind: &'a Type, name: &str) -> &'a Type {
+    match kind {
+        Type::Object(fields, _) => fields.get(name).unwrap_or(&Type::Dynamic),
+        Type::Map(kind) => kind,
+        _ => &Type::Dynamic,
     }
 }
 

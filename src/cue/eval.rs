@@ -45,6 +45,7 @@ use vertex::{Env, EnvId, RefId, RefNode, VId, Vertex};
 
 /// Evaluates CUE packages. It owns all their sources, programs and values, and can be sent to
 /// another thread.
+#[derive(Clone)]
 pub struct Evaluator {
     /// The interned names, labels and strings.
     pub names: Names,

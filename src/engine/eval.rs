@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::schemas::Schemas;
 use pravo_actors::{Secrets, marked_paths};
-use pravo_spec::{Marked, NodeDecl, Showing, Specification};
+use pravo_spec::{NodeDecl, Showing, Specification};
 use pravo_state::{Address, Data, Record, Schema};
 use pravo_store::State;
 use std::collections::HashMap;
@@ -31,20 +31,17 @@ pub fn eval(
         specification.keep_states();
     }
     let state = context.open(&specification.settings().state)?;
-    let mut marks = HashMap::new();
-    let (mut specification, secrets) = fill(context, specification, &state, &mut marks)?;
-    let marks = |address: &Address| marks.get(address).cloned();
-    let texts = specification.show_marked(expressions, showing, &marks);
+    let (mut specification, secrets) = fill(context, specification, &state)?;
+    let texts = specification.show(expressions, showing);
     Ok(texts.map_err(|errors| secrets.mask_errors(errors))?)
 }
 
 /// Fills the recorded values and their schemas into the specification. Returns the recorded
-/// secrets, for masking errors, and adds the paths that records mark as sensitive to `marks`.
+/// secrets, for masking errors.
 pub(crate) fn fill(
     context: &Context,
     specification: Specification,
     state: &State,
-    marks: &mut HashMap<Address, Marked>,
 ) -> Result<(Specification, Secrets), Error> {
     let records = context.wait(state.records())?;
     let mut schemas = Schemas::new(&context.root);
@@ -53,6 +50,7 @@ pub(crate) fn fill(
         .map(|node| (node.address.clone(), node.clone()))
         .collect();
     let mut secrets = Secrets::default();
+    let mut marks = HashMap::new();
     let filled = specification.fill_all(&mut |address| {
         let record = &records.get(address)?.value;
         let schema = schemas.of(
@@ -63,10 +61,7 @@ pub(crate) fn fill(
         let data = recorded(record, declared.get(address).map(Arc::as_ref), schema)?;
         secrets.take(&schema.block, &data);
         secrets.take_recorded(record, &data);
-        let marked = Marked {
-            paths: marked_paths(&schema.block, record, &data).into(),
-            is_complete: false,
-        };
+        let marked = marked_paths(&schema.block, record, &data);
         marks.insert(address.clone(), marked);
         Some((schema.clone(), data))
     });
@@ -79,6 +74,9 @@ pub(crate) fn fill(
         ) {
             filled.know(&node.address, schema);
         }
+    }
+    for (address, paths) in marks {
+        filled.mark(&address, paths);
     }
     Ok((filled, secrets))
 }

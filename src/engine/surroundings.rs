@@ -126,7 +126,7 @@ fn references(
             "the specification has changed since the plan was made",
         ));
     }
-    let (mut specification, _) = fill(context, specification, state, &mut HashMap::new())?;
+    let (mut specification, _) = fill(context, specification, state)?;
     let nodes = specification.nodes().to_vec();
     let of_node = |address: &Address| (address.clone(), specification.references(address));
     Ok(nodes

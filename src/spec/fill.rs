@@ -7,6 +7,7 @@ mod matching;
 
 use crate::body::{Body, Entry, Item, Open};
 use crate::generate::is_flat;
+use pravo_cue::eval::unknown::AddressId;
 use pravo_state::{
     Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting, Number, PathStep,
     Type,
@@ -23,6 +24,8 @@ pub(crate) enum Filling {
     Open,
     /// The provider does not know it yet.
     Unknown,
+    /// The secret at this address, which is kept from the evaluation.
+    Withheld(AddressId),
     /// `null`.
     Null,
     /// `true` or `false`.

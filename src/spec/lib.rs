@@ -47,7 +47,7 @@ pub use pravo_state::Mode;
 pub use saved::{Cache, CachedConfig};
 pub use settings::{Age, Settings, StateLocation};
 pub use specification::{
-    Environment, ExternalValues, FormerName, Given, LoadOptions, Marked, Marks, NARROW_ROUNDS,
-    Recorded, Reference, RuleResult, SensitiveInputs, Showing, Specification, arguments,
-    check_rule, export, foreign_references, function_schema, load_rules, rule_mistakes,
+    Environment, ExternalValues, FormerName, Given, LoadOptions, NARROW_ROUNDS, Recorded,
+    Reference, RuleResult, SensitiveInputs, Showing, Specification, arguments, check_rule, export,
+    foreign_references, function_schema, load_rules, rule_mistakes,
 };

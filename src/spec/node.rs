@@ -174,17 +174,6 @@ pub struct Needs {
 }
 
 impl Ephemeral {
-    /// Returns true if its value must never be recorded. The result of a call may be, unless it is
-    /// made from such a value.
-    pub(crate) fn is_secret(&self) -> bool {
-        matches!(self, Self::Variable(_) | Self::Ephemeral(_))
-    }
-
-    /// Returns true if its value must never be shown.
-    pub(crate) fn is_hidden(&self) -> bool {
-        !matches!(self, Self::Call(_) | Self::Unread)
-    }
-
     /// Returns its name for messages.
     pub(crate) fn words(&self) -> &'static str {
         match self {

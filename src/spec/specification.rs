@@ -14,6 +14,7 @@ mod origins;
 mod policy;
 mod position;
 mod query;
+mod references;
 mod resolve;
 mod secret;
 mod secrets;
@@ -31,14 +32,15 @@ pub use foreign::foreign_references;
 pub use former::FormerName;
 pub use policy::{RuleResult, check_rule, load_rules, rule_mistakes};
 pub use query::{Given, export};
+pub use references::Reference;
 pub use resolve::NARROW_ROUNDS;
-pub use secrets::{Marked, Marks, Reference, SensitiveInputs};
+pub use secrets::SensitiveInputs;
 pub(crate) use settings::state::read as state_location;
 pub use show::Showing;
 
 use crate::body::Body;
 use crate::fingerprint::Fingerprint;
-use crate::graph::Graph;
+use crate::graph::{Graph, Hit};
 use crate::saved::ConfigSummary;
 use crate::view::{Path, View};
 use crate::{
@@ -106,8 +108,7 @@ pub struct Specification {
     bodies: FxHashMap<usize, Body>,
     /// All bodies are kept, and no value has changed since they were taken.
     has_current_bodies: bool,
-    /// True if some value may be read from a sensitive field of a provider; found when first asked.
-    has_provider_secrets: Option<bool>,
+    secrets: secrets::Secrets,
     /// The schemas of the types that were seen.
     schemas: values::Schemas,
 }
@@ -233,6 +234,11 @@ impl Specification {
     /// Returns the declaration of a provider instance.
     pub fn provider(&self, key: &str) -> Option<&ProviderDecl> {
         self.providers.iter().find(|p| p.key == key)
+    }
+
+    /// Returns the whole path that a hit reads.
+    fn path_of_hit(&self, hit: &Hit<Label>) -> Path {
+        [self.graph.node(hit.node), &hit.rest].concat()
     }
 
     fn position(&self, number: usize) -> Option<&Position> {

@@ -133,7 +133,7 @@ pub(crate) fn data(value: &Value) -> Data {
 pub(crate) fn json_of_filling(filling: &Filling) -> Value {
     match filling {
         Filling::Open => "<open>".into(),
-        Filling::Unknown => "<unknown>".into(),
+        Filling::Unknown | Filling::Withheld(_) => "<unknown>".into(),
         Filling::Null => Value::Null,
         Filling::Bool(value) => Value::Bool(*value),
         Filling::Number(value) => serde_json::from_str(value.as_str()).unwrap(),

@@ -65,6 +65,8 @@ pub(crate) struct View {
     pub(crate) guesses: bool,
     /// The answers that are filled in, by the path of their node.
     answers: FxHashMap<Path, Filling>,
+    /// The paths of the nodes whose answers were set or removed, oldest first.
+    pub(crate) answer_log: Vec<Path>,
     /// For nodes that have any, the parts of their answers that can't be read.
     pub(crate) ambiguous: FxHashMap<Path, Vec<Ambiguous>>,
     /// True if answers include `$state`, because some text may read it.
@@ -109,12 +111,53 @@ impl View {
             unfinished: false,
             guesses: true,
             answers: FxHashMap::default(),
+            answer_log: Vec::new(),
             ambiguous: FxHashMap::default(),
             keeps_states: false,
             built_from: FxHashMap::default(),
             arguments: FxHashMap::default(),
             seen_reads: SeenReads::default(),
         }
+    }
+
+    /// Returns a copy that has the same answers, and is evaluated from the start at its next use.
+    /// Labels that exist by now are the same in both.
+    pub(crate) fn fork(&self) -> Self {
+        let mut fork = Self::new(self.ev.clone(), self.package, self.directory.clone());
+        fork.answers = self.answers.clone();
+        fork.ev.discard_values();
+        fork
+    }
+
+    /// Translates a label of a fork, or of the view that this one is a fork of.
+    pub(crate) fn label_from(&mut self, other: &Self, label: Label) -> Label {
+        if label.is_string() {
+            self.ev.string_label(other.ev.names.get(label.name()))
+        } else {
+            label
+        }
+    }
+
+    /// Translates a path like [`Self::label_from`].
+    pub(crate) fn path_from(&mut self, other: &Self, path: &[Label]) -> Path {
+        path.iter()
+            .map(|label| self.label_from(other, *label))
+            .collect()
+    }
+
+    /// Returns true if a text stands in a CUE file, other than as a part of a longer word.
+    pub(crate) fn is_in_source(&self, text: &str) -> bool {
+        let files = self
+            .ev
+            .sources
+            .iter()
+            .filter(|source| source.name().ends_with(".cue"));
+        files.map(|file| file.text().as_str()).any(|source| {
+            source.match_indices(text).any(|(at, _)| {
+                !source[..at].ends_with(char::is_alphanumeric)
+                    && !source[at + text.len()..].starts_with(char::is_alphanumeric)
+            })
+        })
     }
 
     /// Returns the vertex of the whole package.
@@ -436,6 +479,15 @@ impl View {
             PathStep::Index(index) => Label::index_of(*index),
         }));
         path
+    }
+
+    /// Converts the labels below a node or provider to the path of an attribute.
+    pub(crate) fn attribute_path(&self, labels: &[Label]) -> AttributePath {
+        let step = |label: &Label| match label.kind() {
+            LabelKind::Int => PathStep::Index(label.index()),
+            _ => PathStep::Attribute(self.label(*label)),
+        };
+        AttributePath(labels.iter().map(step).collect())
     }
 
     /// Returns the text of a label, without quotes.

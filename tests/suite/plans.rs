@@ -12,6 +12,7 @@ mod processes;
 mod random;
 mod reads;
 mod saved;
+mod secrets;
 mod stopped;
 
 use crate::estate::Estate;

@@ -73,6 +73,8 @@ impl EvalState {
             let objection = |node: &Address| (node.clone(), Objection::MayBeDeclared);
             opinion.objections = declared.map(objection).collect();
         }
+        self.spec
+            .keep_plain_addresses(&mut opinion.in_open_containers);
         Ok(opinion)
     }
 

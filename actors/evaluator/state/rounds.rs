@@ -30,6 +30,12 @@ impl EvalState {
         self.discreet(found)?;
         let (before, nodes) = (Arc::clone(&self.graph), self.nodes.clone());
         let graph = self.take_stock(true)?;
+
+        // Progress lines name the new nodes before there is a plan to check.
+        let new = (0..graph.nodes.len()).filter(|index| self.record(*index).is_none());
+        let new = Vec::from_iter(new.map(|index| graph.graph.address(index).clone()));
+        self.check_labels(&new)?;
+
         let mut kept = vec![None; graph.nodes.len()];
         for index in graph.sorted.iter().copied() {
             let node = &graph.nodes[index];

@@ -3,7 +3,7 @@
 use super::EvalState;
 use crate::graph::ResourceGraph;
 use crate::secrets::{NodeSecrets, Secrets, strings};
-use pravo_spec::{Marked, SensitiveInputs, SpecErrors};
+use pravo_spec::{SensitiveInputs, SpecErrors};
 use pravo_state::{Address, Block, Data, Record};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
@@ -30,8 +30,6 @@ pub(super) struct SecretFlow {
     has_sources: bool,
     nodes: FxHashMap<Address, Arc<NodeSecrets>>,
     providers: FxHashMap<String, Arc<NodeSecrets>>,
-    /// The sensitive parts of the values that dependents read.
-    marks: FxHashMap<Address, Marked>,
 }
 
 impl SecretFlow {
@@ -160,8 +158,7 @@ impl EvalState {
         if !self.has_secrets() {
             return Ok(());
         }
-        let marks = |address: &Address| self.flow.marks.get(address).cloned();
-        let inputs = self.spec.sensitive_provider_inputs(key, &marks);
+        let inputs = self.spec.sensitive_provider_inputs(key);
         let inputs = self.discreet(inputs)?;
         let mut secrets = self.hide_inputs(block, config, inputs);
         if let Some(earlier) = self.flow.providers.get(key) {
@@ -181,7 +178,6 @@ impl EvalState {
         let node = &self.graph.nodes[index];
         let (address, block) = (&node.decl.address, &node.typed.block);
         let given = self.given_secrets(address, &node.decl.resource_type.provider_key);
-        let is_complete = given.node.is_some();
         let secrets = given.node.or_else(|| {
             let (record, recorded) = self.record_with_secrets(index)?;
             Some(Arc::new(NodeSecrets::of_record(block, record, &recorded)))
@@ -190,18 +186,7 @@ impl EvalState {
         if let Some(secrets) = secrets {
             secrets.mark(&given.provider, block, object, &mut paths);
         }
-        let paths = paths.into();
-        let marked = Marked { paths, is_complete };
-        self.flow.marks.insert(address.clone(), marked);
-    }
-
-    /// Returns true if any part of an output is made from a sensitive value.
-    pub(super) fn is_sensitive_output(&mut self, address: &Address) -> Result<bool, SpecErrors> {
-        if !self.has_secrets() {
-            return Ok(false);
-        }
-        let marks = |address: &Address| self.flow.marks.get(address).cloned();
-        self.spec.is_sensitive_output(address, &marks)
+        self.spec.mark(address, paths);
     }
 
     /// Masks the sensitive attributes of an object from now on.
@@ -259,8 +244,7 @@ impl EvalState {
     }
 
     fn sensitive_inputs(&mut self, address: &Address) -> Result<SensitiveInputs, SpecErrors> {
-        let marks = |address: &Address| self.flow.marks.get(address).cloned();
-        let inputs = self.spec.sensitive_inputs(address, &marks);
+        let inputs = self.spec.sensitive_inputs(address);
         self.discreet(inputs)
     }
 

@@ -122,7 +122,7 @@ impl std::fmt::Debug for Call<'_> {
 }
 
 /// The functions that values refer to by their ID.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Functions {
     list: Vec<&'static Func>,
     ids: FxHashMap<(&'static str, &'static str), FuncId>,

@@ -113,7 +113,7 @@ impl Specification {
             fingerprint,
             bodies: Default::default(),
             has_current_bodies: false,
-            has_provider_secrets: None,
+            secrets: Default::default(),
             schemas: Default::default(),
         })
     }

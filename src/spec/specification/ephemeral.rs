@@ -7,11 +7,10 @@ use super::Specification;
 use super::build::{built, has_value, text_of, vertex};
 use super::edges::Edges;
 use super::environment::{Environment, unset};
-use super::secret::is_write_only;
 use crate::discover::{Found, Kind};
 use crate::fill::Filling;
 use crate::generate::parameter_name;
-use crate::graph::{Graph, Hit};
+use crate::graph::Graph;
 use crate::view::View;
 use crate::{Ephemeral, EphemeralDecl, Needs, ProviderDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
@@ -104,19 +103,14 @@ impl Specification {
         &self.needs
     }
 
-    /// Returns true if the value that is read must never be recorded.
-    pub(super) fn is_unrecorded(&self, hit: &Hit<Label>) -> bool {
-        self.ephemeral(hit).is_some_and(|t| t.what.is_secret())
+    /// Returns the ephemeral value with a number, or `None` if that is the number of a node.
+    pub(super) fn ephemeral(&self, number: usize) -> Option<&EphemeralDecl> {
+        self.ephemerals.get(number.checked_sub(self.nodes.len())?)
     }
 
-    /// Returns true if the value that is read is ephemeral and must never be shown.
-    pub(super) fn is_hidden(&self, hit: &Hit<Label>) -> bool {
-        self.ephemeral(hit).is_some_and(|t| t.what.is_hidden())
-    }
-
-    fn ephemeral(&self, hit: &Hit<Label>) -> Option<&EphemeralDecl> {
-        let number = hit.node.checked_sub(self.nodes.len())?;
-        self.ephemerals.get(number)
+    pub(super) fn is_call(&self, number: usize) -> bool {
+        let ephemeral = self.ephemeral(number);
+        ephemeral.is_some_and(|ephemeral| matches!(ephemeral.what, Ephemeral::Call(_)))
     }
 
     /// Fills in the secret environment variables. Returns their values, for masking.
@@ -146,65 +140,6 @@ impl Specification {
             }
         }
         Ok(secrets.into_iter().map(|(_, value)| value).collect())
-    }
-
-    /// # Errors
-    /// Fails if a recorded attribute of the node is made from a value that must never be recorded.
-    pub(super) fn check_recorded(
-        &mut self,
-        number: usize,
-        block: &Block,
-    ) -> Result<(), SpecErrors> {
-        // An attribute that it reads of another node may be made from one.
-        if !self.ephemerals.iter().any(|t| t.what.is_secret()) {
-            return Ok(());
-        }
-        let top = self.links[number].path.clone();
-        let mut errors = SpecErrors::default();
-        for (path, source) in self.parts_from(Some(number), &top, &Self::is_unrecorded) {
-            let names = path[top.len()..].iter();
-            let names: Vec<String> = names.map(|label| self.view.label(*label)).collect();
-            let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            // pravo's own fields only name other nodes, or are checked separately.
-            let is_own = names.first().is_none_or(|name| name.starts_with('$'));
-            if !is_own && !is_write_only(block, &names) {
-                errors.append(self.would_record(&path, &source));
-            }
-        }
-        errors.into_result()
-    }
-
-    /// Builds the error for a value that would be recorded but must not be.
-    pub(super) fn would_record(&mut self, path: &[Label], source: &Hit<Label>) -> SpecErrors {
-        let written = self
-            .view
-            .evaluated(path)
-            .and_then(|v| self.view.position(v));
-        let Some(ephemeral) = self.ephemeral(source) else {
-            return SpecErrors::default();
-        };
-        let (name, words) = (self.view.text(path), ephemeral.what.words());
-        let what = format!(
-            "{name} would record the value of {}, {words}: only providers, ephemeral resources, \
-             function calls and write-only attributes can take it",
-            ephemeral.address
-        );
-        let places = [written.as_ref(), ephemeral.position.as_ref()];
-        let places = places.into_iter().flatten().map(|p| format!("    {p}"));
-        SpecErrors::with_detail(what, places.collect::<Vec<_>>().join("\n"))
-    }
-
-    /// Returns the paths in a provider's configuration whose values must never be recorded.
-    pub fn provider_secrets(&mut self, key: &str) -> Vec<AttributePath> {
-        let Some(number) = self.providers.iter().position(|p| p.key == key) else {
-            return Vec::new();
-        };
-        if self.needs.providers[number].is_empty() {
-            return Vec::new();
-        }
-        let top = self.provider_paths[number].clone();
-        let parts = self.parts_from(None, &top, &Self::is_hidden);
-        self.below(&top, parts.into_iter().map(|(path, _)| path))
     }
 }
 

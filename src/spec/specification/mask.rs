@@ -1,13 +1,13 @@
 //! Masks sensitive values, and removes providers, before a value is shown.
 
-use super::{Marks, Showing, Specification};
-use crate::graph::References;
+use super::secrets::{Scope, Secrecy, SecretPart};
+use super::{Showing, Specification};
 use crate::view::{Path, Shape, View};
 use pravo_cue::eval::altered::Instead;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Attribute, AttributeKind, Block, PathStep};
+use pravo_state::{Attribute, AttributeKind, Block};
 
 /// The placeholder for a sensitive value. No real string is likely to equal it.
 pub(super) const MASK: &str = "\u{1}sensitive\u{1}";
@@ -18,13 +18,7 @@ pub(super) const PRINTED_MASK: &str = "\"\\u0001sensitive\\u0001\"";
 impl Specification {
     /// Returns a value with its sensitive parts masked. For the whole package, provider structs are
     /// removed too.
-    pub(super) fn for_show(
-        &mut self,
-        value: Val,
-        whole: bool,
-        showing: Showing,
-        marks: &Marks<'_>,
-    ) -> Val {
+    pub(super) fn for_show(&mut self, value: Val, whole: bool, showing: Showing) -> Val {
         let Data::Vertex(v) = value.data else {
             return value;
         };
@@ -42,9 +36,15 @@ impl Specification {
         }
         let stands_there = self.view.vertex(&at).map(|at| self.view.ev.deref(at));
         if !showing.json && stands_there == Some(self.view.ev.deref(v)) {
-            let mask = Instead::Value(self.view.ev.new_string(MASK));
-            for path in self.hidden(&at, marks) {
-                add(path, mask);
+            let mask = self.view.ev.new_string(MASK);
+            let derived = self.derived_parts(&at, showing);
+            // A secret that is selected is shown, but not a collection that is made from secrets.
+            let is_around = |part: &SecretPart| at.starts_with(&part.path) && !part.is_own_source();
+            if self.view.composite(v).is_some() && derived.iter().any(is_around) {
+                return mask;
+            }
+            for path in self.hidden(&at, derived) {
+                add(path, Instead::Value(mask));
             }
         }
         if parts.is_empty() {
@@ -53,9 +53,31 @@ impl Specification {
         Val::bare(Data::Vertex(self.view.ev.altered(v, &parts)))
     }
 
+    /// Returns the parts that are made from secrets below a path, or in the node that it leads into.
+    fn derived_parts(&mut self, at: &[Label], showing: Showing) -> Vec<SecretPart> {
+        let node = self.graph.node_of(at, &self.view);
+        let top = node
+            .and_then(|number| self.links.get(number))
+            .map_or(at, |links| &links.path)
+            .to_vec();
+        let is_hidden = !at[top.len()..].iter().all(|label| label.is_regular());
+        let scope = Scope::Printed {
+            with_hidden: showing.all || is_hidden,
+        };
+
+        let mut parts = self.secret_parts(Secrecy::Sensitive, scope, &top);
+        // A sensitive attribute without a value shows its type.
+        parts.retain(|part| {
+            let v = self.view.vertex(&part.path);
+            let is_open = v.is_none_or(|v| self.view.shape(v) == Shape::Open);
+            !(is_open && part.is_own_source())
+        });
+        parts
+    }
+
     /// Returns the paths below a path that must be masked: sensitive attributes and outputs, and
     /// values made from them.
-    fn hidden(&mut self, at: &[Label], marks: &Marks<'_>) -> Vec<Path> {
+    fn hidden(&mut self, at: &[Label], derived: Vec<SecretPart>) -> Vec<Path> {
         let mut hidden = self.sensitive_paths(at);
         let outputs = self.outputs.iter().zip(&self.output_paths);
         let outputs = outputs.filter(|(output, _)| output.sensitive);
@@ -64,34 +86,17 @@ impl Specification {
             path.push(self.view.ev.string_label("value"));
             hidden.push(path);
         }
-        let mut made = self.derived_paths(None, at, marks);
         for number in 0..self.nodes.len() {
             let path = self.links[number].path.clone();
             if path.starts_with(at) || at.starts_with(&path) {
-                made.extend(self.derived_paths(Some(number), &path, marks));
-                made.extend(self.marked_paths(number, marks));
+                hidden.extend(self.marked_paths(number));
             }
         }
         // Values that are not concrete are masked too, because they print their operands, which may
         // be recorded values.
-        hidden.extend(made);
+        hidden.extend(derived.into_iter().map(|part| part.path));
         let in_state = self.hidden_in_state(at, &hidden);
         hidden.extend(in_state);
-        // A list inside a decoded document can only be masked as a whole.
-        for path in &mut hidden {
-            let is_decoded_list = |length: &usize| {
-                let list = &path[..*length];
-                path[*length].is_int() && {
-                    let origins = self.view.inherited(list, 0).into_iter().map(|r| r.path);
-                    let mut origins = origins.chain([list.to_vec()]);
-                    origins.any(|origin| !self.view.computed_from(&origin).is_empty())
-                }
-            };
-            let mut lengths = at.len() + 1..path.len();
-            if let Some(length) = lengths.find(is_decoded_list) {
-                path.truncate(length);
-            }
-        }
         hidden.sort();
         // One mask covers what lies below it.
         hidden.dedup_by(|below, above| below.starts_with(above));
@@ -130,20 +135,12 @@ impl Specification {
     }
 
     /// Returns the marked parts of a node that have a value in the specification.
-    fn marked_paths(&mut self, number: usize, marks: &Marks<'_>) -> Vec<Path> {
-        let marked = marks(&self.nodes[number].address).unwrap_or_default();
-        let mut found = Vec::new();
-        for steps in marked.paths.iter() {
-            let mut path = self.links[number].path.clone();
-            path.extend(steps.0.iter().map(|step| match step {
-                PathStep::Attribute(name) | PathStep::Key(name) => self.view.ev.string_label(name),
-                PathStep::Index(index) => Label::index_of(*index),
-            }));
-            if self.view.exists(&path) {
-                found.push(path);
-            }
-        }
-        found
+    fn marked_paths(&mut self, number: usize) -> Vec<Path> {
+        let node = &self.links[number].path;
+        let marked = self.secrets.marked(node).iter();
+        let mut paths = Vec::from_iter(marked.map(|part| self.view.path_below(node, part)));
+        paths.retain(|path| self.view.exists(path));
+        paths
     }
 
     /// Returns the paths of sensitive values at nodes below a path, or at the one it leads into.

@@ -113,10 +113,12 @@ impl Specification {
     ///
     /// # Errors
     /// Fails if the specification is wrong with these values in place.
-    pub fn discover_again(self) -> Result<Self, SpecErrors> {
-        let schemas = self.schemas;
+    pub fn discover_again(mut self) -> Result<Self, SpecErrors> {
+        self.evaluate_with_secrets()?;
+        let secrets = self.secrets.for_next_round();
         let mut found = Self::find(self.view, self.fingerprint, self.environment, self.answers)?;
-        found.schemas = schemas;
+        found.schemas = self.schemas;
+        found.secrets = secrets;
         for links in &mut found.links {
             links.decides = found.view.is_answered(&links.path);
         }

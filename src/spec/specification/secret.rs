@@ -14,9 +14,11 @@ pub(super) fn reads_write_only(block: &Block, path: &[&str]) -> bool {
     first.is_some_and(|attribute| attribute.write_only)
 }
 
-/// Returns true if a path leads into a write-only attribute, at any depth.
+/// Returns true if a path leads to or into a write-only attribute, at any depth.
 pub(super) fn is_write_only(block: &Block, path: &[&str]) -> bool {
-    in_block(block, path, &|attribute| attribute.write_only)
+    // Further steps tell such an attribute from a block that only contains one.
+    let inside = [path, &["", ""]].concat();
+    in_block(block, &inside, &|attribute| attribute.write_only)
 }
 
 fn in_block(block: &Block, path: &[&str], test: &dyn Fn(&Attribute) -> bool) -> bool {

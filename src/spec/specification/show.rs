@@ -1,7 +1,7 @@
 //! Formats the specification, or expressions over it, for `pravo eval`.
 
+use super::Specification;
 use super::mask::PRINTED_MASK;
-use super::{Marks, Specification};
 use crate::SpecErrors;
 use crate::view::evaluating;
 use pravo_cue::eval::Evaluator;
@@ -38,19 +38,7 @@ impl Specification {
         expressions: &[String],
         showing: Showing,
     ) -> Result<Vec<String>, SpecErrors> {
-        self.show_marked(expressions, showing, &|_| None)
-    }
-
-    /// Like [`Self::show`], but also masks the marked parts of nodes and what is made from them.
-    ///
-    /// # Errors
-    /// See [`Self::show`].
-    pub fn show_marked(
-        &mut self,
-        expressions: &[String],
-        showing: Showing,
-        marks: &Marks<'_>,
-    ) -> Result<Vec<String>, SpecErrors> {
+        self.evaluate_with_secrets()?;
         self.view.evaluate()?;
         let shown = Shown {
             package: self.view.package,
@@ -59,13 +47,13 @@ impl Specification {
         };
         if expressions.is_empty() {
             let root = Val::bare(Data::Vertex(self.view.root()));
-            let root = self.for_show(root, true, showing, marks);
+            let root = self.for_show(root, true, showing);
             return Ok(vec![shown.value(&mut self.view.ev, root)?]);
         }
         let mut texts = Vec::new();
         for text in expressions {
             let value = shown.expression(&mut self.view.ev, text)?;
-            let value = self.for_show(value, false, showing, marks);
+            let value = self.for_show(value, false, showing);
             texts.push(shown.value(&mut self.view.ev, value)?);
         }
         Ok(texts)

@@ -221,7 +221,7 @@ fn run(spec: &mut Specification, line: &str) -> String {
         ),
         "secrets" => {
             know_all(spec);
-            let found = spec.secrets(&Address::parse(name).unwrap());
+            let found = spec.sensitive_inputs(&Address::parse(name).unwrap()).paths;
             let found: Vec<String> = found.iter().map(ToString::to_string).collect();
             format!("{found:?}\n")
         }

@@ -2,6 +2,7 @@
 
 mod answer;
 
+use super::secrets::Scope;
 use super::{Specification, secret};
 use crate::body::{Body, Open};
 use crate::config::{Subject, convert};
@@ -12,8 +13,9 @@ use crate::view::View;
 use crate::{Mode, OutputValue, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Address, Block, Data, Entries, Name, Schema};
+use pravo_state::{Address, Block, Data, Entries, Name, Schema, sensitive};
 use rustc_hash::FxHashMap;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
 /// The schemas of the types that were seen, by mode, source and type.
@@ -58,9 +60,12 @@ impl Specification {
         self.keep(number, body);
         self.check_state_is_unset(number)?;
         if number < self.nodes.len() {
-            self.check_recorded(number, &schema.block)?;
+            self.check_recorded_attributes(number, &schema.block)?;
         }
-        data
+        data.map_err(|errors| {
+            let path = self.links[number].path.clone();
+            self.mask_errors(Scope::Node(number), &path, errors)
+        })
     }
 
     /// Keeps what [`Self::evaluate_config`] works out from now on, for a second pass over the
@@ -88,6 +93,7 @@ impl Specification {
             has_answer: false,
         };
         convert(&subject, &schema.block, &body)
+            .map_err(|errors| self.mask_errors(Scope::Data, &path, errors))
     }
 
     /// Returns the value of an output, with unknown parts where it reads what is not known yet.
@@ -102,6 +108,7 @@ impl Specification {
         path.push(self.view.ev.string_label("value"));
         let body = self.extract(&path, None, |e, path, v| e.value_at(path, v));
         self.check_output(number, &path)?;
+        let sensitive = self.is_sensitive_output(number, &path)?;
         let body = body?;
         let output = &self.outputs[number];
         let mut errors = SpecErrors::default();
@@ -113,11 +120,10 @@ impl Specification {
                 error.detail = format!("    {position}");
             }
         }
-        errors.into_result()?;
-        Ok(OutputValue {
-            value,
-            sensitive: output.sensitive,
-        })
+        errors
+            .into_result()
+            .map_err(|errors| self.mask_errors(Scope::Data, &path, errors))?;
+        Ok(OutputValue { value, sensitive })
     }
 
     /// Returns the values of a node's `replace_triggered_by`, in the order of
@@ -139,10 +145,7 @@ impl Specification {
             }
             let mut path = list.clone();
             path.push(Label::index_of(index));
-            let mut read = self.graph.sources(&path, &mut self.view).into_iter();
-            if let Some(source) = read.find(|hit| self.is_unrecorded(hit)) {
-                errors.append(self.would_record(&path, &source));
-            }
+            errors.append(self.check_recorded_value(&path).err().unwrap_or_default());
             let body = self.extract(&path, Some(number), |e, path, v| e.value_at(path, v))?;
             let at = format!("{address}.$lifecycle.{}[{index}]", lifecycle::TRIGGERS);
             values.push(Some(plain(&body, &at, &mut errors)));
@@ -158,10 +161,7 @@ impl Specification {
         let number = self.number(address)?;
         let mut path = self.links[number].path.clone();
         path.push(self.view.ev.string_label(IMPORT));
-        let mut read = self.graph.sources(&path, &mut self.view).into_iter();
-        if let Some(source) = read.find(|hit| self.is_unrecorded(hit)) {
-            return Err(self.would_record(&path, &source));
-        }
+        self.check_recorded_value(&path)?;
         let body = self.extract(&path, Some(number), |e, path, v| e.value_at(path, v))?;
         let position = self.view.vertex(&path).and_then(|v| self.view.position(v));
         let at = format!("{address}.{IMPORT}");
@@ -217,6 +217,10 @@ impl Specification {
             }
         };
         let path = self.links[number].path.clone();
+        if self.view.keeps_states {
+            self.secrets
+                .note_declared(&path, sensitive(&schema.block, data));
+        }
         let is_constrained = self.is_constrained(&path, &filling);
         self.has_current_bodies &= !self.view.answer(&path, filling);
         if is_constrained {
@@ -276,12 +280,14 @@ impl Specification {
         take: Take,
     ) -> Result<Body, SpecErrors> {
         self.check_unambiguous(path)?;
-        let (body, met) = self.extract_once(path, this, take);
-        if self.view.ev.is_fresh() || body.is_ok() && !met.failure {
-            return body;
+        let (mut body, met) = self.extract_once(path, this, take);
+        if !self.view.ev.is_fresh() && (body.is_err() || met.failure) {
+            self.view.ev.evaluate_from_start();
+            body = self.extract_once(path, this, take).0;
         }
-        self.view.ev.evaluate_from_start();
-        self.extract_once(path, this, take).0
+
+        let node = this.filter(|node| self.links[*node].path == path);
+        body.map_err(|errors| self.mask_errors(node.map_or(Scope::Data, Scope::Node), path, errors))
     }
 
     fn extract_once(
@@ -345,12 +351,15 @@ impl Specification {
             return;
         }
         let key = self.type_of(number);
-        self.schemas
-            .entry(key)
-            .or_insert_with(|| Arc::new(schema.block.clone()));
+        if let Entry::Vacant(entry) = self.schemas.entry(key) {
+            entry.insert(Arc::new(schema.block.clone()));
+            if secret::reads_sensitive(&schema.block, &[]) {
+                self.secrets.note_sensitive_type();
+            }
+        }
     }
 
-    fn type_of(&self, number: usize) -> (Mode, Name, Name) {
+    pub(super) fn type_of(&self, number: usize) -> (Mode, Name, Name) {
         let node = &self.nodes[number];
         (
             node.mode,
@@ -367,9 +376,7 @@ impl Specification {
     /// Checks that an output which reads a sensitive value is marked sensitive, and that it reads
     /// no write-only value.
     fn check_output(&mut self, number: usize, path: &[Label]) -> Result<(), SpecErrors> {
-        if let Some(source) = self.source(None, path, &Self::is_unrecorded) {
-            return Err(self.would_record(path, &source));
-        }
+        self.check_recorded_value(path)?;
         let hits = self.graph.sources(path, &mut self.view);
         let output = &self.outputs[number];
         for hit in hits.into_iter().filter(|h| h.node < self.nodes.len()) {
@@ -391,15 +398,6 @@ impl Specification {
                     output.position.as_ref(),
                 ));
             }
-        }
-        // Another resource may hold the secret in an attribute that is not sensitive itself.
-        if !self.outputs[number].sensitive && self.flows_from_secret(None, path) {
-            let output = &self.outputs[number];
-            let name = &output.address;
-            return Err(SpecErrors::at(
-                format!("{name} is made from something sensitive: set sensitive: true"),
-                output.position.as_ref(),
-            ));
         }
         Ok(())
     }

@@ -47,13 +47,14 @@ impl View {
     /// Fills in the answer of a node, replacing any earlier one. [`Filling::Unknown`] removes it.
     /// Returns true if that changes anything.
     pub(crate) fn answer(&mut self, path: &[Label], filling: Filling) -> bool {
-        let earlier = self.answers.get(path).unwrap_or(&Filling::Unknown);
+        let earlier = self.answer_at(path);
         if *earlier == filling {
             return false;
         }
         if !keeps_known(earlier, &filling) {
             self.ev.discard_values();
         }
+        self.answer_log.push(path.to_vec());
         let node = self.ev.address(path);
         if filling == Filling::Unknown {
             self.ev.set_answer(node, None);
@@ -90,6 +91,11 @@ impl View {
         texts.any(|text| text != PRAVO_TEXT && text.contains(STATE))
     }
 
+    /// Returns the answer of a node, which is [`Filling::Unknown`] if it has none.
+    pub(crate) fn answer_at(&self, path: &[Label]) -> &Filling {
+        self.answers.get(path).unwrap_or(&Filling::Unknown)
+    }
+
     /// Returns true if an answer is filled in at a path.
     pub(crate) fn is_answered(&self, path: &[Label]) -> bool {
         self.answers.contains_key(path)
@@ -120,6 +126,7 @@ impl View {
     fn expression(&mut self, filling: &Filling, node: AddressId, attribute: Label) -> XId {
         match filling {
             Filling::Unknown => self.ev.data_unknown(node, attribute),
+            Filling::Withheld(address) => self.ev.data_withheld(*address),
             Filling::List(items) => {
                 let items = items.iter().map(|x| self.expression(x, node, attribute));
                 let items: Vec<XId> = items.collect();

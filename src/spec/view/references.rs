@@ -153,22 +153,6 @@ impl View {
         all.filter(inside).collect()
     }
 
-    /// Returns the references that the last label of a path, and any undecided labels there, are
-    /// computed from.
-    pub(crate) fn labels_from(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
-        let Some(v) = self.evaluated(path) else {
-            return Vec::new();
-        };
-        let root = self.root();
-        let mut found = self.ev.label_references(&self.guards, root, path);
-        for part in self.ev.undecided(v).to_vec() {
-            if matches!(part.part, Part::Label(_)) {
-                found.extend(self.ev.deciding(&self.guards, root, &part));
-            }
-        }
-        found.into_iter().map(converted).collect()
-    }
-
     /// Returns the references that decide an undecided part.
     pub(crate) fn deciding(&mut self, part: &Undecided) -> Vec<Reference<Label>> {
         let root = self.root();

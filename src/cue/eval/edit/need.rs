@@ -15,7 +15,7 @@ use crate::eval::view::View;
 use crate::syntax::tree::{self, Tree};
 
 /// The fields of a root that are evaluated with it. The others are skipped.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Needed {
     root: VId,
     fields: FxHashSet<Label>,

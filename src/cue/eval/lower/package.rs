@@ -37,7 +37,7 @@ pub struct PackageSource {
 }
 
 /// A loaded package.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Loaded {
     pub(crate) id: Arc<str>,
     pub(crate) root: VId,

@@ -348,7 +348,7 @@ pub struct Import {
 }
 
 /// The expressions of all loaded packages. Index 0 of every table is unused.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Program {
     pub(crate) exprs: Vec<Expr>,
     pub(crate) expr_pos: Vec<Pos>,

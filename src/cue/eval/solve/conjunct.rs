@@ -325,7 +325,11 @@ impl Inserter<'_> {
                 if arc == ArcType::Optional {
                     sub.set_optional();
                 }
-                self.insert_arc(v, label, arc, field(sub), sub, true)?;
+                let a = self.insert_arc(v, label, arc, field(sub), sub, true)?;
+                if let Some(unknown) = self.ev.unknown_values().withheld_by(d, a) {
+                    let item = Item::Expr(unknown);
+                    self.insert_arc(v, label, arc, Conjunct { item, ..field(sub) }, sub, true)?;
+                }
             }
             Decl::Let { label, multi, .. } => {
                 let a = self.insert_arc(v, label, ArcType::Member, field(sub), sub, true)?;

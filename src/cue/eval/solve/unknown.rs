@@ -14,6 +14,7 @@
 //! | `rules` | how references, alternatives and builtins treat an unknown |
 //! | `state` | the parts of an answer that the type of a node does not hold |
 //! | `refresh` | evaluating again what waited, once an answer is there |
+//! | `withheld` | values that are made unknown on purpose, to see what depends on them |
 
 mod answers;
 mod clauses;
@@ -22,6 +23,7 @@ mod refresh;
 mod rules;
 mod state;
 mod wait;
+mod withheld;
 
 use rustc_hash::FxHashSet;
 
@@ -30,6 +32,7 @@ use crate::eval::lower::package::PackageId;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::DId;
 use crate::eval::model::vertex::VId;
+use crate::eval::view::inspect::Attribute;
 use crate::syntax::names::Name;
 use crate::syntax::source::Pos;
 
@@ -56,6 +59,7 @@ pub struct NodeRules {
 }
 
 /// Everything that an evaluator knows about values that are still to come.
+#[derive(Clone)]
 pub(crate) struct Unknowns {
     rules: NodeRules,
     /// The root of the package whose nodes get answers.
@@ -66,6 +70,7 @@ pub(crate) struct Unknowns {
     addresses: answers::Addresses,
     clauses: clauses::Clauses,
     refresh: refresh::Refresh,
+    withheld: withheld::Withheld,
 }
 
 /// Tracks the values that are still to come, and passes them on.
@@ -85,12 +90,15 @@ impl Evaluator {
         self.partial = true;
         self.unknowns = Some(Box::new(Unknowns {
             root: self.root(package),
-            tags: self.unknown_values().declarations_with(rules.tag_attribute),
+            tags: self
+                .unknown_values()
+                .declarations_with(|a| a.name() == rules.tag_attribute),
             rules,
             waits: wait::Waits::new(message),
             addresses: answers::Addresses::default(),
             clauses: clauses::Clauses::default(),
             refresh: refresh::Refresh::starting_at(self),
+            withheld: withheld::Withheld::default(),
         }));
     }
 
@@ -112,12 +120,12 @@ impl Evaluator {
 }
 
 impl UnknownValues<'_> {
-    /// Returns the field declarations that have an attribute of that name.
-    fn declarations_with(&self, attribute: &str) -> FxHashSet<DId> {
+    /// Returns the field declarations that have an attribute which passes a test.
+    fn declarations_with(&self, test: impl Fn(&Attribute) -> bool) -> FxHashSet<DId> {
         let all = (1..self.ev.program.decls.len()).map(|index| DId(index as u32));
         let has_it = |d: &DId| {
             let attributes = self.ev.decl_attributes(*d);
-            attributes.iter().any(|a| a.name() == attribute)
+            attributes.iter().any(&test)
         };
         all.filter(has_it).collect()
     }

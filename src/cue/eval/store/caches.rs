@@ -17,7 +17,7 @@ pub(crate) struct LetEntry {
 }
 
 /// The caches of an evaluator.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Caches {
     /// The values of disjunctions that consist of literals and types.
     pub(crate) plain_disjunctions: FxHashMap<XId, Val>,

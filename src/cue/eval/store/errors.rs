@@ -8,7 +8,7 @@ use crate::eval::model::vertex::VId;
 use crate::syntax::source::Pos;
 
 /// The arena of errors and messages.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Errors {
     list: Vec<Bottom>,
     /// For each error, the values that it waits for if it is an unknown.

@@ -7,6 +7,7 @@ use crate::eval::model::program::XId;
 use crate::eval::model::vertex::{Env, EnvId, RefId, RefNode, VId};
 
 /// The arena of frames and of reference chains. An entry never changes once it is added.
+#[derive(Clone)]
 pub(crate) struct Frames {
     envs: Vec<Env>,
     refs: Vec<RefNode>,

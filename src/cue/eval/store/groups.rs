@@ -10,6 +10,7 @@ pub(crate) struct Group {
 }
 
 /// The arena of groups, by number. Group 0 stands for none.
+#[derive(Clone)]
 pub(crate) struct Groups(Vec<Group>);
 
 impl Groups {

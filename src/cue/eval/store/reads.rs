@@ -16,7 +16,7 @@ pub struct Unsettled {
 }
 
 /// The reads of values that were not final yet.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct ReadLog {
     /// The reads so far, or `None` if they are not recorded.
     unsettled: Option<Vec<Unsettled>>,

@@ -38,7 +38,7 @@ impl Default for Registers {
 }
 
 /// The alternative of a disjunction that is being tried.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Trial {
     /// The copy of the vertex in which it is tried.
     pub(crate) copy: VId,

@@ -5,7 +5,7 @@ use crate::eval::model::state::{Cond, Task, VertexState};
 use crate::eval::model::vertex::{TId, VId};
 
 /// The arena of tasks.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Tasks {
     list: Vec<Task>,
     free: Vec<TId>,

@@ -14,7 +14,7 @@ use crate::syntax::source::Pos;
 
 /// The arena of large numbers, bytes, bounds, conjunctions, disjunctions and validators. An entry
 /// never changes once it is added.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Values {
     numbers: Vec<Number>,
     number_index: FxHashMap<Number, u32>,

@@ -9,6 +9,7 @@ use crate::eval::model::state::VertexState;
 use crate::eval::model::vertex::{Conjunct, NId, VId, Vertex};
 
 /// The arena of vertices. Entry 0 stands for no vertex.
+#[derive(Clone)]
 pub(crate) struct Vertices {
     list: Vec<Vertex>,
     /// The entries that can be reused, because nothing points to them.

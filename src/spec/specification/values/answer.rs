@@ -9,7 +9,7 @@ use crate::graph::Hit;
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Address, Block, Data};
+use pravo_state::{Address, AttributePath, Block, Data, PathStep};
 
 impl Specification {
     /// Returns true if the configuration of a node constrains a value and leaves it open, so that
@@ -141,6 +141,14 @@ impl Specification {
             ));
         }
         Ok(())
+    }
+
+    /// Returns true if one of the two paths begins with the other.
+    fn overlaps(&self, path: &AttributePath, labels: &[Label]) -> bool {
+        path.0.iter().zip(labels).all(|(step, label)| match step {
+            PathStep::Index(index) => label.is_int() && label.index() == *index,
+            PathStep::Attribute(name) | PathStep::Key(name) => self.view.label(*label) == *name,
+        })
     }
 
     fn reads(&self, hit: &Hit<Label>, part: &Ambiguous) -> bool {

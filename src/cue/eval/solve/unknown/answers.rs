@@ -20,6 +20,7 @@ use crate::eval::view::View;
 
 pub use crate::eval::model::notes::AddressId;
 
+#[derive(Clone)]
 struct Address {
     parent: AddressId,
     label: Label,
@@ -47,6 +48,7 @@ impl Address {
 }
 
 /// The addresses that were used so far, as a tree.
+#[derive(Clone)]
 pub(super) struct Addresses {
     table: Vec<Address>,
     children: FxHashMap<(AddressId, Label), AddressId>,

@@ -17,7 +17,7 @@ use crate::eval::model::vertex::{EnvId, VId};
 use crate::eval::view::View;
 
 /// The writes that a clause makes at one path, according to its source.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Writes {
     /// The fields with a fixed label.
     fields: FxHashMap<Label, FieldWrites>,
@@ -46,7 +46,7 @@ pub enum Mention {
 }
 
 /// The writes of the clauses that were analysed so far.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Clauses {
     /// Entry `n` belongs to the id `n + 1`.
     table: Vec<Writes>,

@@ -22,6 +22,7 @@ use crate::eval::store::frames::FramesMark;
 const MAX_ATTEMPTS: usize = 300;
 
 /// The state that is needed to evaluate again, in place or from the start.
+#[derive(Clone)]
 pub(super) struct Refresh {
     /// True if a node has answered since the last evaluation from the start.
     pub(super) has_new_answers: bool,

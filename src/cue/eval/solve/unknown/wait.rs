@@ -38,6 +38,7 @@ struct Wait {
 }
 
 /// The table of waits.
+#[derive(Clone)]
 pub(super) struct Waits {
     /// Entry `n` belongs to the wait with the id `n + 1`.
     table: Vec<Wait>,
