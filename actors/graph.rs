@@ -13,7 +13,7 @@ use pravo_state::{
 };
 use pravo_store::Records;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 pub(crate) mod current;
@@ -380,6 +380,14 @@ impl ResourceGraph {
             &record.origin.provider,
             &record.origin.type_name,
         )
+    }
+
+    /// Returns these nodes, and all that the declared data sources among them read.
+    pub(crate) fn with_indirect<'a>(&'a self, nodes: &'a [Address]) -> BTreeSet<&'a Address> {
+        pravo_plan::uses::through_data_sources(nodes, |address| {
+            let node = &self.nodes[self.index(address)?];
+            (node.decl.mode == Mode::Data).then_some(&node.dependencies)
+        })
     }
 }
 

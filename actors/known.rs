@@ -106,4 +106,11 @@ impl Known {
         all.sort_by_key(|stored| &stored.value.addr);
         all.into_iter()
     }
+
+    /// Returns the nodes that the object of a record, or a deposed one, may still use.
+    pub(crate) fn used_by<'a>(&'a self, record: &'a Record) -> BTreeSet<&'a Address> {
+        pravo_plan::uses::through_records(record.all_dependencies(), |node| {
+            Some(&self.get(node)?.value)
+        })
+    }
 }

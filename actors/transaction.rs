@@ -33,7 +33,8 @@ use std::time::Duration;
 pub(crate) struct WriteBack {
     pub(crate) read: Versioned<Record>,
     pub(crate) next: Record,
-    pub(crate) touched: Touched,
+    /// The entry for the log, if the write is worth one.
+    pub(crate) touched: Option<Touched>,
 }
 
 /// Writes the record of an imported object under a brief lock.
@@ -234,7 +235,7 @@ impl Handler<WriteBack> for Transaction {
         let work = async move { write_back(&locker, message.read, message.next).await };
         Box::pin(work.into_actor(self).map_ok(move |back, transaction, _| {
             if matches!(back, Back::Written(_)) {
-                transaction.touched.push(touched);
+                transaction.touched.extend(touched);
             }
             back
         }))

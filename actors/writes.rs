@@ -100,6 +100,7 @@ impl Unwritten {
             let stored = stored.as_ref()?;
             (next.addr, next.name) = (stored.addr.clone(), stored.name.clone());
             next.dependencies = stored.dependencies.clone();
+            next.extras.also_uses = stored.extras.also_uses.clone();
             next.extras.deposed = stored.extras.deposed.clone();
             next.extras.triggers = stored.extras.triggers.clone();
             next.extras.moved_from = stored.extras.moved_from.clone();

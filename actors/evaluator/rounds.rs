@@ -2,8 +2,10 @@
 
 use super::Evaluator;
 use super::state::{Claims, Discovered, Opinion};
+use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use actix::{AtomicResponse, Handler, Message};
+use std::sync::Arc;
 
 /// Finds the nodes again, with the values of those that are marked here as planned.
 #[derive(Message)]
@@ -14,6 +16,11 @@ pub(crate) struct Discover(pub(crate) Vec<bool>);
 #[derive(Message)]
 #[rtype(result = "Result<Discovered, RunError>")]
 pub(crate) struct StartOver;
+
+/// Leaves these nodes and their dependents for the next apply. No index changes in the new graph.
+#[derive(Message)]
+#[rtype(result = "Result<Arc<ResourceGraph>, RunError>")]
+pub(crate) struct Hold(pub(crate) Vec<usize>);
 
 /// Checks claims against a plain evaluation.
 #[derive(Message)]
@@ -33,6 +40,14 @@ impl Handler<StartOver> for Evaluator {
 
     fn handle(&mut self, _: StartOver, _: &mut Self::Context) -> Self::Result {
         self.lend(|state| state.start_over())
+    }
+}
+
+impl Handler<Hold> for Evaluator {
+    type Result = AtomicResponse<Self, Result<Arc<ResourceGraph>, RunError>>;
+
+    fn handle(&mut self, Hold(nodes): Hold, _: &mut Self::Context) -> Self::Result {
+        self.lend(move |state| state.hold(nodes))
     }
 }
 

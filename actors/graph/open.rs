@@ -114,27 +114,37 @@ impl Open {
         stuck_paths.add(&stuck);
         let readers = containers.iter().flat_map(|container| &container.readers);
         let readers = readers.filter_map(|reader| graph.index(reader));
-        let held = graph.reachable(readers.chain(recorded_readers(&containers, graph, records)));
-        let is_held = |node: &Address| graph.index(node).is_some_and(|index| held[index]);
-        let reading_held = outputs
-            .iter()
-            .filter(|output| output.dependencies.iter().any(is_held))
-            .map(|output| &output.address);
+        let readers = Vec::from_iter(readers.chain(recorded_readers(&containers, graph, records)));
         let reading_open = containers.iter().flat_map(|container| &container.outputs);
-        let outputs = reading_held
-            .chain(reading_open)
-            .map(Address::to_string)
-            .collect();
-        Self {
+
+        let mut open = Self {
+            outputs: reading_open.map(Address::to_string).collect(),
             containers,
             paths,
             stuck,
             stuck_paths,
-            held,
-            outputs,
+            held: Vec::new(),
             former: spec.former_names(),
             imports: spec.import_ids().into_iter().collect(),
-        }
+        };
+        open.hold(readers, graph, outputs);
+        open
+    }
+
+    /// Sets the held nodes to these and their dependents, and holds the outputs that read one.
+    pub(crate) fn hold(
+        &mut self,
+        nodes: impl IntoIterator<Item = usize>,
+        graph: &Graph,
+        outputs: &[OutputDecl],
+    ) {
+        self.held = graph.reachable(nodes);
+        let is_held = |node: &Address| graph.index(node).is_some_and(|index| self.held[index]);
+        let reading = outputs
+            .iter()
+            .filter(|output| output.dependencies.iter().any(is_held));
+        self.outputs
+            .extend(reading.map(|output| output.address.to_string()));
     }
 
     /// Returns true if a node can't be planned, because it reads an open container.

@@ -3,6 +3,7 @@
 
 mod change;
 mod clear;
+mod failure;
 mod keep;
 mod origin;
 

@@ -57,6 +57,14 @@ impl Writer<'_> {
         record.attributes = Attributes::from_data(&object.data, &node.typed.kind)?;
         record.extras.private = Opaque::new(object.private.clone());
         record.dependencies = Box::from(&*node.dependencies);
+        if decl.mode == Mode::Managed {
+            record.add_uses(
+                self.graph
+                    .with_indirect(&node.dependencies)
+                    .into_iter()
+                    .cloned(),
+            );
+        }
         record.config_hash = hash.to_owned();
         record.extras.provider_config = provider.summary.clone();
         if let Some((identity, version)) = kept_identity(object.identity.as_ref()) {

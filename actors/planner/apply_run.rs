@@ -1,8 +1,10 @@
 //! Runs an apply: takes the locks, checks that the plan still holds, and runs the steps of the
 //! nodes.
 
+mod doubt;
 mod guard;
 mod locks;
+mod order;
 mod outputs;
 mod policies;
 mod review;
@@ -22,15 +24,16 @@ use crate::run::{Applied, RunError};
 use crate::supervision::{Who, post};
 use crate::transaction::{Advance, Begin, Close, Note, Transaction};
 use actix::{Actor, Addr};
-use pravo_plan::order::{Order as Steps, Step, StepKind, Task, apply_order};
+use doubt::Neighbours;
+use pravo_plan::order::{Order as Steps, Step};
 use pravo_plan::propagation::{Propagation, Visit};
 use pravo_plan::stale::stale;
-use pravo_plan::{Action, Plan};
+use pravo_plan::{Plan, uses};
 use pravo_state::{
     Action as Did, Address, Event, OutputChanges, Outputs, Revision, Status, Touched,
     TransactionId, TransactionKind,
 };
-use pravo_store::Intent;
+use pravo_store::{Intent, Versioned};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -82,7 +85,7 @@ pub(super) async fn apply_plan(
         context,
         inbox,
         first_actor,
-        intent: Arc::new(locks::intent(&plan)),
+        intent: Arc::new(locks::intent(&context.graph, &plan)),
         jobs: jobs(&mut plan),
         plan: *plan,
         is_saved: later.is_some(),
@@ -92,6 +95,8 @@ pub(super) async fn apply_plan(
         locks: HashMap::new(),
         finished: 0,
         checker,
+        neighbours: Neighbours::default(),
+        losses: 0,
     };
     let started = std::time::Instant::now();
     let applied = run.run(lock_timeout).await;
@@ -140,6 +145,9 @@ struct ApplyRun<'a> {
     locks: HashMap<Address, Addr<Lock>>,
     intent: Arc<Intent>,
     checker: Option<Arc<PolicyChecker>>,
+    neighbours: Neighbours,
+    /// The number of steps so far that destroyed an object.
+    losses: usize,
 }
 
 /// The work and the result for one node of an apply.
@@ -152,11 +160,21 @@ struct Job {
     /// The actor, between the two parts.
     node: Option<Addr<Node>>,
     report: Option<Report>,
+    /// The value of [`ApplyRun::losses`] when it began to create or update its object.
+    made_at: usize,
+    /// The value of [`ApplyRun::losses`] once its old object was destroyed, or 0 if that was gone.
+    lost_at: Option<usize>,
 }
 
 impl Job {
     fn is_done(&self) -> bool {
         self.report.as_ref().is_some_and(Report::is_done)
+    }
+
+    /// Returns true if its provider has created or updated its object.
+    fn has_made_object(&self) -> bool {
+        let report = self.report.as_ref();
+        report.is_some_and(|report| report.added || report.changed)
     }
 
     /// Returns true if the first part of a replacement found that nothing is left to do.
@@ -179,23 +197,14 @@ fn jobs(plan: &mut Plan) -> Vec<Job> {
         Job {
             address: subject.change.address.clone(),
             first_part: subject.first_of_two_parts(),
+            made_at: 0,
+            lost_at: subject.change.gone.then_some(0),
             subject: Some(subject),
             node: None,
             report: None,
         }
     });
     jobs.collect()
-}
-
-fn step_kind(subject: &Subject) -> StepKind {
-    let change = &subject.change;
-    match change.action {
-        _ if change.removed => StepKind::Gone,
-        _ if subject.ends_first() => StepKind::Replaced,
-        _ if subject.creates_first() => StepKind::Renewed,
-        Action::Update => StepKind::Changed,
-        _ => StepKind::Made,
-    }
 }
 
 fn ended(what: &str) -> RunError {
@@ -222,7 +231,9 @@ impl ApplyRun<'_> {
                 return Err(error);
             }
         };
+        self.doubt_before_steps().await;
         self.run_steps(&order).await;
+        self.doubt_after_steps().await;
         let mut applied = self.count();
         let has_outputs = !self.plan.outputs.is_empty();
         if has_outputs {
@@ -299,53 +310,27 @@ impl ApplyRun<'_> {
         if !moved.is_empty() {
             return Err(RunError::stale(self.is_saved, &moved));
         }
-        if let Some(mut all) = others? {
-            all.extend(records.clone());
-            let objections = self.objections(&all);
+        if let Some(others) = others? {
+            records.extend(others);
+            let objections = self.objections(&records);
             if !objections.is_empty() {
                 return Err(RunError::stale(self.is_saved, &objections));
             }
+            self.neighbours = Neighbours::find(&self.context.graph, &self.jobs, &records);
         }
-        for job in &mut self.jobs {
-            if let Some(subject) = &mut job.subject {
-                let record = records.remove(&job.address);
-                subject.record = record.map(|stored| Box::new(Arc::unwrap_or_clone(stored)));
+
+        for subject in self.jobs.iter_mut().filter_map(|job| job.subject.as_mut()) {
+            let Some(stored) = records.get(&subject.change.address) else {
+                continue;
+            };
+            let record = subject.record.insert(Box::new(Versioned::clone(stored)));
+            if subject.change.is_change() {
+                let used =
+                    uses::through_records(stored.used(), |node| Some(&records.get(node)?.value));
+                record.value.add_uses(used.into_iter().cloned());
             }
         }
         Ok(())
-    }
-
-    /// Returns the steps with their order.
-    fn order(&self) -> Result<Steps, RunError> {
-        let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
-        let deposed = subjects.clone().map(|subject| {
-            let record = subject.record.iter();
-            Vec::from_iter(record.flat_map(|r| r.deposed_dependencies()).cloned())
-        });
-        let deposed: Vec<Vec<Address>> = deposed.collect();
-        let tasks: Vec<Task<'_>> = subjects
-            .zip(&deposed)
-            .map(|(subject, deposed)| Task {
-                deposed,
-                address: &subject.change.address,
-                step_kind: step_kind(subject),
-                declared: if subject.change.removed {
-                    &[]
-                } else {
-                    &subject.change.dependencies
-                },
-                recorded: subject.record.as_ref().map_or(&[], |r| &r.dependencies),
-                awaited: subject.change.awaited_changes(),
-                successor: subject.change.extras.successor.as_ref(),
-            })
-            .collect();
-        apply_order(&tasks, &self.context.graph.graph).map_err(|cycle| {
-            let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
-            RunError::failed(format!(
-                "dependency cycle between {}: no order of creating and destroying them works",
-                names.join(", ")
-            ))
-        })
     }
 
     /// Runs each step as soon as the steps before it are done.
@@ -418,6 +403,9 @@ impl ApplyRun<'_> {
             self.take(at, Report::new(Was::NotStarted)).await;
             return None;
         }
+        if part == Part::Make {
+            job.made_at = self.losses;
+        }
         let node = node.or_else(|| {
             let work = ApplyWork {
                 subject: job.subject.take()?,
@@ -472,6 +460,10 @@ impl ApplyRun<'_> {
                 addr: Some(job.address.clone()),
                 diagnostic: diagnostic.clone(),
             });
+        }
+        if report.destroyed || report.cleared > 0 {
+            self.losses += 1;
+            job.lost_at = Some(self.losses);
         }
         let logged = report.logged;
         let Some(first) = &mut job.report else {

@@ -115,22 +115,29 @@ impl Findings {
         self.dirty = Some((0..planned.len()).collect());
     }
 
-    /// Returns the undeclared records that are to be deleted. Holds those that an open container
-    /// may still need, and those that a held record depends on.
-    pub(super) fn undeclared(&mut self, graph: &ResourceGraph) -> Vec<Address> {
+    /// Holds the undeclared records that an open container may still need, and those that a held
+    /// record uses.
+    pub(super) fn hold_undeclared(&mut self, graph: &ResourceGraph) {
         let kept = self.records.undeclared();
         let kept = kept.filter(|record| graph.open.keeps(record));
         self.held.extend(kept.map(|record| record.addr.clone()));
         let mut users: Vec<Address> = self.held.iter().cloned().collect();
         while let Some(user) = users.pop() {
             let record = self.records.get(&user);
-            for used in record.iter().flat_map(|record| record.all_dependencies()) {
+            for used in record
+                .iter()
+                .flat_map(|record| self.records.used_by(record))
+            {
                 self.used_by_held.insert(used.clone());
                 if self.records.of(None, used).is_some() && self.held.insert(used.clone()) {
                     users.push(used.clone());
                 }
             }
         }
+    }
+
+    /// Returns the undeclared records that are to be deleted.
+    pub(super) fn undeclared(&self) -> Vec<Address> {
         let addresses = self.records.undeclared().map(|record| &record.addr);
         let gone = addresses.filter(|address| !self.held.contains(*address));
         gone.cloned().collect()

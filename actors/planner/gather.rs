@@ -213,6 +213,7 @@ fn entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usize) {
     }
     let changed = all.indexed().filter(|(_, change)| change.is_change());
     let blast_radius = edges.blast_radius(changed.map(|(index, change)| (index, &change.address)));
+    recorded::note_indirect_users(&findings.records, &mut all.changes);
     (all, blast_radius)
 }
 

@@ -3,6 +3,7 @@
 mod active;
 mod confirm;
 mod guard;
+mod hold;
 mod import;
 mod moves;
 mod propagate;
@@ -171,6 +172,7 @@ impl<'a> PlanRun<'a> {
             self.read_provider_inputs(&keys.collect()).await;
         } else {
             warnings = self.declared().await?;
+            self.hold_used_objects().await?;
             warnings.extend_from_slice(&self.context.graph.warnings);
         }
         self.removed().await?;
@@ -324,7 +326,7 @@ impl<'a> PlanRun<'a> {
         let mut gone: Vec<Address> = if all {
             records.sorted().map(|stored| stored.addr.clone()).collect()
         } else {
-            self.findings.undeclared(&self.context.graph)
+            self.findings.undeclared()
         };
         gone.retain(|address| !self.findings.left_out.contains(address));
         let (left, gate) = (self.left_locks(), self.gate(gone.iter().cloned().collect()));

@@ -29,6 +29,8 @@ pub(crate) enum Mishap {
     Babbles,
     /// The change is made, and the object is returned with an error.
     HalfDone,
+    /// The change is made, and only an error is returned.
+    TimesOut,
     /// The input `C` is stored instead of the configured one, as legacy plugins may do.
     StoresOther,
     /// The call waits for a stop request, makes the change, and returns only an error.
@@ -472,6 +474,10 @@ impl Plugin for CloudPlugin {
                     self.until_stopped().await;
                     self.cloud.lock().change(request);
                     return Ok(refusal("context canceled"));
+                }
+                Some(Mishap::TimesOut) => {
+                    self.cloud.lock().change(request);
+                    return Ok(refusal("timeout"));
                 }
                 Some(Mishap::RecordTaken) => self.take_record(&name_of(about)),
                 Some(Mishap::LocksTaken) => self.take_locks(&name_of(about)),

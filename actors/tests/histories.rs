@@ -1,6 +1,7 @@
 //! Random estates of up to 60 nodes that are edited, drift, fail and are killed, with answers that
 //! come in any order. `PROPTEST_CASES` says how many.
 
+mod damage;
 mod teams;
 
 use super::{actions, crash, waves::tamper};

@@ -145,6 +145,9 @@ pub struct ChangeExtras {
     /// may be the very same object, so the node waits for this destroy.
     #[serde(rename = "heir")]
     pub successor: Option<Address>,
+    /// The records that may use the destroyed object without depending on it directly, sorted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub indirect_users: Vec<Address>,
     /// For the delete of something undeclared: who created it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created: Option<Authorship>,
@@ -165,6 +168,7 @@ impl Usual for ChangeExtras {
         keeps_deposed: false,
         imported: None,
         successor: None,
+        indirect_users: Vec::new(),
         created: None,
         warnings: Vec::new(),
         applied: None,

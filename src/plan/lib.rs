@@ -24,6 +24,7 @@ pub mod reason;
 pub mod saved;
 pub mod stale;
 pub mod triggers;
+pub mod uses;
 pub mod written;
 
 pub use change::{Action, Change, ChangeExtras, Order, ReadKind};

@@ -89,8 +89,13 @@ pub fn new_dependents<'a>(
     let mut found = BTreeMap::new();
     for record in records.filter(|record| !plan.expects.contains_key(&record.addr)) {
         let may_lag = record.mode == Mode::Data || unplanned.contains(&record.addr);
-        for change in record.dependencies.iter().filter_map(|at| ending.get(at)) {
-            let is_known = change.dependents.binary_search(&record.addr).is_ok();
+        for change in record.used().filter_map(|at| ending.get(at)) {
+            let is_known = change.dependents.binary_search(&record.addr).is_ok()
+                || change
+                    .extras
+                    .indirect_users
+                    .binary_search(&record.addr)
+                    .is_ok();
             if !(is_known || may_lag && change.action == Action::Replace) {
                 found.entry(&change.address).or_insert(&record.addr);
             }

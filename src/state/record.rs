@@ -17,7 +17,7 @@ use crate::json::{Fields, Writer};
 use crate::{Address, Name, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Tells a managed resource from a data source.
@@ -134,7 +134,7 @@ pub struct Deposed {
     pub provider_key: Name,
     /// The configuration of that instance, or `None` if it was empty or is not recorded.
     pub provider_config: Option<ProviderConfig>,
-    /// The nodes that it depended on directly, sorted. Earlier releases did not record them.
+    /// The nodes that it may use, sorted. Earlier releases did not record them.
     pub dependencies: Vec<Address>,
     /// The transaction that replaced it.
     pub txn: TransactionId,
@@ -213,6 +213,9 @@ pub struct RecordExtras {
     pub drifted_in: Vec<String>,
     /// Replaced objects that are not deleted yet.
     pub deposed: Vec<Deposed>,
+    /// The nodes beyond its dependencies that the object may use, sorted: those that it read through
+    /// data sources, and those on either side of an update that failed.
+    pub also_uses: Vec<Address>,
     /// The digest of each value of `replace_triggered_by` at the last apply, by name.
     pub triggers: BTreeMap<String, String>,
     /// The import id, which is kept until an apply writes the record. It is empty if the id is a
@@ -245,6 +248,7 @@ impl Usual for RecordExtras {
         drifted_at: None,
         drifted_in: Vec::new(),
         deposed: Vec::new(),
+        also_uses: Vec::new(),
         triggers: BTreeMap::new(),
         imported: None,
         is_planned_import: false,
@@ -341,7 +345,9 @@ impl Record {
             schema_version: self.schema_version,
             provider_key: self.origin.provider_key.clone(),
             provider_config: config.digest.is_some().then(|| config.clone()),
-            dependencies: self.dependencies.to_vec(),
+            dependencies: BTreeSet::from_iter(self.used().cloned())
+                .into_iter()
+                .collect(),
             txn: txn.clone(),
         }
     }
@@ -370,7 +376,23 @@ impl Record {
 
     /// Returns the nodes that its object or a deposed one depends on. One may come twice.
     pub fn all_dependencies(&self) -> impl Iterator<Item = &Address> {
-        self.dependencies.iter().chain(self.deposed_dependencies())
+        self.used().chain(self.deposed_dependencies())
+    }
+
+    /// Returns the nodes that it says its current object may use.
+    pub fn used(&self) -> impl Iterator<Item = &Address> {
+        self.dependencies.iter().chain(&self.extras.also_uses)
+    }
+
+    /// Notes that its object may use these nodes too.
+    pub fn add_uses(&mut self, nodes: impl IntoIterator<Item = Address>) {
+        let direct = BTreeSet::from_iter(&self.dependencies);
+        let is_new = |node: &Address| *node != self.addr && !direct.contains(node);
+        let mut all = BTreeSet::from_iter(nodes.into_iter().filter(is_new));
+        if !all.is_empty() {
+            all.extend(self.extras.also_uses.drain(..));
+            self.extras.also_uses.extend(all);
+        }
     }
 
     /// Returns true if a read found drift, and no apply has written the record since.
@@ -426,6 +448,9 @@ impl Record {
         if !self.extras.deposed.is_empty() {
             let deposed: Vec<Value> = self.extras.deposed.iter().map(Deposed::to_value).collect();
             out.put("deposed", deposed);
+        }
+        if !self.extras.also_uses.is_empty() {
+            out.put("also_uses", dependency_texts(&self.extras.also_uses));
         }
         if !self.extras.triggers.is_empty() {
             let digests = self.extras.triggers.iter();
@@ -532,6 +557,7 @@ impl RecordExtras {
             drifted_at,
             drifted_in: drifted_in.unwrap_or_default(),
             deposed: deposed.collect::<Result<_, _>>()?,
+            also_uses: parse_addresses(fields.optional("also_uses")?)?.into(),
             triggers: fields.optional("replace_triggered_by")?.unwrap_or_default(),
             imported: fields.optional("imported_id")?,
             is_planned_import: fields.optional("planned_import")?.unwrap_or_default(),

@@ -1,6 +1,7 @@
 //! Plans in the situations that users of other tools report, against the provider of the tests.
 
 mod answers;
+mod doubts;
 mod drift;
 mod instances;
 mod jobs;
@@ -14,6 +15,7 @@ mod reads;
 mod saved;
 mod secrets;
 mod stopped;
+mod uses;
 
 use crate::estate::Estate;
 use crate::world::has;

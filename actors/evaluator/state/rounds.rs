@@ -1,6 +1,6 @@
 //! Finds the nodes of the specification again between the rounds of a plan.
 
-use super::{EphemeralStatus, EvalState};
+use super::{EphemeralStatus, EvalState, PublishedValue};
 use crate::graph::ResourceGraph;
 use crate::known::Known;
 use crate::run::RunError;
@@ -67,6 +67,26 @@ impl EvalState {
             planned: vec![None; graph.nodes.len()],
             graph,
         })
+    }
+
+    /// Holds these nodes and their dependents, as if they read an open container.
+    pub(crate) fn hold(&mut self, nodes: Vec<usize>) -> Result<Arc<ResourceGraph>, RunError> {
+        let records = self.input.records.all();
+        let mut graph =
+            ResourceGraph::new(self.spec.as_mut(), self.graph.installed.clone(), &records)?;
+        let held = (0..self.nodes.len()).filter(|index| self.graph.open.holds(*index));
+        graph
+            .open
+            .hold(held.chain(nodes), &graph.graph, &graph.outputs);
+        // The next plan of this session has to start without these holds.
+        graph.has_answers = true;
+
+        for index in (0..self.nodes.len()).filter(|index| graph.open.holds(*index)) {
+            self.enter(index, PublishedValue::Held);
+        }
+        self.providers.clear();
+        self.graph = Arc::new(graph);
+        Ok(Arc::clone(&self.graph))
     }
 
     /// Replaces the graph, and everything that is indexed by node.

@@ -17,7 +17,7 @@ use pravo_plan::normal::canonical;
 use pravo_plan::{Action, Order, Path};
 use pravo_provider::contract::{check_applied, check_result};
 use pravo_provider::{Applied, ApplyRequest};
-use pravo_state::{Action as Done, Attributes, Data, Diagnostic, Operation, Touched};
+use pravo_state::{Action as Done, Attributes, Data, Diagnostic, Operation};
 use std::sync::Arc;
 
 /// The result of `ApplyResourceChange`.
@@ -203,18 +203,6 @@ impl Run<'_> {
         self.publish(&prior.data).await
     }
 
-    async fn note(&mut self, touched: Touched) {
-        self.report.logged = true;
-        let sent = self
-            .work
-            .transaction
-            .send(crate::transaction::Note(touched))
-            .await;
-        if sent.is_err() {
-            tracing::debug!("the transaction ended before a note");
-        }
-    }
-
     /// Creates or updates the object, and records the result.
     async fn make(
         &mut self,
@@ -249,7 +237,10 @@ impl Run<'_> {
                 let stopped = self.problem(problem);
                 return Err(if unknown {
                     self.outcome_unknown(create, replaces, stopped).await
+                } else if create {
+                    stopped
                 } else {
+                    self.mark_due().await?;
                     stopped
                 });
             }
@@ -416,6 +407,9 @@ impl Run<'_> {
             let error = made.error.unwrap_or_else(|| {
                 RunError::failed(format!("{}: the provider returned no object", self.address))
             });
+            if !create {
+                self.mark_due().await?;
+            }
             return Err(Stopped::Failed(error));
         }
         let mut object = made.object;
@@ -442,6 +436,10 @@ impl Run<'_> {
         }
         if made.error.is_some() {
             record.extras.drifted_at = old_record.and_then(|old| old.extras.drifted_at);
+            record.refreshed_at = None;
+            if let Some(old) = old_record.filter(|_| !create) {
+                record.add_uses(old.used().cloned());
+            }
         }
         let done = match (create, replaces) {
             (_, true) => Done::Replace,
@@ -466,63 +464,6 @@ impl Run<'_> {
         self.report.forgotten = self.work.subject.change.order == Order::LeaveOld;
         self.report.changed = !create;
         self.publish(&object.data).await
-    }
-
-    /// Handles a call whose outcome is unknown. An existing record loses its refresh time, so that
-    /// the next plan reads it. For a create, the lock is the only trace.
-    async fn outcome_unknown(&mut self, create: bool, replaces: bool, stopped: Stopped) -> Stopped {
-        let done = match (create, replaces) {
-            (_, true) => Done::Replace,
-            (true, false) => Done::Create,
-            (false, false) => Done::Update,
-        };
-        if create {
-            self.report.keep_lock = true;
-            self.report.touched = true;
-            let before = self.recorded().map_or(0, |record| record.revision);
-            let mut touched = Touched::new(self.address.clone(), done, before, 0);
-            touched.unknown = true;
-            self.note(touched).await;
-            return self.orphan_hint(stopped);
-        }
-        match self.mark_uncertain(done).await {
-            Ok(()) => stopped,
-            Err(worse) => worse,
-        }
-    }
-
-    fn orphan_hint(&self, stopped: Stopped) -> Stopped {
-        let Stopped::Failed(mut error) = stopped else {
-            return stopped;
-        };
-        error.join(RunError::of(
-            error.error_kind,
-            Diagnostic::warning(format!(
-                "{}: whether the object was created is not known; look for an object nobody \
-                 manages",
-                self.address
-            )),
-        ));
-        Stopped::Failed(error)
-    }
-
-    async fn mark_uncertain(&mut self, done: Done) -> Result<(), Stopped> {
-        let Some(stored) = self.work.subject.record.clone() else {
-            return Ok(());
-        };
-        let mut record = stored.value.clone();
-        let old = stored.value;
-        self.writer()
-            .stamp(&mut record, Some(&old), Succession::Goes);
-        record.refreshed_at = None;
-        let mut touched = self.touched(done, record.revision);
-        touched.unknown = true;
-        self.append(
-            Write::Put(Box::new(record), Some(stored.version)),
-            Some(touched),
-        )
-        .await?;
-        Ok(())
     }
 
     /// Destroys an object. `successor` is the node that replaces it, if any.
@@ -641,6 +582,8 @@ impl Run<'_> {
                 let stopped = self.problem(problem);
                 if unknown {
                     self.mark_uncertain(Done::Delete).await?;
+                } else {
+                    self.mark_due().await?;
                 }
                 return Err(stopped);
             }
@@ -654,30 +597,9 @@ impl Run<'_> {
         } else if self.cancellation().is_interrupted() {
             self.mark_uncertain(Done::Delete).await?;
             return Err(Stopped::Failed(error));
+        } else {
+            self.mark_due().await?;
         }
         Err(Stopped::Failed(error.with_way_to_forget(self.address)))
-    }
-
-    /// Records the object that a failed destroy left.
-    async fn keep_rest(&mut self, asked: &Asked<'_>, object: Object) -> Result<(), Stopped> {
-        let Some(stored) = self.work.subject.record.clone() else {
-            return Ok(());
-        };
-        let mut record = stored.value.clone();
-        let attributes = pravo_state::Attributes::from_data(&object.data, &asked.typed.kind);
-        record.attributes = attributes.map_err(|error| self.unkept(&error))?;
-        record.schema_version = asked.typed.schema.version;
-        record.extras.private = pravo_state::Opaque::new(object.private);
-        record.config_hash.clear();
-        let old = stored.value;
-        self.writer()
-            .stamp(&mut record, Some(&old), Succession::Goes);
-        let touched = self.touched(Done::Delete, record.revision);
-        self.append(
-            Write::Put(Box::new(record), Some(stored.version)),
-            Some(touched),
-        )
-        .await?;
-        Ok(())
     }
 }

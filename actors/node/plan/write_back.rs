@@ -48,7 +48,12 @@ impl Refreshed {
         };
         let message = WriteBack {
             read: Versioned::clone(read),
-            touched: Touched::new(stored.addr.clone(), done, read.revision, next.revision),
+            touched: Some(Touched::new(
+                stored.addr.clone(),
+                done,
+                read.revision,
+                next.revision,
+            )),
             next: stored,
         };
         let written = work.transaction.send(message).await;

@@ -1,6 +1,7 @@
 //! Takes every delete of an apply through the [`Gate`] again, with the records as they are now.
 
 use super::ApplyRun;
+use super::doubt::loses_object;
 use crate::known::Known;
 use crate::node::apply::Subject;
 use crate::planner::gate::Gate;
@@ -15,11 +16,10 @@ impl ApplyRun<'_> {
         subjects.map(|subject: &Subject| &*subject.change)
     }
 
-    /// Lists the records that the plan does not name, if the apply destroys any object: one of them
-    /// may have come to use or to hold it. A listing may lag behind, so the others are left out.
+    /// Lists the records that the plan does not name, if any object is destroyed or gone: one of
+    /// them may use or hold it. A listing may lag behind, so the others are left out.
     pub(super) async fn other_records(&self) -> Result<Option<Records>, Error> {
-        let destroys = |it: &Change| it.destroys_object() || !it.extras.deposed.is_empty();
-        if !self.changes().any(destroys) {
+        if !self.changes().any(loses_object) {
             return Ok(None);
         }
         let mut records = self.context.locker.state().records().await?;

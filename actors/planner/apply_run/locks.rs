@@ -1,6 +1,7 @@
 //! Takes and releases all locks of an apply.
 
 use super::{ApplyRun, ended};
+use crate::graph::ResourceGraph;
 use crate::lock::{HandOver, Lock};
 use crate::run::RunError;
 use pravo_plan::{Action, Plan};
@@ -16,7 +17,7 @@ const AT_ONCE: usize = 4096;
 const LONG_WAIT: Duration = Duration::from_secs(60);
 
 /// Returns the dependencies and destroys that an apply announces to other applies.
-pub(super) fn intent(plan: &Plan) -> Intent {
+pub(super) fn intent(graph: &ResourceGraph, plan: &Plan) -> Intent {
     let mut intent = Intent::default();
     for change in &plan.changes {
         if change.destroys_object() {
@@ -26,7 +27,7 @@ pub(super) fn intent(plan: &Plan) -> Intent {
             change.action,
             Action::Create | Action::Update | Action::Replace
         ) {
-            let read = change.dependencies.iter();
+            let read = graph.with_indirect(&change.dependencies).into_iter();
             let unlocked = read.filter(|node| !plan.expects.contains_key(*node));
             intent.uses.extend(unlocked.cloned());
         }

@@ -109,9 +109,10 @@ impl ApplyRun<'_> {
     /// Returns, for each node, if it should be up to date after the apply.
     fn checked_nodes(&self) -> Vec<bool> {
         let graph = &self.context.graph;
+        let waiting = self.unfinished().chain(&self.plan.held);
         let later = graph
             .graph
-            .reachable(self.unfinished().filter_map(|node| graph.index(node)));
+            .reachable(waiting.filter_map(|node| graph.index(node)));
         let is_checked = |index: usize| !later[index] && !graph.open.holds(index);
         (0..later.len()).map(is_checked).collect()
     }
@@ -128,7 +129,12 @@ impl ApplyRun<'_> {
         if self.unfinished().next().is_some() {
             return Ok(outputs);
         }
-        for output in &graph.outputs {
+        let held = BTreeSet::from_iter(&self.plan.held);
+        for output in graph
+            .outputs
+            .iter()
+            .filter(|output| !held.contains(&output.address))
+        {
             let name = output.address.as_str();
             let mut read = output.dependencies.iter().filter_map(|a| graph.index(a));
             // An overlapping apply may have written an output that this one does not reach.

@@ -42,7 +42,7 @@ pub(super) fn find(
             .records
             .get(&change.address)
             .into_iter()
-            .flat_map(|record| record.all_dependencies());
+            .flat_map(|record| findings.records.used_by(record));
         for used in used.filter(|used| ending.contains(used)) {
             add(used, &change.address);
         }

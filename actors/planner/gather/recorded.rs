@@ -3,6 +3,7 @@
 use crate::graph::ResourceGraph;
 use crate::known::Known;
 use crate::planner::findings::Findings;
+use pravo_plan::Change;
 use pravo_state::Address;
 use std::collections::{HashMap, HashSet};
 
@@ -88,5 +89,27 @@ impl<'a> RecordedEdges<'a> {
             }
         }
         count
+    }
+}
+
+/// Notes the indirect users of each object that is destroyed, so that the apply can tell a new one.
+pub(super) fn note_indirect_users(records: &Known, changes: &mut [Change]) {
+    let destroying = changes.iter_mut().filter(|change| change.destroys_object());
+    let mut destroying: HashMap<_, _> = destroying
+        .map(|change| (change.address.clone(), change))
+        .collect();
+    if destroying.is_empty() {
+        return;
+    }
+
+    let all = records.indexed().map(|(_, record)| record);
+    let mut users = Vec::from_iter(all.filter(|record| !record.extras.also_uses.is_empty()));
+    users.sort_by_key(|record| &record.addr);
+    for user in users {
+        for used in &user.extras.also_uses {
+            if let Some(change) = destroying.get_mut(used) {
+                change.extras.indirect_users.push(user.addr.clone());
+            }
+        }
     }
 }

@@ -105,7 +105,11 @@ impl PlanRun<'_> {
                     add(&record.addr, std::slice::from_ref(node));
                 }
             }
-            for used in record.all_dependencies().filter(|used| is_deleted(used)) {
+            for used in records
+                .used_by(record)
+                .into_iter()
+                .filter(|used| is_deleted(used))
+            {
                 add(used, std::slice::from_ref(&record.addr));
             }
             if !destroy && is_deleted(&record.addr) {
@@ -158,7 +162,13 @@ impl PlanRun<'_> {
         let ending: BTreeSet<&Address> = ending.map(|change| &change.address).collect();
         let left_out = self.findings.left_out.iter();
         for user in left_out.filter_map(|address| self.findings.records.get(address)) {
-            if let Some(used) = user.all_dependencies().find(|used| ending.contains(used)) {
+            if let Some(used) = self
+                .findings
+                .records
+                .used_by(user)
+                .into_iter()
+                .find(|used| ending.contains(used))
+            {
                 return Err(RunError::failed(format!(
                     "the selection is not closed under dependencies: {} still uses the object of \
                      {used} that is destroyed; select both or neither",

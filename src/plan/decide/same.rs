@@ -123,6 +123,21 @@ pub fn object_name(block: &Block, object: &Data) -> Option<String> {
     Some(Value::from(plain?).to_string())
 }
 
+/// Returns the names that another record of the same type has too if it holds the same object: the
+/// [`object_name`], and the `id` if that is made of a value which can be configured.
+pub fn names(block: &Block, object: &Data) -> Vec<String> {
+    let is_chosen = |id: &&str| {
+        let settable = block
+            .attributes
+            .iter()
+            .filter(|a| a.name != "id" && !a.is_only_computed());
+        let mut values = settable.filter_map(|attribute| object.get(&attribute.name));
+        values.any(|value| has_part_of(value, id))
+    };
+    let id = id(object).filter(is_chosen).map(str::to_owned);
+    object_name(block, object).into_iter().chain(id).collect()
+}
+
 fn has_part_of(value: &Data, id: &str) -> bool {
     match value {
         Data::String(text) => {

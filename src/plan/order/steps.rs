@@ -34,8 +34,12 @@ pub struct Task<'a> {
     pub step_kind: StepKind,
     /// Its declared dependencies, sorted. Empty if the node is removed.
     pub declared: &'a [Address],
+    /// For an update, the nodes that it will use, also through data sources, sorted.
+    pub will_use: &'a [Address],
     /// Its recorded dependencies. Empty if it has no record.
     pub recorded: &'a [Address],
+    /// The other nodes that its object may use, such as those behind a data source.
+    pub indirect: &'a [Address],
     /// The dependencies of its deposed objects.
     pub deposed: &'a [Address],
     /// The nodes whose changes a data source waits for. It is read after those that are removed.
@@ -79,8 +83,9 @@ enum Tie {
     Reach,
     /// An object that is updated in place stops using the destroyed one.
     Leave,
-    /// A destroyed object was used by a deposed one, whose edges may be older than all others.
-    Deposed,
+    /// A destroyed object was used by a deposed one or indirectly. Such edges may be older than all
+    /// others.
+    Older,
     /// The order is required.
     Must,
 }
@@ -111,7 +116,7 @@ pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Addr
     let kept = between(tasks, estate);
     let mut edges = edges(tasks, estate, &kept);
     let count = 2 * tasks.len() + kept.len();
-    for tie in [Tie::Care, Tie::Same, Tie::Reach, Tie::Leave, Tie::Deposed] {
+    for tie in [Tie::Care, Tie::Same, Tie::Reach, Tie::Leave, Tie::Older] {
         let (before, after) = neighbours(count, &edges);
         if sorted(&before, &after).is_some() {
             break;
@@ -217,18 +222,25 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
         }
         let used = task.deposed.iter().filter_map(|used| indexes.get(used));
         for used in used.filter(|used| **used != at && tasks[**used].step_kind.ends()) {
-            tie(end, end_of(*used), Tie::Deposed);
+            tie(end, end_of(*used), Tie::Older);
         }
-        for used in task.recorded.iter().filter_map(|used| indexes.get(used)) {
+        let direct = task.recorded.iter().map(|used| (used, Tie::Must));
+        let indirect = task.indirect.iter().map(|used| (used, Tie::Older));
+        for (used, strength) in direct.chain(indirect) {
+            let Some(used) = indexes.get(used) else {
+                continue;
+            };
             let other = &tasks[*used];
-            let leaves = || task.declared.binary_search(other.address).is_err();
+            let leaves = || task.will_use.binary_search(other.address).is_err();
             match (task.step_kind, other.step_kind) {
-                (by, of) if by.ends() && of.ends() => tie(end, end_of(*used), Tie::Must),
+                (by, of) if by.ends() && of.ends() => tie(end, end_of(*used), strength),
                 (StepKind::Replaced | StepKind::Gone, StepKind::Changed) => {
                     tie(end, make_of(*used), Tie::Reach);
                 }
-                (StepKind::Changed, StepKind::Renewed) => tie(make, end_of(*used), Tie::Leave),
-                (StepKind::Changed, StepKind::Replaced | StepKind::Gone) if leaves() => {
+                (StepKind::Changed, StepKind::Renewed | StepKind::Gone) => {
+                    tie(make, end_of(*used), Tie::Leave)
+                }
+                (StepKind::Changed, StepKind::Replaced) if leaves() => {
                     tie(make, end_of(*used), Tie::Leave);
                 }
                 _ => {}

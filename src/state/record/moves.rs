@@ -59,6 +59,9 @@ impl Moves {
     pub fn apply(&self, record: &Record) -> Record {
         let mut next = record.clone();
         next.dependencies = self.follow(&record.dependencies).into();
+        if !record.extras.also_uses.is_empty() {
+            next.extras.also_uses = self.follow(&record.extras.also_uses);
+        }
         for (at, old) in record.extras.deposed.iter().enumerate() {
             next.extras.deposed[at].dependencies = self.follow(&old.dependencies);
         }

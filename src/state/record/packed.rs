@@ -34,6 +34,7 @@ struct Entry<'a> {
     attributes: &'a str,
     private: &'a [u8],
     dependencies: Vec<&'a str>,
+    also_uses: Vec<&'a str>,
     config_hash: &'a str,
     identity: Option<(&'a str, i64)>,
     /// The whole record as JSON, if it has any other field.
@@ -91,6 +92,12 @@ impl<'a> Entry<'a> {
             attributes: record.attributes.text(),
             private: record.extras.private.as_ref().map_or(&[], Opaque::bytes),
             dependencies: record.dependencies.iter().map(Address::as_str).collect(),
+            also_uses: record
+                .extras
+                .also_uses
+                .iter()
+                .map(Address::as_str)
+                .collect(),
             config_hash: &record.config_hash,
             identity: identity.zip(record.extras.identity_schema_version),
             text: None,
@@ -124,6 +131,12 @@ impl<'a> Entry<'a> {
             provider_config,
             identity: self.identity.map(|(text, _)| Attributes::restored(text)),
             identity_schema_version: self.identity.map(|(_, version)| version),
+            also_uses: self
+                .also_uses
+                .iter()
+                .copied()
+                .map(Address::restored)
+                .collect(),
             ..RecordExtras::default()
         };
         Some(Record {

@@ -1,0 +1,131 @@
+//! Records what a failed call left. It may have taken effect anyway, as after a timeout, so the next
+//! plan reads the record whatever its refresh age.
+
+use super::{Run, Stopped};
+use crate::node::ask::{Asked, Object};
+use crate::node::record::Succession;
+use crate::run::RunError;
+use crate::transaction::Write;
+use pravo_plan::Action;
+use pravo_state::{Action as Done, Diagnostic, Record, Touched};
+
+impl Run<'_> {
+    /// Handles a call whose outcome is unknown. An existing record loses its refresh time, so that
+    /// the next plan reads it. For a create, the lock is the only trace.
+    pub(super) async fn outcome_unknown(
+        &mut self,
+        create: bool,
+        replaces: bool,
+        stopped: Stopped,
+    ) -> Stopped {
+        let done = match (create, replaces) {
+            (_, true) => Done::Replace,
+            (true, false) => Done::Create,
+            (false, false) => Done::Update,
+        };
+        if create {
+            self.report.keep_lock = true;
+            self.report.touched = true;
+            let before = self.recorded().map_or(0, |record| record.revision);
+            let mut touched = Touched::new(self.address.clone(), done, before, 0);
+            touched.unknown = true;
+            self.note(touched).await;
+            return self.orphan_hint(stopped);
+        }
+        match self.mark_uncertain(done).await {
+            Ok(()) => stopped,
+            Err(worse) => worse,
+        }
+    }
+
+    fn orphan_hint(&self, stopped: Stopped) -> Stopped {
+        let Stopped::Failed(mut error) = stopped else {
+            return stopped;
+        };
+        error.join(RunError::of(
+            error.error_kind,
+            Diagnostic::warning(format!(
+                "{}: whether the object was created is not known; look for an object nobody \
+                 manages",
+                self.address
+            )),
+        ));
+        Stopped::Failed(error)
+    }
+
+    /// Logs that the outcome of a call is unknown, and raises the revision of its record.
+    pub(super) async fn mark_uncertain(&mut self, done: Done) -> Result<(), Stopped> {
+        let Some(mut record) = self.doubtful_record() else {
+            return Ok(());
+        };
+        self.writer()
+            .stamp(&mut record, self.recorded(), Succession::Goes);
+        let mut touched = self.touched(done, record.revision);
+        touched.unknown = true;
+        self.append(Write::Put(record, self.version()), Some(touched))
+            .await?;
+        Ok(())
+    }
+
+    /// Makes the next plan read the record. Its revision stays, so a saved plan can be tried again.
+    pub(super) async fn mark_due(&mut self) -> Result<(), Stopped> {
+        if let Some(record) = self.doubtful_record() {
+            self.append(Write::Put(record, self.version()), None)
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the record without its refresh time, and with the edges that an update would give it.
+    fn doubtful_record(&self) -> Option<Box<Record>> {
+        let mut record = Box::new(self.recorded()?.clone());
+        record.refreshed_at = None;
+
+        let change = &self.work.subject.change;
+        if change.action == Action::Update {
+            let used = self.context.graph.with_indirect(&change.dependencies);
+            record.add_uses(used.into_iter().cloned());
+        }
+        Some(record)
+    }
+
+    async fn note(&mut self, touched: Touched) {
+        self.report.logged = true;
+        let sent = self
+            .work
+            .transaction
+            .send(crate::transaction::Note(touched))
+            .await;
+        if sent.is_err() {
+            tracing::debug!("the transaction ended before a note");
+        }
+    }
+
+    /// Records the object that a failed destroy left.
+    pub(super) async fn keep_rest(
+        &mut self,
+        asked: &Asked<'_>,
+        object: Object,
+    ) -> Result<(), Stopped> {
+        let Some(stored) = self.work.subject.record.clone() else {
+            return Ok(());
+        };
+        let mut record = stored.value.clone();
+        let attributes = pravo_state::Attributes::from_data(&object.data, &asked.typed.kind);
+        record.attributes = attributes.map_err(|error| self.unkept(&error))?;
+        record.schema_version = asked.typed.schema.version;
+        record.extras.private = pravo_state::Opaque::new(object.private);
+        record.config_hash.clear();
+        record.refreshed_at = None;
+        let old = stored.value;
+        self.writer()
+            .stamp(&mut record, Some(&old), Succession::Goes);
+        let touched = self.touched(Done::Delete, record.revision);
+        self.append(
+            Write::Put(Box::new(record), Some(stored.version)),
+            Some(touched),
+        )
+        .await?;
+        Ok(())
+    }
+}

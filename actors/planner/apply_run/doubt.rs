@@ -1,0 +1,249 @@
+//! Makes the records due for a read whose objects may have gone with another one.
+//!
+//! A role takes its policies along, and a file may be the very one of another record. So the
+//! *neighbours* of an object that is destroyed or gone lose their refresh time: the records that use
+//! it, and those of its type and name. Their revisions stay, so no saved plan becomes stale.
+//!
+//! This happens before the first step, because the apply may be killed, and again after the last,
+//! because a plan may have read them in between.
+
+use super::{ApplyRun, Job, ended};
+use crate::graph::ResourceGraph;
+use crate::run::RunError;
+use crate::transaction::{Append, Back, Write, WriteBack};
+use futures_util::{StreamExt, stream};
+use pravo_plan::decide::same;
+use pravo_plan::{Change, some_of, uses};
+use pravo_state::{Address, Diagnostic, Event, Mode, Name, Record};
+use pravo_store::{Records, Versioned};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
+
+/// The number of records that are written at the same time.
+const AT_ONCE: usize = 32;
+
+/// What makes a record the neighbour of an object.
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Link {
+    /// It uses the object of this node.
+    Uses(Address),
+    /// It has this type and name.
+    Name(Name, String),
+}
+
+/// The neighbours of the objects that an apply is going to lose.
+#[derive(Default)]
+pub(super) struct Neighbours {
+    /// The links to each of those objects, with the index of its job.
+    lost: Vec<(Link, usize)>,
+    /// The types that have a [`Link::Name`] among them.
+    types: HashSet<Name>,
+    /// The links of each neighbour before the apply. A node whose new object may get one of the
+    /// names is listed too.
+    links: BTreeMap<Address, Vec<Link>>,
+    /// The records of the neighbours that the apply does not work on.
+    outside: Vec<Arc<Versioned<Record>>>,
+}
+
+/// Returns true if a change destroys an object, or its plan found the object gone.
+pub(super) fn loses_object(change: &Change) -> bool {
+    change.destroys_object() || change.gone || !change.extras.deposed.is_empty()
+}
+
+impl Neighbours {
+    /// Finds the neighbours among all records of the state.
+    pub(super) fn find(graph: &ResourceGraph, jobs: &[Job], records: &Records) -> Self {
+        let subjects = jobs.iter().filter_map(|job| job.subject.as_ref());
+        let changes = Vec::from_iter(subjects.map(|subject| &*subject.change));
+
+        let mut this = Self::default();
+        for (job, change) in changes.iter().enumerate() {
+            if let Some(record) = records
+                .get(&change.address)
+                .filter(|_| loses_object(change))
+            {
+                this.add_loss(graph, job, change, record);
+            }
+        }
+
+        let lost: HashSet<&Link> = this.lost.iter().map(|(link, _)| link).collect();
+        let planned: HashSet<_> = changes.iter().map(|change| &change.address).collect();
+        for record in records
+            .values()
+            .filter(|record| record.mode == Mode::Managed)
+        {
+            let used = uses::through_records(record.used(), |node| Some(&records.get(node)?.value));
+            let mut links = this.links_of(graph, record, used);
+            links.retain(|link| lost.contains(link));
+            if links.is_empty() {
+                continue;
+            }
+            this.links.insert(record.addr.clone(), links);
+            if !planned.contains(&record.addr) {
+                this.outside.push(Arc::clone(record));
+            }
+        }
+
+        for change in changes {
+            if change.mode == Mode::Managed && this.types.contains(&change.type_name) {
+                this.links.entry(change.address.clone()).or_default();
+            }
+        }
+        this
+    }
+
+    fn add_loss(&mut self, graph: &ResourceGraph, job: usize, change: &Change, record: &Record) {
+        self.lost.push((Link::Uses(record.addr.clone()), job));
+
+        let deposed = record.extras.deposed.iter();
+        let mut all = Vec::from_iter(deposed.flat_map(|old| names(graph, &record.of_deposed(old))));
+        if change.destroys_object() {
+            all.extend(names(graph, record));
+        }
+        for name in all {
+            self.types.insert(record.origin.type_name.clone());
+            self.lost.push((name, job));
+        }
+    }
+
+    fn links_of<'a>(
+        &self,
+        graph: &ResourceGraph,
+        record: &Record,
+        used: impl IntoIterator<Item = &'a Address>,
+    ) -> Vec<Link> {
+        let mut links = Vec::from_iter(used.into_iter().cloned().map(Link::Uses));
+        if self.types.contains(&record.origin.type_name) {
+            links.extend(names(graph, record));
+        }
+        links
+    }
+}
+
+fn names(graph: &ResourceGraph, record: &Record) -> Vec<Link> {
+    let names = graph.type_of(record).and_then(|typed| {
+        let object = typed.object(record).ok()?;
+        Some(same::names(&typed.block, &object))
+    });
+    let link = |name| Link::Name(record.origin.type_name.clone(), name);
+    names.into_iter().flatten().map(link).collect()
+}
+
+impl ApplyRun<'_> {
+    /// Puts the neighbours in doubt that this apply has not locked. After a kill, the locks of the
+    /// others have the same effect.
+    pub(super) async fn doubt_before_steps(&mut self) {
+        let records = std::mem::take(&mut self.neighbours.outside);
+        // What fails here is tried again after the steps, and reported then.
+        self.doubt_all(records).await;
+    }
+
+    /// Puts the neighbours of the objects in doubt that were in fact lost.
+    pub(super) async fn doubt_after_steps(&self) {
+        let failures = match self.damaged().await {
+            Ok(records) => self.doubt_all(records).await,
+            Err(error) => vec![format!("the resources that used it ({error})")],
+        };
+        if failures.is_empty() {
+            return;
+        }
+
+        let diagnostic = Diagnostic::warning(format!(
+            "a destroyed object may have taken others along, and these could not be marked for the \
+             next plan to read: {}; run \"pravo drift\"",
+            some_of(&Vec::from_iter(failures.iter().map(String::as_str)))
+        ));
+        self.context.progress.emit(Event::Diagnosed {
+            addr: None,
+            diagnostic,
+        });
+    }
+
+    /// Reads the records of the neighbours that no provider has made or updated since the loss.
+    async fn damaged(&self) -> Result<Vec<Arc<Versioned<Record>>>, pravo_store::Error> {
+        let mut lost_at: HashMap<&Link, usize> = HashMap::new();
+        for (link, job) in &self.neighbours.lost {
+            if let Some(at) = self.jobs[*job].lost_at {
+                let last = lost_at.entry(link).or_default();
+                *last = at.max(*last);
+            }
+        }
+        if lost_at.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let jobs: HashMap<_, _> = self.jobs.iter().map(|job| (&job.address, job)).collect();
+        let may_be_damaged = |address: &&Address| match jobs.get(*address) {
+            Some(job) if job.has_made_object() => job.made_at < self.losses,
+            Some(job) => job.report.as_ref().is_none_or(|report| !report.destroyed),
+            None => true,
+        };
+        let addresses =
+            Vec::from_iter(self.neighbours.links.keys().filter(may_be_damaged).cloned());
+        let records = self.context.locker.state().some_records(&addresses).await?;
+
+        let is_damaged = |record: &Arc<Versioned<Record>>| {
+            let Some(job) = jobs.get(&record.addr).filter(|job| job.has_made_object()) else {
+                return self.neighbours.links[&record.addr]
+                    .iter()
+                    .any(|link| lost_at.contains_key(link));
+            };
+            // A new object was made to use the new ones.
+            let is_new = job.report.as_ref().is_some_and(|report| report.added);
+            let used = record.used().filter(|_| !is_new);
+            let links = self.neighbours.links_of(&self.context.graph, record, used);
+            links
+                .iter()
+                .any(|link| lost_at.get(link) > Some(&job.made_at))
+        };
+        Ok(records.into_values().filter(is_damaged).collect())
+    }
+
+    /// Takes the refresh time from records. Returns the address and the reason for each failure.
+    async fn doubt_all(&self, mut records: Vec<Arc<Versioned<Record>>>) -> Vec<String> {
+        records.retain(|record| record.refreshed_at.is_some());
+        let failure = async |record: &Arc<Versioned<Record>>| {
+            let error = self.doubt(record).await.err()?;
+            Some(format!(
+                "{} ({})",
+                record.addr,
+                error.diagnostics.first()?.summary
+            ))
+        };
+        let failures: Vec<_> = stream::iter(&records)
+            .map(|record| failure(record))
+            .buffered(AT_ONCE)
+            .collect()
+            .await;
+        failures.into_iter().flatten().collect()
+    }
+
+    async fn doubt(&self, read: &Versioned<Record>) -> Result<(), RunError> {
+        let next = Record {
+            refreshed_at: None,
+            ..read.value.clone()
+        };
+
+        if self.locks.contains_key(&read.addr) {
+            let written = self.transaction.send(Append {
+                write: Write::Put(Box::new(next), Some(read.version.clone())),
+                expects: read.at(),
+                touched: None,
+            });
+            return written
+                .await
+                .map_err(|_| ended("the transaction"))?
+                .map(drop);
+        }
+
+        let written = self.transaction.send(WriteBack {
+            read: read.clone(),
+            next,
+            touched: None,
+        });
+        match written.await.map_err(|_| ended("the transaction"))?? {
+            Back::Written(_) => Ok(()),
+            Back::Held | Back::Moved => Err(RunError::failed("another command is using it")),
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Collects the edges that order the steps of an apply, and passes them to [`apply_order`].
+
+use super::ApplyRun;
+use crate::node::apply::Subject;
+use crate::run::RunError;
+use pravo_plan::Action;
+use pravo_plan::order::{Order, StepKind, Task, apply_order};
+use pravo_state::Address;
+
+/// The lists of a [`Task`] that neither its change nor its record has ready.
+#[derive(Default)]
+struct Edges {
+    deposed: Vec<Address>,
+    will_use: Vec<Address>,
+}
+
+impl ApplyRun<'_> {
+    /// Returns the steps with their order.
+    pub(super) fn order(&self) -> Result<Order, RunError> {
+        let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
+        let edges = Vec::from_iter(subjects.clone().map(|subject| self.edges_of(subject)));
+        let tasks = Vec::from_iter(
+            subjects
+                .zip(&edges)
+                .map(|(subject, edges)| task(subject, edges)),
+        );
+
+        apply_order(&tasks, &self.context.graph.graph).map_err(|cycle| {
+            let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
+            RunError::failed(format!(
+                "dependency cycle between {}: no order of creating and destroying them works",
+                names.join(", ")
+            ))
+        })
+    }
+
+    fn edges_of(&self, subject: &Subject) -> Edges {
+        let mut edges = Edges::default();
+        if let Some(record) = &subject.record {
+            edges.deposed.extend(record.deposed_dependencies().cloned());
+        }
+        if subject.change.action == Action::Update {
+            let used = self
+                .context
+                .graph
+                .with_indirect(&subject.change.dependencies);
+            edges.will_use.extend(used.into_iter().cloned());
+        }
+        edges
+    }
+}
+
+fn task<'a>(subject: &'a Subject, edges: &'a Edges) -> Task<'a> {
+    let change = &subject.change;
+    let record = subject.record.as_ref();
+    Task {
+        address: &change.address,
+        step_kind: step_kind(subject),
+        declared: if change.removed {
+            &[]
+        } else {
+            &change.dependencies
+        },
+        will_use: &edges.will_use,
+        recorded: record.map_or(&[], |record| &record.dependencies),
+        indirect: record.map_or(&[], |record| &record.extras.also_uses),
+        deposed: &edges.deposed,
+        awaited: change.awaited_changes(),
+        successor: change.extras.successor.as_ref(),
+    }
+}
+
+fn step_kind(subject: &Subject) -> StepKind {
+    let change = &subject.change;
+    match change.action {
+        _ if change.removed => StepKind::Gone,
+        _ if subject.ends_first() => StepKind::Replaced,
+        _ if subject.creates_first() => StepKind::Renewed,
+        Action::Update => StepKind::Changed,
+        _ => StepKind::Made,
+    }
+}
