@@ -1,9 +1,11 @@
 //! Translates the blocks of each module, and puts them into files.
 
+mod coverage;
 mod left;
 mod resources;
 mod variables;
 
+pub(crate) use coverage::unmarked;
 pub use left::left_file;
 pub(crate) use resources::ignored;
 pub(crate) use variables::variable_type;
@@ -14,6 +16,7 @@ use crate::providers::{Instance, definition};
 use crate::scope::{Scope, Shared};
 use crate::{File, Job, Translation};
 use pravo_hcl::{Block, Expr, Kind};
+use pravo_spec::generate::module_path;
 use pravo_state::Type;
 use std::collections::BTreeMap;
 
@@ -179,6 +182,7 @@ impl Scope<'_> {
             let mut fields = Vec::new();
             for block in run {
                 let translated = self.nested(|scope| scope.block(block));
+                self.remark_on_omissions(block);
                 fields.push(
                     self.commented(&block.comments, &translated)
                         .trim()
@@ -241,12 +245,8 @@ impl Scope<'_> {
                 let text = "the state is now in pravo.state. Set $settings.state and run \"pravo state push\" before a colleague applies.";
                 self.remark(block.line, "backend", text);
             }
-            "terraform" | "moved" | "import" | "removed" => {}
-            other => self.remark(
-                block.line,
-                "block",
-                format!("the {other} block is left out. Write a check as a policy."),
-            ),
+            // The others concern only the state, or have their remark.
+            _ => {}
         }
         String::new()
     }
@@ -293,7 +293,8 @@ impl Scope<'_> {
 
     fn module_call(&mut self, block: &Block) -> String {
         let (name, folder) = (&block.labels[0], self.shared.job.folder);
-        let head = format!("module: {}:", self.label(name));
+        let label = self.label(name);
+        let condition = self.enabled(block);
         let Some(called) = self
             .module
             .calls
@@ -305,7 +306,7 @@ impl Scope<'_> {
                 "module",
                 format!("the module {name} is not installed. Run \"terraform init\" first."),
             );
-            return format!("{head} {}", self.missing());
+            return format!("module: {label}: {}", self.missing());
         };
         let value = self.repeat(block, |scope| {
             let passed = folder.passed(scope.module, block).into_iter();
@@ -329,7 +330,7 @@ impl Scope<'_> {
                     .then(|| format!("\"var\": {}", scope.enclose(['{', '}'], &inputs, true))),
             );
             let directory = directory(called);
-            let mut path = format!("pravo.local/{}/{directory}", folder.package());
+            let mut path = format!("{}/{directory}", module_path(folder.package()));
             path.extend(
                 (directory.rsplit('/').next() != Some(&called.package))
                     .then(|| format!(":{}", called.package)),
@@ -350,8 +351,22 @@ impl Scope<'_> {
         } else {
             ""
         };
-        format!("{outer}{head} {value}")
+        format!("{outer}module: {}", field_if(condition, &label, &value))
     }
+}
+
+/// Returns a field, in a struct with its condition if it has one.
+fn field_if(condition: Option<String>, label: &str, value: &str) -> String {
+    match condition {
+        Some(condition) => format!("{{if {condition} {{\n{label}: {value}\n}}}}"),
+        None => format!("{label}: {value}"),
+    }
+}
+
+/// Returns an argument of the `lifecycle` block in a block.
+pub(crate) fn lifecycle_argument<'a>(block: &'a Block, name: &str) -> Option<&'a Expr> {
+    let mut lifecycles = block.body.blocks().filter(|it| it.name == "lifecycle");
+    lifecycles.find_map(|lifecycle| lifecycle.body.get(name))
 }
 
 fn is_true(block: &Block, name: &str) -> bool {

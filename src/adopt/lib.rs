@@ -15,7 +15,7 @@ mod scope;
 pub use blocks::{left_file, translate};
 pub use folder::Folder;
 pub use inputs::Inputs;
-pub use moved::{follow_moves, has_block};
+pub use moved::{follow_moves, has_block, has_import, is_forgotten};
 pub use providers::full_source;
 
 use pravo_spec::generate::Category;

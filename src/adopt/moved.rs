@@ -1,5 +1,7 @@
-//! Gives the instances of a state file the names that the configuration has for them now.
+//! Gives the instances of a state file the names that the configuration has for them now, and
+//! finds the `removed` and `import` blocks that name them.
 
+use crate::blocks::lifecycle_argument;
 use crate::folder::{Folder, Module};
 use pravo_hcl::{Block, Expr, Kind};
 use pravo_state::record::tfstate::InstanceName;
@@ -34,6 +36,53 @@ pub fn follow_moves(folder: &Folder, mut name: InstanceName) -> InstanceName {
 /// Returns true if the configuration has the block of an instance, whatever its keys are.
 pub fn has_block(folder: &Folder, name: &InstanceName) -> bool {
     block_of(folder, name).is_some()
+}
+
+/// Returns true if a `removed` block names an instance, and does not ask to destroy its object.
+pub fn is_forgotten(folder: &Folder, name: &InstanceName) -> bool {
+    naming(folder, name, "removed", "from").any(|block| {
+        lifecycle_argument(block, "destroy").is_none_or(|it| *it.kind != Kind::Bool(true))
+    })
+}
+
+/// Returns true if an `import` block may name an instance.
+pub fn has_import(folder: &Folder, name: &InstanceName) -> bool {
+    naming(folder, name, "import", "to").next().is_some()
+}
+
+/// Returns the blocks of a type whose argument names the resource of an instance, or a module around
+/// it. Keys are not compared, because they may be computed.
+fn naming<'a>(
+    folder: &'a Folder,
+    name: &'a InstanceName,
+    kind: &'a str,
+    argument: &'a str,
+) -> impl Iterator<Item = &'a Block> {
+    modules(folder, name)
+        .enumerate()
+        .flat_map(move |(depth, module)| {
+            let calls = name.modules[depth..]
+                .iter()
+                .flat_map(|(call, _)| ["module", call]);
+            let own = Vec::from_iter(calls.chain([name.kind.as_str(), name.name.as_str()]));
+            module
+                .all(kind)
+                .map(|(_, block)| block)
+                .filter(move |block| {
+                    let named = block.body.get(argument).and_then(names);
+                    named.is_some_and(|named| own.starts_with(&named))
+                })
+        })
+}
+
+/// Returns the names in a reference, without its keys.
+fn names(value: &Expr) -> Option<Vec<&str>> {
+    match &*value.kind {
+        Kind::Name(name) => Some(vec![name]),
+        Kind::Get(inner, name) => Some([names(inner)?, vec![name]].concat()),
+        Kind::Index(inner, _) => names(inner),
+        _ => None,
+    }
 }
 
 fn block_of<'a>(folder: &'a Folder, name: &InstanceName) -> Option<&'a Block> {

@@ -256,6 +256,16 @@ impl Recorded {
         })
     }
 
+    /// Returns a remark on the state file.
+    fn remark(&self, code: &'static str, text: String) -> Remark {
+        Remark {
+            file: self.path.display().to_string(),
+            line: 0,
+            code,
+            text,
+        }
+    }
+
     fn expects_change(&self, name: &InstanceName) -> bool {
         self.expected
             .as_ref()

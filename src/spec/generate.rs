@@ -20,7 +20,7 @@ use serde_json::value::RawValue;
 use std::collections::HashMap;
 use std::path::Path;
 
-pub use names::{import_path, package_name, source_of_import};
+pub use names::{import_path, module_path, package_name, source_of_import};
 pub(crate) use package::member_of;
 pub use package::{is_part, parameter_name};
 pub use partial::read_schema_of;

@@ -1,6 +1,6 @@
 //! Translates resources and data sources: their loops, attributes, blocks and lifecycles.
 
-use super::is_true;
+use super::{field_if, lifecycle_argument};
 use crate::code::{Code, member, quote};
 use crate::inputs::literal;
 use crate::moved::steps;
@@ -72,18 +72,15 @@ impl Scope<'_> {
     pub(super) fn resource_block(&mut self, block: &Block) -> String {
         let (kind, name) = (&block.labels[0], self.label(&block.labels[1]));
         let (head, definition) = match block.name.as_str() {
-            "resource" => (format!("{kind}: {name}:"), "Resource"),
-            "data" => (format!("data: {}: {name}:", self.label(kind)), "Data"),
-            _ => (
-                format!("ephemeral: {}: {name}:", self.label(kind)),
-                "Ephemeral",
-            ),
+            "resource" => (format!("{kind}:"), "Resource"),
+            "data" => (format!("data: {}:", self.label(kind)), "Data"),
+            _ => (format!("ephemeral: {}:", self.label(kind)), "Ephemeral"),
         };
         if kind == REMOTE_STATE {
             let text = "the outputs of this remote state are now a copy in secrets.cue. Use pravo.#RemoteOutputs once that root is adopted.";
             self.remark(block.line, "remote-state", text);
             return format!(
-                "{head} {}",
+                "{head} {name}: {}",
                 self.repeat(block, |scope| {
                     let has_copy = !scope.shared.job.instances.is_empty();
                     format!(
@@ -93,6 +90,7 @@ impl Scope<'_> {
                 })
             );
         }
+        let condition = self.enabled(block);
         let value = self.repeat(block, |scope| {
             let schema = scope.schema(block);
             let mut fields = scope.body(&block.body, schema.as_deref(), &META, Some(block));
@@ -111,7 +109,15 @@ impl Scope<'_> {
                 )
             }
         });
-        format!("{head} {value}")
+        format!("{head} {}", field_if(condition, &name, &value))
+    }
+
+    /// Returns the condition under which a resource or a module exists, if it has one.
+    pub(super) fn enabled(&mut self, block: &Block) -> Option<String> {
+        Some(
+            self.inline(lifecycle_argument(block, "enabled")?, &Type::Bool)
+                .text,
+        )
     }
 
     /// Returns the value of a block: what `one` gives, in a loop if it has `count` or `for_each`.
@@ -183,51 +189,22 @@ impl Scope<'_> {
 
     fn lifecycle(&mut self, block: &Block) -> Option<String> {
         let mut fields = Vec::new();
-        for inner in block.body.blocks() {
-            if inner.name == "provisioner" {
-                let text = "pravo runs no provisioner, so this one is left out. Move its work to the image or to a script.";
-                self.remark(inner.line, "provisioner", text);
-            }
-            if inner.name != "lifecycle" {
-                continue;
-            }
-            let flags = ["create_before_destroy", "prevent_destroy"]
-                .into_iter()
-                .filter(|name| is_true(inner, name));
-            fields.extend(flags.map(|name| format!("{name}: true")));
-            let triggers = self.references(inner.body.get("replace_triggered_by"));
-            fields.extend(
-                (!triggers.is_empty())
-                    .then(|| format!("replace_triggered_by: [{}]", triggers.join(", "))),
-            );
-            for rule in inner.body.blocks() {
-                self.remark(
-                    rule.line,
-                    "condition",
-                    format!(
-                        "pravo does not check this {}. Write it as a policy.",
-                        rule.name
-                    ),
-                );
-            }
-            let known = [
-                "create_before_destroy",
-                "prevent_destroy",
-                "replace_triggered_by",
-                "ignore_changes",
-            ];
-            for other in inner
-                .body
-                .attributes()
-                .filter(|it| !known.contains(&it.name.as_str()))
-            {
-                self.remark(
-                    other.value.line,
-                    "lifecycle",
-                    format!("{} is left out. Write it in CUE.", other.name),
-                );
+        for (name, default) in [
+            ("create_before_destroy", false),
+            ("prevent_destroy", false),
+            ("destroy", true),
+        ] {
+            let given = lifecycle_argument(block, name);
+            if let Some(value) = given.filter(|value| *value.kind != Kind::Bool(default)) {
+                fields.push(format!("{name}: {}", self.inline(value, &Type::Bool).text));
             }
         }
+
+        let triggers = self.references(lifecycle_argument(block, "replace_triggered_by"));
+        if !triggers.is_empty() {
+            fields.push(format!("replace_triggered_by: [{}]", triggers.join(", ")));
+        }
+
         match &ignored(block)[..] {
             [] => {}
             [all] if all == "all" => fields.push("ignore_changes: \"all\"".to_owned()),

@@ -1,6 +1,6 @@
 //! Translates variables: their types, their defaults, and the values that they are given.
 
-use super::{Bodies, SECRETS, is_true};
+use super::{Bodies, SECRETS, is_true, unmarked};
 use crate::Caution;
 use crate::code::{Code, comment, member, quote};
 use crate::folder::Module;
@@ -106,7 +106,7 @@ fn call_of(mut value: &Expr) -> Option<&str> {
 /// Returns the type of the tag for a variable, if one can set it.
 fn tag_type(block: &Block, value: Option<&Expr>) -> Option<&'static str> {
     match (variable_type(block), value.map(|it| &*it.kind)) {
-        _ if is_true(block, "sensitive") => None,
+        _ if is_true(block, "sensitive") || is_true(block, "ephemeral") => None,
         (Type::String, _) | (Type::Dynamic, Some(Kind::Template(_)) | None) => Some(""),
         (Type::Number, _) | (Type::Dynamic, Some(Kind::Number(_))) => Some(",type=number"),
         (Type::Bool, _) | (Type::Dynamic, Some(Kind::Bool(_))) => Some(",type=bool"),
@@ -195,7 +195,8 @@ impl Scope<'_> {
     pub(super) fn variable_block(&mut self, block: &Block) -> String {
         let (name, is_root) = (&block.labels[0], self.index == 0);
         let given = self.shared.job.inputs.values.get(name).filter(|_| is_root);
-        let is_secret = is_true(block, "sensitive");
+        let is_ephemeral = is_true(block, "ephemeral");
+        let is_secret = is_true(block, "sensitive") && !is_ephemeral;
         let passed = passed_default(self.module, block);
         let default = block
             .body
@@ -232,6 +233,14 @@ impl Scope<'_> {
                 block.line,
                 "secret",
                 format!("{name} is in {SECRETS}.cue as a plain value, {advice}"),
+            );
+        }
+        if is_root && (is_secret || is_ephemeral) && given.is_none() {
+            let mark = if is_secret { "sensitive" } else { "ephemeral" };
+            self.remark(
+                block.line,
+                "secret",
+                unmarked(&format!("the {mark} variable {name}")),
             );
         }
         self.validations(block);
@@ -324,6 +333,31 @@ impl Scope<'_> {
         fields
     }
 
+    /// Returns the fields that read a sensitive or ephemeral variable from `TF_VAR_NAME`.
+    fn environment_variable(&mut self, block: &Block) -> String {
+        let name = &block.labels[0];
+        let text = if self.shared.job.inputs.from_environment.contains(name) {
+            format!("{name} is still read from TF_VAR_{name}, so keep that set.")
+        } else {
+            format!("{name} is ephemeral, so its value is not copied. Set it as TF_VAR_{name}.")
+        };
+        self.remark(block.line, "environment", text);
+
+        let (definition, mark) = if is_true(block, "ephemeral") {
+            (member("pravo.dev/pravo.#SecretEnv"), "")
+        } else {
+            (member("pravo.dev/pravo.#Env"), ", sensitive: true")
+        };
+        let source = format!("{definition} & {{name: \"TF_VAR_{name}\"{mark}}}");
+        let mut value = format!("secret{}.value", crate::code::select(name));
+        if !matches!(variable_type(block), Type::String | Type::Dynamic) {
+            value = format!("{}({value})", member("encoding/json.Unmarshal"));
+        }
+
+        let label = self.label(name);
+        format!("secret: {label}: {source}\nvar: {label}: {value}\n")
+    }
+
     /// Adds the values of the root's variables, and those of remote states, to their files.
     pub(super) fn root_values(&mut self, bodies: &mut Bodies) {
         let job = self.shared.job;
@@ -347,36 +381,23 @@ impl Scope<'_> {
             };
             let label = self.label(name);
             self.file = file.to_owned();
-            let (target, line) = if is_secret && job.inputs.from_environment.contains(name) {
-                self.remark(
-                    block.line,
-                    "environment",
-                    format!("{name} is still read from TF_VAR_{name}, so keep that set."),
-                );
-                let source = format!(
-                    "{} & {{name: \"TF_VAR_{name}\", sensitive: true}}",
-                    member("pravo.dev/pravo.#Env")
-                );
-                (
-                    "values",
-                    format!(
-                        "secret: {label}: {source}\nvar: {label}: secret{}.value\n",
-                        crate::code::select(name)
-                    ),
-                )
-            } else {
-                let text = self.value(value, &kind).text;
-                // As a default, the value can still be changed by the tag.
-                let text = if tag_type(block, Some(value)).is_some() {
-                    format!("*{text} | _")
+            let is_ephemeral = is_true(block, "ephemeral") && job.inputs.values.contains_key(name);
+            let (target, line) =
+                if is_ephemeral || is_secret && job.inputs.from_environment.contains(name) {
+                    ("values", self.environment_variable(block))
                 } else {
-                    text
+                    let text = self.value(value, &kind).text;
+                    // As a default, the value can still be changed by the tag.
+                    let text = if tag_type(block, Some(value)).is_some() {
+                        format!("*{text} | _")
+                    } else {
+                        text
+                    };
+                    (
+                        if is_secret { SECRETS } else { "values" },
+                        format!("var: {label}: {text}\n"),
+                    )
                 };
-                (
-                    if is_secret { SECRETS } else { "values" },
-                    format!("var: {label}: {text}\n"),
-                )
-            };
             *bodies.entry(target.to_owned()).or_default() += &line;
         }
         for (name, record) in job

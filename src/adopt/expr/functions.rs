@@ -131,6 +131,10 @@ impl Scope<'_> {
         wanted: &Type,
     ) -> Code {
         let name = name.strip_prefix("core::").unwrap_or(name);
+        if name == "sensitive" {
+            self.remark(line, "secret", crate::blocks::unmarked("sensitive()"));
+        }
+
         let direct = (!expands).then(|| {
             self.in_language(name, arguments, wanted)
                 .or_else(|| self.file_function(name, arguments, line))

@@ -1,6 +1,6 @@
 //! Proves a translation by a plan: it may change only what Terraform would change too.
 
-use super::{AdoptOptions, Adoption, Recorded, Remark};
+use super::{AdoptOptions, Adoption, Recorded};
 use crate::context::Context;
 use crate::error::Error;
 use crate::plan::{Pending, PlanOptions, Purpose};
@@ -61,14 +61,7 @@ pub(super) fn check(
     let unread = unread.changes.iter().filter(|it| it.is_change());
     let unread = HashSet::<&Address>::from_iter(unread.map(|it| &it.address));
     let pending = plan(Refresh::All, Purpose::Apply)?;
-    let mut remark = |code, text| {
-        adoption.remarks.push(Remark {
-            file: recorded.path.display().to_string(),
-            line: 0,
-            code,
-            text,
-        });
-    };
+    let mut remark = |code, text| adoption.remarks.push(recorded.remark(code, text));
     let changes = Vec::from_iter(pending.plan().changes.iter().filter(|it| it.is_change()));
     let mut unexplained = Vec::new();
     for change in &changes {

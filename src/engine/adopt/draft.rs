@@ -58,7 +58,8 @@ impl Draft {
             dir,
             files: BTreeMap::new(),
         };
-        let module = format!("module: \"pravo.local/{package}\"\nlanguage: version: \"v0.16.0\"\n");
+        let path = pravo_spec::generate::module_path(package);
+        let module = format!("module: \"{path}\"\nlanguage: version: \"v0.16.0\"\n");
         for (path, text) in [
             (".gitignore", "*\n"),
             ("cue.mod/gen/pravo.dev/.gitignore", "*\n"),

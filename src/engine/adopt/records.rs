@@ -8,9 +8,12 @@ use crate::project::Project;
 use crate::schemas::Schemas;
 use crate::state::tfstate::record_of;
 use pravo_actors::Secrets;
-use pravo_adopt::{Instances, Job, full_source, has_block, left_file};
+use pravo_adopt::{Instances, Job, full_source, has_block, has_import, is_forgotten, left_file};
+use pravo_plan::decide::value_at;
+use pravo_spec::generate::Category;
 use pravo_spec::{NodeDecl, Specification};
-use pravo_state::{Address, Mode, OutputChanges, Record, Step};
+use pravo_state::record::tfstate::InstanceName;
+use pravo_state::{Address, AttributePath, Mode, OutputChanges, Record, Step};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
@@ -65,12 +68,28 @@ pub(super) fn import(
     adoption: &mut Adoption,
 ) -> Result<(), Error> {
     let mut specification = evaluate(&draft.project, job.instances, true)?;
+    refuse_pending_imports(job, &specification)?;
+    for (name, record) in job.instances {
+        if let Some(text) = lost_marks(job, &mut specification, name, record) {
+            adoption.remarks.push(recorded.remark("secret", text));
+        }
+    }
+
     let declared =
         HashSet::<&Address>::from_iter(specification.nodes().iter().map(|node| &node.address));
     let (mut records, mut left) = (HashMap::new(), Vec::new());
+    let mut forgotten = 0;
     for (name, record) in job.instances {
         let mut address = name.address();
         if name.mode == Mode::Managed && !declared.contains(&address) {
+            if is_forgotten(job.folder, name) {
+                adoption.remarks.push(recorded.remark(
+                    "removed",
+                    format!("{name} is not adopted, as its removed block says. The object stays."),
+                ));
+                forgotten += 1;
+                continue;
+            }
             if has_block(job.folder, name) && !recorded.expects_change(name) {
                 return Err(Error::failed(format!(
                     "the state has {name}, and the translation of its block does not. If Terraform \
@@ -119,6 +138,64 @@ pub(super) fn import(
     let context = &Context::begin(&draft.project);
     let locker = context.writer(context.read_state()?)?;
     context.wait(locker.import_records(&Vec::from_iter(&records), &outputs))?;
-    adoption.state = Some((recorded.path.clone(), recorded.resources()));
+    adoption.state = Some((recorded.path.clone(), recorded.resources() - forgotten));
     Ok(())
+}
+
+/// Fails if Terraform would import an object that the translation would create.
+fn refuse_pending_imports(job: &Job<'_>, specification: &Specification) -> Result<(), Error> {
+    let resources = specification
+        .nodes()
+        .iter()
+        .filter(|node| node.mode == Mode::Managed);
+    let mut names = resources.filter_map(|node| {
+        InstanceName::parse(&node.address, node.mode, &node.resource_type.type_name)
+    });
+    match names.find(|name| !job.instances.contains_key(name) && has_import(job.folder, name)) {
+        Some(name) => Err(Error::failed(format!(
+            "{name} has an import block and is not in the state yet; apply once with Terraform"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Returns a remark if Terraform's state marks attributes as sensitive, and the translation does not.
+fn lost_marks(
+    job: &Job<'_>,
+    specification: &mut Specification,
+    name: &InstanceName,
+    record: &Record,
+) -> Option<String> {
+    let address = name.address();
+    if record.extras.sensitive.is_empty() || specification.node(&address).is_none() {
+        return None;
+    }
+    let category = match name.mode {
+        Mode::Managed => Category::Resource,
+        Mode::Data => Category::Data,
+    };
+    let block = (job.schemas)(&record.origin.provider, category, &name.kind)?;
+    let object = record.attributes.data(&block.implied_type()).ok()?;
+    let mut ours = pravo_state::sensitive(&block, &object);
+    ours.extend(specification.sensitive_inputs(&address).paths);
+
+    // Terraform may mark a whole set or map where pravo marks the secret in it.
+    let overlap =
+        |a: &AttributePath, b: &AttributePath| a.0.starts_with(&b.0) || b.0.starts_with(&a.0);
+    let is_lost = |path: &AttributePath| {
+        let is_set = value_at(&object, path).is_some_and(|value| !value.is_null());
+        is_set && !ours.iter().any(|own| overlap(own, path))
+    };
+    let theirs = record
+        .extras
+        .sensitive
+        .iter()
+        .filter_map(|it| AttributePath::parse(it));
+    let lost = Vec::from_iter(theirs.filter(is_lost).map(|path| path.to_string()));
+    (!lost.is_empty()).then(|| {
+        format!(
+            "{name} has sensitive values that pravo's plans may show: {}.",
+            lost.join(", ")
+        )
+    })
 }

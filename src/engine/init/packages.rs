@@ -82,9 +82,8 @@ impl Module {
     }
 
     fn write_module(&self, language: &str) -> Result<bool, Error> {
-        let package = root_package(&self.root).unwrap_or_else(|| "estate".to_owned());
-        let text =
-            format!("module: \"pravo.local/{package}\"\nlanguage: version: \"{language}\"\n");
+        let path = pravo_spec::generate::module_path(&root_package(&self.root).unwrap_or_default());
+        let text = format!("module: \"{path}\"\nlanguage: version: \"{language}\"\n");
         self.write(&GeneratedFile {
             path: MODULE.to_owned(),
             bytes: text.into_bytes(),

@@ -70,6 +70,19 @@ pub fn package_name(kind: &str) -> String {
     name
 }
 
+/// Returns a valid path for a new CUE module, whatever its folder or package is called.
+pub fn module_path(name: &str) -> String {
+    let name = name.to_ascii_lowercase();
+    let words = name.split(|c: char| !c.is_ascii_alphanumeric());
+    let name = Vec::from_iter(words.filter(|word| !word.is_empty())).join("_");
+
+    // CUE refuses the names of Windows devices on every system.
+    match name.trim_end_matches(|c: char| c.is_ascii_digit()) {
+        "" | "aux" | "com" | "con" | "lpt" | "nul" | "prn" => "pravo.local/estate".to_owned(),
+        _ => format!("pravo.local/{name}"),
+    }
+}
+
 /// Formats a name as a field label. Keywords, predeclared and imported names, and names that would
 /// be hidden are quoted, because a quoted label captures no reference.
 pub(super) fn label(name: &str) -> String {
