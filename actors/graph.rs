@@ -203,6 +203,26 @@ impl Types {
     }
 }
 
+/// Returns a warning for rotations that no plan would notice. Their provider learns only from a
+/// read that the time has passed.
+fn unwatched_rotations(nodes: &[Declared]) -> Option<String> {
+    let is_unwatched =
+        |node: &&Declared| node.decl.resource_type.type_name == "time_rotating" && !node.own_age;
+    let unwatched = Vec::from_iter(
+        nodes
+            .iter()
+            .filter(is_unwatched)
+            .map(|node| &node.decl.address),
+    );
+    (!unwatched.is_empty()).then(|| {
+        format!(
+            "{}: a time_rotating expires only when a plan reads it; add $lifecycle: refresh: \
+             \"always\"",
+            pravo_state::diagnostic::few(unwatched, 3)
+        )
+    })
+}
+
 /// Converts a refresh age from the specification to the form that the planner uses.
 pub(crate) fn age(age: &pravo_spec::Age) -> Age {
     match age {
@@ -266,9 +286,11 @@ impl ResourceGraph {
             instances.insert(instance.decl.key.clone(), instance);
         }
         let outputs = spec.outputs();
+        let mut warnings = spec.warnings();
+        warnings.extend(unwatched_rotations(&nodes));
         Ok(Self {
-            open: Open::new(spec, &graph, &outputs, records),
-            warnings: spec.warnings(),
+            open: Open::new(spec, &graph, &outputs, records, &types),
+            warnings,
             has_answers: false,
             unread_protection: None,
             with_secrets: (0..nodes.len())

@@ -1,7 +1,9 @@
 //! The contents of a state that a run starts from.
 
+use crate::run::RunError;
+use crate::writes::Writes;
 use pravo_state::{Lock, Outputs};
-use pravo_store::{Error, Records, State, Versioned};
+use pravo_store::{Error, LockError, Locker, Records, State, Versioned, moves};
 use std::time::{Duration, Instant};
 
 /// The contents of a state, read just now.
@@ -48,5 +50,29 @@ impl Loaded {
             rest,
             took,
         })
+    }
+
+    /// Finishes the moves of a command that was killed, and reads the state again. A run that can't
+    /// write finishes them in memory, and becomes read-only.
+    ///
+    /// # Errors
+    /// Fails if a run that has to write can't finish them.
+    pub async fn finish_moves(
+        &mut self,
+        locker: &Locker,
+        writes: &mut Writes,
+    ) -> Result<(), RunError> {
+        if *writes != Writes::Nothing {
+            match locker.finish_moves(&self.records).await {
+                Ok(()) => {
+                    *self = Self::read(locker.state(), self.rest.is_some()).await?;
+                    return Ok(());
+                }
+                Err(LockError::State(_)) if *writes != Writes::All => *writes = Writes::Nothing,
+                Err(refusal) => return Err(RunError::rejected("plan", &refusal)),
+            }
+        }
+        moves::as_finished(&mut self.records);
+        Ok(())
     }
 }

@@ -131,7 +131,13 @@ impl World {
         let life = Arc::new(Life::new(dies_at));
         let locker = self.locker(&life)?;
         let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
-        let loaded = block_on(Loaded::read(locker.state(), false)).unwrap()?;
+        let mut loaded = block_on(Loaded::read(locker.state(), false)).unwrap()?;
+        if pravo_store::moves::unfinished(&loaded.records)
+            .next()
+            .is_some()
+        {
+            block_on(loaded.finish_moves(&locker, &mut crate::Writes::All)).unwrap()?;
+        }
         let (events, heard) = unbounded();
         let plugins: Arc<dyn Plugins> = Arc::new(CloudPlugins::new(
             Arc::clone(&self.cloud),

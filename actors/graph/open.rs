@@ -1,6 +1,8 @@
 //! Open containers: parts of a specification that are not decided yet, such as the body of a
 //! condition on an `id`. No record in one is deleted.
 
+mod imports;
+
 use super::Types;
 use crate::secrets::Secrets;
 use crate::specified::Specified;
@@ -27,8 +29,8 @@ pub(crate) struct Open {
     pub(crate) outputs: BTreeSet<String>,
     /// The addresses that a `$from` in an open container may name.
     former: Vec<FormerName>,
-    /// The IDs that a `$import` in an open container may name; `None` stands for any.
-    imports: BTreeSet<Option<String>>,
+    /// The records whose objects a `$import` in an open container may name.
+    imported: BTreeSet<Address>,
 }
 
 /// The nodes that decide each container, by its path. The package has the empty path.
@@ -102,6 +104,7 @@ impl Open {
         graph: &Graph,
         outputs: &[OutputDecl],
         records: &Records,
+        types: &Types,
     ) -> Self {
         let containers = spec.open_containers();
         if containers.is_empty() {
@@ -125,7 +128,7 @@ impl Open {
             stuck_paths,
             held: Vec::new(),
             former: spec.former_names(),
-            imports: spec.import_ids().into_iter().collect(),
+            imported: imports::named_records(&spec.import_ids(), records, types),
         };
         open.hold(readers, graph, outputs);
         open
@@ -163,35 +166,16 @@ impl Open {
     pub(crate) fn keeps(&self, record: &Record) -> bool {
         let key = &record.origin.provider_key;
         let may_be_named = |address: &Address| {
-            self.contains(address.as_str()) || self.former.iter().any(|name| name.may_be(address))
+            self.contains(address.as_str())
+                || self.imported.contains(address)
+                || self.former.iter().any(|name| name.may_be(address))
         };
         let is_stuck = self.stuck_paths.around(record.addr.as_str()).next();
         is_stuck.is_some()
             || !self.containers.is_empty()
                 && (record.addresses().any(may_be_named)
-                    || self.may_import(record)
                     || self.contains(key)
                     || self.contains(&format!("${key}")))
-    }
-
-    /// An object is imported by an ID that contains its `id`, or by another attribute, such as its
-    /// name.
-    fn may_import(&self, record: &Record) -> bool {
-        if self.imports.is_empty() {
-            return false;
-        }
-        let attributes = record.attributes.value();
-        let values = attributes
-            .as_object()
-            .into_iter()
-            .flat_map(|all| all.values());
-        let mut names = values.filter_map(|value| value.as_str().map(str::to_owned));
-        let id = record.attributes.id().filter(|id| !id.is_empty());
-        let has_id = |import: &String| id.as_ref().is_some_and(|id| import.contains(id));
-        self.imports
-            .iter()
-            .any(|import| import.as_ref().is_none_or(has_id))
-            || names.any(|name| self.imports.contains(&Some(name)))
     }
 
     /// Returns the paths of all containers.

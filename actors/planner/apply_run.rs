@@ -27,7 +27,7 @@ use actix::{Actor, Addr};
 use doubt::Neighbours;
 use pravo_plan::order::{Order as Steps, Step};
 use pravo_plan::propagation::{Propagation, Visit};
-use pravo_plan::stale::stale;
+use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
 use pravo_state::{
     Action as Did, Address, Event, OutputChanges, Outputs, Revision, Status, Touched,
@@ -304,7 +304,7 @@ impl ApplyRun<'_> {
             tokio::join!(self.check_policies(), records, self.other_records());
         policies?;
         let mut records = records?;
-        let moved = stale(&self.plan, |address| {
+        let moved = stale_with(&self.plan, self.changes(), |address| {
             records.get(address).map(|stored| &stored.value)
         });
         if !moved.is_empty() {

@@ -11,9 +11,10 @@ mod state;
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use keys::{Id, Protect};
 pub(crate) use plans::{
-    Apply, Destroy, Drift, Format, Formatting, Plan, Policy, Show, Stored, View, Why,
+    Apply, Applying, Destroy, Drift, Format, Formatting, Plan, Policy, Show, Stored, View, Why,
 };
 use pravo_engine::catalog::Category;
+use pravo_state::Address;
 pub(crate) use refusal::EarlyExit;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};
@@ -216,6 +217,13 @@ pub(crate) enum Command {
     /// Import an existing object into a declared resource
     #[command(after_help = "Example:\n  pravo import web i-0abc123")]
     Import(Import),
+    /// Keep an object whose creation failed halfway, instead of replacing it
+    #[command(after_help = "Example:\n  pravo untaint db")]
+    Untaint {
+        /// The tainted resource
+        #[arg(value_parser = Address::parse)]
+        address: Address,
+    },
     /// Print the recorded outputs
     #[command(after_help = "Example:\n  pravo output -raw url")]
     Output(Output),

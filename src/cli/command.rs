@@ -18,6 +18,7 @@ pub(crate) mod shell;
 mod show;
 mod state;
 mod stored;
+mod untaint;
 mod validate;
 mod view;
 mod why;
@@ -59,6 +60,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Destroy(arguments) => apply::destroy(context, &arguments),
         Command::Drift(arguments) => drift::run(context, &arguments),
         Command::Import(arguments) => import::run(context, &arguments),
+        Command::Untaint { address } => untaint::run(context, &address),
         Command::Output(arguments) => output::run(context, &arguments),
         Command::State(command) => state::run(context, command),
         Command::Version => {

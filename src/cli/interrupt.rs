@@ -13,6 +13,11 @@ use signal_hook::iterator::Signals;
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
+use std::time::{Duration, Instant};
+
+/// Signals within this time are one interrupt. A wrapper such as `timeout` passes on a signal that
+/// the whole process group got.
+const ECHO: Duration = Duration::from_millis(400);
 
 /// A question that may wait for its answer.
 #[derive(Default)]
@@ -106,12 +111,19 @@ impl Interrupts {
         let mut signals = Signals::new(caught)?;
         let watcher = std::thread::Builder::new().name("signals".to_owned());
         watcher.spawn(move || {
-            let (mut stopping, mut requests) = (false, 0);
+            let mut stopping = false;
+            let mut requests = 0;
+            let mut last: Option<Instant> = None;
             for signal in &mut signals {
+                if last.is_some_and(|last| last.elapsed() < ECHO) {
+                    continue;
+                }
+                last = Some(Instant::now());
+
                 if self.question.decline() {
                     continue;
                 }
-                // A terminal that closes sends several signals at once, which count as one.
+                // A terminal that closes is no request to hurry.
                 requests += u32::from(signal != SIGHUP);
                 match &*self.running() {
                     Some(_) if !stopping => self.cancel.cancel(),

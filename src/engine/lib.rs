@@ -20,6 +20,7 @@ mod plan_file;
 pub mod platform;
 mod project;
 mod providers;
+mod retry;
 mod run;
 pub mod saved;
 mod schemas;

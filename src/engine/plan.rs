@@ -5,6 +5,7 @@ use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
+use crate::retry::while_locked;
 use crate::run::Run;
 use crate::run::policies::{self, Named};
 use crate::stored::{self, PlanStore, Summary};
@@ -60,14 +61,14 @@ impl Default for PlanOptions {
 }
 
 impl PlanOptions {
-    fn for_session(&self) -> Options {
+    fn for_session(&self, lock_timeout: Duration) -> Options {
         Options {
             destroy: self.destroy,
             refresh: self.refresh,
             full: self.full,
             replace: self.replace.clone(),
             selection: self.selection.clone(),
-            lock_timeout: self.lock_timeout,
+            lock_timeout,
             ..Options::default()
         }
     }
@@ -124,12 +125,14 @@ pub fn check_file(project: &Project, path: &Path) -> Result<(), Error> {
 /// See [`Pending::new`].
 pub fn explain(project: &Project, options: &PlanOptions) -> Result<Plan, Error> {
     let context = Context::begin(project);
-    let session = Options {
-        explain: true,
-        writes: Writes::Reads,
-        ..options.for_session()
-    };
-    Run::start(&context, session, &options.cancel)?.call(|session| session.plan())
+    while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
+        let session = Options {
+            explain: true,
+            writes: Writes::Reads,
+            ..options.for_session(lock_timeout)
+        };
+        Run::start(&context, session, &options.cancel)?.call(|session| session.plan())
+    })
 }
 
 /// A plan that was just made, with the run that can apply it.
@@ -167,15 +170,18 @@ impl Pending {
             Purpose::Show | Purpose::Save => (purpose, Writes::AllIfAllowed),
             Purpose::Apply | Purpose::Any => (purpose, Writes::All),
         };
-        let session = Options {
-            explain,
-            writes,
-            save: matches!(purpose, Purpose::Save | Purpose::Any),
-            apply_follows: purpose == Purpose::Apply,
-            ..options.for_session()
-        };
-        let run = Run::start(&context, session, &options.cancel)?;
-        let plan = run.plan_with_policies(&context, &rules)?;
+        let (run, plan) = while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
+            let session = Options {
+                explain,
+                writes,
+                save: matches!(purpose, Purpose::Save | Purpose::Any),
+                apply_follows: purpose == Purpose::Apply,
+                ..options.for_session(lock_timeout)
+            };
+            let run = Run::start(&context, session, &options.cancel)?;
+            let plan = run.plan_with_policies(&context, &rules)?;
+            Ok((run, plan))
+        })?;
         Ok(Self {
             saved: Saved::new(plan, run.inputs.clone()),
             rules,

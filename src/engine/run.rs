@@ -15,11 +15,12 @@ use crossbeam_channel::{Receiver, bounded, select};
 use pravo_actors::{Installer, Job, Loaded, Options, RunError, Session, Writes};
 use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
+use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
 use pravo_spec::CachedConfig;
 use pravo_state::policy::{Policies, Role};
 use pravo_state::{Address, Event, Time};
-use pravo_store::{Locker, State};
+use pravo_store::{Locker, State, moves};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -61,6 +62,8 @@ pub(crate) struct Run {
     policies: RefCell<Option<Policies>>,
     /// The values that the specification read from this machine.
     pub(crate) inputs: Inputs,
+    /// True if other plans have moved records of the saved plan.
+    has_moved_records: bool,
 }
 
 impl Run {
@@ -101,7 +104,12 @@ impl Run {
         let clock = context.clock();
         let (found, seal) = context.open_with_seal(&specification.settings().state)?;
         let will_plan = !matches!(mode, StartMode::Saved(_));
-        let loaded = context.wait(Loaded::read(&found, will_plan))?;
+        let mut loaded = context.wait(Loaded::read(&found, will_plan))?;
+        if moves::unfinished(&loaded.records).next().is_some() {
+            let locker = locker(context, found.clone(), seal.as_deref(), &mut options.writes)?;
+            let finished = loaded.finish_moves(&locker, &mut options.writes);
+            context.wait(finished)?;
+        }
         if loaded.records.is_empty() {
             context.warn_of_state_left_behind(&specification.settings().state);
         }
@@ -120,7 +128,9 @@ impl Run {
             &context.root,
             sources(context, &specification, &loaded.records),
         )?;
+        let mut has_moved_records = false;
         if let StartMode::Saved(plan) = mode {
+            has_moved_records = moves::as_expected(&mut loaded.records, &expected(plan));
             let reasons = why_stale(plan, &specification, &found, &loaded.records, &installed);
             if !reasons.is_empty() {
                 return Err(RunError::stale(true, &reasons).into());
@@ -161,6 +171,7 @@ impl Run {
             lock_timeout,
             policies: RefCell::default(),
             inputs,
+            has_moved_records,
         })
     }
 
@@ -228,6 +239,20 @@ impl Run {
         })?;
         let nodes = nodes.len();
         Ok(Reservation { nodes, until })
+    }
+
+    /// Moves the records of a saved plan back to where it expects them.
+    ///
+    /// # Errors
+    /// Fails if one of them is locked.
+    pub(crate) fn move_back(&self, plan: &Plan) -> Result<(), Error> {
+        if !self.has_moved_records {
+            return Ok(());
+        }
+        self.context.wait(async {
+            let moved = self.locker.move_back(&expected(plan)).await;
+            moved.map_err(|refusal| RunError::rejected("apply", &refusal))
+        })
     }
 
     /// Ends the plugins. An apply starts them again.

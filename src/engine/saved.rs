@@ -8,6 +8,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
+use crate::retry::while_locked;
 use crate::run::policies::{self, Named};
 use crate::run::{self, Run, StartMode};
 use pravo_actors::{Applied, ErrorKind, Options};
@@ -128,15 +129,18 @@ pub fn apply(
         rules: policies::given(&context, &options.policies)?,
         report: &mut report,
     };
-    match plan {
-        PlanRef::File(path) => file::run(
-            &context,
-            PlanFile::new(&context, path),
-            expected,
-            &mut request,
-        ),
-        PlanRef::Stored(id) => stored::run(&context, id, &mut request),
-    }
+    while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
+        request.options.lock_timeout = lock_timeout;
+        match plan {
+            PlanRef::File(path) => file::run(
+                &context,
+                PlanFile::new(&context, path),
+                expected,
+                &mut request,
+            ),
+            PlanRef::Stored(id) => stored::run(&context, id, &mut request),
+        }
+    })
 }
 
 /// The storage of a saved plan and its progress: a file or the state.
@@ -195,7 +199,8 @@ fn run(
         lock_timeout: request.options.lock_timeout,
         ..Options::default()
     };
-    let mode = StartMode::Saved(&source.current(saved, &part));
+    let current = source.current(saved, &part);
+    let mode = StartMode::Saved(&current);
     let run = Run::with(
         context,
         specification,
@@ -207,6 +212,7 @@ fn run(
     let rest = &saved.rest().plan;
     let mut options = run.enforce(context, rest, &request.rules, source.approved())?;
     source.add_to(&mut options);
+    run.move_back(&current)?;
     (request.report)(Stage::Starting {
         name,
         saved,

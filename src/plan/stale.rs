@@ -26,6 +26,8 @@ impl std::fmt::Display for Stale {
                 f,
                 "{address} was removed and created again since the plan was made"
             )?;
+        } else if self.found.count == self.expected.count {
+            write!(f, "another plan has moved a different record to {address}")?;
         } else {
             write!(
                 f,
@@ -40,15 +42,35 @@ impl std::fmt::Display for Stale {
     }
 }
 
+/// Returns the revision of each record that a plan changes or reads.
+pub fn expected(plan: &Plan) -> BTreeMap<&Address, &Revision> {
+    plan.expects.iter().chain(&plan.reads).collect()
+}
+
 /// Returns the records that have changed since the plan was made, in the order of the
 /// specification, then removed ones by address. `current` looks up a record in the state.
 pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) -> Vec<Stale> {
+    stale_with(plan, plan.changes.iter(), current)
+}
+
+/// Like [`stale`], for a plan whose changes have been taken out of it.
+pub fn stale_with<'a, 'c>(
+    plan: &Plan,
+    changes: impl Iterator<Item = &'c Change>,
+    current: impl Fn(&Address) -> Option<&'a Record>,
+) -> Vec<Stale> {
     let mut found = Vec::new();
+    let moved = changes.filter_map(|change| Some((&change.address, change.moved_from()?)));
+    let homes: HashMap<&Address, &Address> = moved.collect();
     let check = |address: &Address, expected: &Revision, read_only: bool| {
-        let now = current(address).map_or_else(Revision::none, Record::at);
-        (now.fit(expected) != Fit::Same).then(|| Stale {
+        let record = current(address);
+        let fits = match record {
+            Some(record) => is_expected(record, expected, homes.get(address).copied()),
+            None => expected.count == 0,
+        };
+        (!fits).then(|| Stale {
             address: address.clone(),
-            found: now,
+            found: record.map_or_else(Revision::none, Record::at),
             expected: expected.clone(),
             read_only,
         })
@@ -66,6 +88,17 @@ pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) 
         (index(a), &a.address).cmp(&(index(b), &b.address))
     });
     found
+}
+
+/// Returns true if a record is the one that a plan was made from. `home` is the address that the
+/// plan moves it from: another plan may have moved a record with an equal revision into its place.
+fn is_expected(record: &Record, expected: &Revision, home: Option<&Address>) -> bool {
+    let has_same_home = match (record.extras.moved_from.first(), home) {
+        (Some(found), Some(home)) => found == home,
+        (Some(_), None) => record.revision == expected.count,
+        (None, _) => true,
+    };
+    has_same_home && record.fits(expected)
 }
 
 /// Finds records that have come to depend on an object that these changes of a plan destroy.

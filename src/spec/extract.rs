@@ -299,7 +299,7 @@ impl<'a> Extract<'a> {
         }
         let others: Vec<_> = hits.iter().filter(|h| Some(h.node) != this).collect();
         if let Some(first) = others.first() {
-            // Everything that it reads is known, so whatever is still open there is null.
+            // Everything that it reads is known, so an attribute that is still open there is null.
             let state = self.view.ev.string_label(STATE);
             // `$state` has every null, so what is missing there does not exist.
             if others.iter().all(|hit| hit.rest.first() == Some(&state))
@@ -307,12 +307,16 @@ impl<'a> Extract<'a> {
             {
                 return Open::Fails(errors);
             }
-            if direct {
+            if direct && self.is_unset(first, v) {
                 return Open::Null;
             }
+            let missing = self
+                .missing_step(v)
+                .map(|error| Open::Fails(self.view.errors_of(v, error)));
             return self
                 .reasons()
                 .of_null(path, &others)
+                .or(missing)
                 .unwrap_or_else(|| Open::Depends {
                     on: self.name(first),
                     tag: false,
@@ -328,6 +332,25 @@ impl<'a> Extract<'a> {
             Some(errors) => Open::Fails(errors),
             None => Open::Nothing,
         }
+    }
+
+    /// Returns true if a reference ends at something that its node has, but without a value.
+    fn is_unset(&mut self, hit: &Hit<Label>, reader: VId) -> bool {
+        let node = self.graph.node(hit.node).to_vec();
+        let state = self.view.ev.string_label(STATE);
+        let answered = self.view.vertex(&[&node[..], &[state], &hit.rest].concat());
+        if answered.is_some_and(|v| self.view.shape(v) == Shape::Null) {
+            return true;
+        }
+        let field = self.view.vertex(&[&node[..], &hit.rest].concat());
+        field.is_some() && self.missing_step(reader).is_none()
+    }
+
+    /// Returns the error of a value that reads a key or an index which does not exist.
+    fn missing_step(&self, v: VId) -> Option<ErrId> {
+        self.view
+            .unmade(v)
+            .filter(|error| self.view.ev.is_missing(*error))
     }
 
     /// Follows references to their nodes, also through other attributes of this node.

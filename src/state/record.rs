@@ -8,7 +8,7 @@ mod rare;
 pub mod tfstate;
 
 pub use attributes::{Attributes, Opaque};
-pub use moves::Moves;
+pub use moves::{Departure, Moves, Trail};
 pub use packed::Packed;
 pub use provider::{ProviderConfig, SecretOrigins};
 pub use rare::{Rare, Usual};
@@ -227,6 +227,10 @@ pub struct RecordExtras {
     pub is_imported: bool,
     /// The addresses that plans have moved it from since the last apply, oldest first.
     pub moved_from: Vec<Address>,
+    /// The move that has begun to take it to another address.
+    pub departure: Option<Box<Departure>>,
+    /// The earlier revisions that differ from this one only by the moves of plans.
+    pub trail: Option<Box<Trail>>,
     /// The map keys that `ignore_changes` named. The configuration hash does not show them.
     pub ignored_keys: Vec<String>,
     /// The identity the provider gave it.
@@ -254,6 +258,8 @@ impl Usual for RecordExtras {
         is_planned_import: false,
         is_imported: false,
         moved_from: Vec::new(),
+        departure: None,
+        trail: None,
         ignored_keys: Vec::new(),
         identity: None,
         identity_schema_version: None,
@@ -469,6 +475,12 @@ impl Record {
             let texts = self.extras.moved_from.iter().map(Address::to_string);
             out.put("moved_from", texts.collect::<Vec<_>>());
         }
+        if let Some(departure) = &self.extras.departure {
+            out.put("moving", serde_json::json!(departure));
+        }
+        if let Some(trail) = self.trail() {
+            out.put("before_moves", serde_json::json!(trail));
+        }
         if !self.extras.ignored_keys.is_empty() {
             out.put("ignored_keys", self.extras.ignored_keys.clone());
         }
@@ -563,6 +575,8 @@ impl RecordExtras {
             is_planned_import: fields.optional("planned_import")?.unwrap_or_default(),
             is_imported: fields.optional("adopted")?.unwrap_or_default(),
             moved_from: parse_addresses(fields.optional("moved_from")?)?.into(),
+            departure: fields.optional("moving")?,
+            trail: fields.optional("before_moves")?,
             ignored_keys: fields.optional("ignored_keys")?.unwrap_or_default(),
             identity: fields.optional("identity")?,
             identity_schema_version: fields.optional("identity_schema_version")?,

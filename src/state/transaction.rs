@@ -110,6 +110,8 @@ pub enum Action {
     Push,
     /// The record was given another provider source.
     ReplaceProvider,
+    /// Took the tainted mark off a record.
+    Untaint,
     /// Restored a record that an earlier run had failed to write.
     Recover,
     /// Wrote a policy; its versions stand for revisions.
@@ -119,7 +121,7 @@ pub enum Action {
 }
 
 /// The actions and their words.
-const ACTIONS: [(Action, &str); 19] = [
+const ACTIONS: [(Action, &str); 20] = [
     (Action::Create, "create"),
     (Action::Update, "update"),
     (Action::Replace, "replace"),
@@ -137,6 +139,7 @@ const ACTIONS: [(Action, &str); 19] = [
     (Action::Unlock, "unlock"),
     (Action::Push, "push"),
     (Action::ReplaceProvider, "replace-provider"),
+    (Action::Untaint, "untaint"),
     (Action::Recover, "recover"),
     (Action::Policy, "policy"),
 ];

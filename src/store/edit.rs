@@ -1,11 +1,11 @@
 //! Manual edits of a state: importing, removing, moving and recovering records. Each edit locks its
 //! nodes and is logged.
 
-mod provider;
+pub mod moves;
+mod rewrite;
 
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, LockError, Locker, OpenTransaction, Purpose, Versioned};
-use pravo_state::record::Moves;
 use pravo_state::{
     Action, Address, OutputChanges, Record, Status, Touched, Transaction, TransactionId,
     TransactionKind,
@@ -75,42 +75,6 @@ impl Locker {
         edit.end(open, done, "removed").await
     }
 
-    /// Moves records to free addresses in one edit, and updates the recorded dependencies on them.
-    ///
-    /// # Errors
-    /// Fails if a node is locked, a new address has a record, a record was written since it was
-    /// read, or the state can't be written.
-    pub async fn move_records(
-        &self,
-        moves: &[(Versioned<Record>, Address)],
-    ) -> Result<(), LockError> {
-        let moving = Moving::find(self, Moves::confirmed(addresses(moves))).await?;
-        let (mut edit, open) =
-            Edit::begin(self, &moving.addresses(), TransactionKind::Edit).await?;
-        let done = edit.relocate_all(moves, &moving).await;
-        edit.end(open, done, "moved").await
-    }
-
-    /// Like [`Locker::move_records`], but as part of a plan's transaction, and the records remember
-    /// their old addresses for other checkouts. The moves are added to `touched`, even after an
-    /// error.
-    ///
-    /// # Errors
-    /// See [`Locker::move_records`].
-    pub async fn move_within(
-        &self,
-        txn: TransactionId,
-        moves: &[(Versioned<Record>, Address)],
-        timeout: Duration,
-        touched: &mut Vec<Touched>,
-    ) -> Result<(), LockError> {
-        let moving = Moving::find(self, Moves::planned(addresses(moves))).await?;
-        let mut edit = Edit::hold(self, &moving.addresses(), txn, timeout).await?;
-        let done = edit.relocate_all(moves, &moving).await;
-        touched.append(&mut edit.touched);
-        Ok(done.and(edit.release().await)?)
-    }
-
     /// Retries the writes in a recovery file, for records that have not changed since. Returns the
     /// result of each.
     ///
@@ -123,30 +87,6 @@ impl Locker {
         let done = edit.put_back(recovery, &mut results).await;
         edit.end(open, done, "put back").await?;
         Ok(results)
-    }
-}
-
-/// The records that a move affects.
-struct Moving {
-    renames: Moves,
-    /// The records that stay and have an edge to one that moves.
-    readers: Vec<Versioned<Record>>,
-}
-
-impl Moving {
-    async fn find(locker: &Locker, renames: Moves) -> Result<Self, Error> {
-        let records = locker.state().records().await?.into_values();
-        let readers = records.filter(|record| renames.is_followed_by(record));
-        Ok(Self {
-            readers: readers.map(std::sync::Arc::unwrap_or_clone).collect(),
-            renames,
-        })
-    }
-
-    fn addresses(&self) -> BTreeSet<Address> {
-        let readers = self.readers.iter().map(|reader| &reader.addr);
-        let moved = self.renames.iter().flat_map(|(from, to)| [from, to]);
-        readers.chain(moved).cloned().collect()
     }
 }
 
@@ -262,55 +202,6 @@ impl Edit {
         Ok(records.len())
     }
 
-    /// Moves records, and then updates those that depend on them.
-    async fn relocate_all(
-        &mut self,
-        moves: &[(Versioned<Record>, Address)],
-        Moving { renames, readers }: &Moving,
-    ) -> Result<usize, Error> {
-        for (from, to) in moves {
-            self.relocate(from, to, renames).await?;
-        }
-        let state = self.locker.state().clone();
-        for reader in readers {
-            let next = renames.apply(&self.next(reader));
-            state.put_record(&next, Some(&reader.version)).await?;
-            self.note(&reader.addr, Action::Edges, reader.revision, next.revision);
-        }
-        for (_, to) in moves {
-            if self.left.contains(to) {
-                // An object may have been created there of which the lock is the only trace.
-                self.done.remove(to);
-            }
-        }
-        Ok(moves.len())
-    }
-
-    /// Moves one record. A kill at any point destroys no object: while both records exist, the old
-    /// one is marked to be forgotten.
-    async fn relocate(
-        &mut self,
-        from: &Versioned<Record>,
-        to: &Address,
-        renames: &Moves,
-    ) -> Result<(), Error> {
-        let state = self.locker.state().clone();
-        let leaving = Record {
-            forget: true,
-            ..from.value.clone()
-        };
-        let version = state.put_record(&leaving, Some(&from.version)).await?;
-        let moved = renames.apply(&self.next(from));
-        if let Err(error) = state.put_record(&moved, None).await {
-            state.put_record(from, Some(&version)).await?;
-            return Err(error);
-        }
-        self.note(to, Action::MoveTo, 0, moved.revision);
-        state.delete_record(&from.addr, &version).await?;
-        self.note(&from.addr, Action::MoveFrom, from.revision, 0);
-        Ok(())
-    }
-
     async fn put_back(
         &mut self,
         recovery: &Recovery,
@@ -371,13 +262,6 @@ impl Edit {
         self.locker.remove_inherited_journals().await;
         released.and(restored)
     }
-}
-
-/// Returns the old and the new address of each move.
-fn addresses(moves: &[(Versioned<Record>, Address)]) -> impl Iterator<Item = (Address, Address)> {
-    moves
-        .iter()
-        .map(|(from, to)| (from.addr.clone(), to.clone()))
 }
 
 #[cfg(test)]

@@ -31,6 +31,7 @@ mod testing;
 
 pub use copy::{Copied, Overwrite};
 pub use dir::{DirStore, IndexOptions};
+pub use edit::moves;
 pub use error::Error;
 pub use locks::{
     CONFIRM_WITHIN, Ending, HeldLock, Inherit, Intent, LockError, LockLost, Locker, Purpose,

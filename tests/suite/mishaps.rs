@@ -38,12 +38,12 @@ const MISHAPS: [(&str, &str, [&str; 5]); 6] = [
     (
         "lost",
         r#"{"status": "gone"}"#,
-        ["nothing", "1 unread", "1 unread", "1 unread", "nothing"],
+        ["nothing", "1", "1", "1", "nothing"],
     ),
     (
         "junk",
         r#"{"state": "garbage"}"#,
-        ["nothing", "1 unread", "1 unread", "1 unread", "nothing"],
+        ["nothing", "1", "1", "1", "nothing"],
     ),
 ];
 
@@ -74,9 +74,7 @@ fn recorded(estate: &Estate, name: &str) -> String {
     } else {
         assert_eq!(record["private"], "Bw==", "{name} keeps its private bytes");
     }
-    if record["refreshed_at"].is_null() {
-        all += " unread";
-    }
+    assert!(record["refreshed_at"].is_null(), "{name} is read again");
     all
 }
 

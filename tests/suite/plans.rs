@@ -7,6 +7,7 @@ mod instances;
 mod jobs;
 mod large;
 mod messages;
+mod moves;
 mod order;
 mod partial;
 mod processes;

@@ -156,6 +156,10 @@ impl Run<'_> {
                 Some(v) => Err(Stopped::Differs(format!("nothing is left to do, but {v}"))),
             };
         }
+        // Its dependents may be destroyed already, and the new object is still checked.
+        if (agreed, found) == (Action::Replace, Action::Update) {
+            return Ok(false);
+        }
         if agreed != found {
             let (now, then) = (found.as_str(), agreed.as_str());
             let what = format!("the provider now plans {now} instead of {then}");

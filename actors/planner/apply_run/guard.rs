@@ -11,7 +11,7 @@ use pravo_state::Address;
 use pravo_store::{Error, Records};
 
 impl ApplyRun<'_> {
-    fn changes(&self) -> impl Iterator<Item = &Change> {
+    pub(super) fn changes(&self) -> impl Iterator<Item = &Change> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
         subjects.map(|subject: &Subject| &*subject.change)
     }

@@ -71,11 +71,8 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
     ),
 ];
 
-/// The hint for `taint` and `untaint`.
-const NO_TAINT: &str = "use \"pravo apply -replace ADDRESS\"; no mark is kept in the state";
-
 /// Commands of terraform and tofu that pravo does not have, and what to do instead.
-const PEER_COMMANDS: [(&str, &str); 15] = [
+const PEER_COMMANDS: [(&str, &str); 14] = [
     ("fmt", "use \"pravo cue fmt\""),
     ("console", "use \"pravo eval -e EXPR\""),
     ("graph", "use \"pravo state graph\""),
@@ -102,8 +99,7 @@ const PEER_COMMANDS: [(&str, &str); 15] = [
         "logout",
         "remove the credentials block from the CLI configuration",
     ),
-    ("taint", NO_TAINT),
-    ("untaint", NO_TAINT),
+    ("taint", "use \"pravo apply -replace ADDRESS\""),
     ("metadata", "\"pravo eval -a\" prints the definitions"),
     (
         "test",

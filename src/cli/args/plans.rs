@@ -35,6 +35,14 @@ pub(crate) struct Scope {
     /// Destroy these resources and create them again; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "destroy")]
     replace: Vec<Addresses>,
+    /// The flags that select a part.
+    #[command(flatten)]
+    part: Part,
+}
+
+/// The flags that select a part of the resources.
+#[derive(Debug, Args)]
+pub(crate) struct Part {
     /// Take only these resources or the fields that hold them; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses)]
     only: Vec<Addresses>,
@@ -218,15 +226,26 @@ pub(crate) struct Apply {
     pub(crate) file: Option<PathBuf>,
     /// The flags that it shares with `destroy`.
     #[command(flatten)]
-    pub(crate) doing: Destroy,
+    pub(crate) doing: Applying,
     /// The flags that select what is planned.
     #[command(flatten)]
     pub(crate) scope: Scope,
 }
 
-/// Arguments of `destroy`, which `apply` has too.
+/// Arguments of `destroy`.
 #[derive(Debug, Args)]
 pub(crate) struct Destroy {
+    /// The flags that it shares with `apply`.
+    #[command(flatten)]
+    pub(crate) doing: Applying,
+    /// The flags that select a part.
+    #[command(flatten)]
+    pub(crate) part: Part,
+}
+
+/// The flags of both `apply` and `destroy`.
+#[derive(Debug, Args)]
+pub(crate) struct Applying {
     /// Do not ask
     #[arg(long)]
     pub(crate) auto_approve: bool,
@@ -258,11 +277,14 @@ impl Scope {
         let mut options = planning.options(self.destroy);
         options.full = self.full;
         options.replace = joined(&self.replace);
-        options.selection = self.selection();
+        options.selection = self.part.selection();
         options
     }
+}
 
-    fn selection(&self) -> Selection {
+impl Part {
+    /// Returns the selection of the engine.
+    pub(crate) fn selection(&self) -> Selection {
         match (&self.only[..], &self.except[..]) {
             ([], []) => Selection::All,
             ([], except) => Selection::Except(joined(except)),

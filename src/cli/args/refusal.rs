@@ -53,7 +53,7 @@ pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), EarlyExit> {
         (Command::Apply(apply), true) if apply.file.is_none() && !apply.doing.auto_approve => {
             "apply --json cannot ask for a confirmation; add -auto-approve or a saved plan"
         }
-        (Command::Destroy(destroy), true) if !destroy.auto_approve => {
+        (Command::Destroy(destroy), true) if !destroy.doing.auto_approve => {
             "destroy --json cannot ask for a confirmation; add -auto-approve"
         }
         (Command::Plan(plan), false) if plan.include_skipped => {

@@ -31,34 +31,39 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
 
 /// Runs `destroy`.
 pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Code, Failure> {
-    plan_and_apply(context, arguments, arguments.planning.options(true))
+    let mut options = arguments.doing.planning.options(true);
+    options.selection = arguments.part.selection();
+    plan_and_apply(context, &arguments.doing, options)
 }
 
 /// Plans and applies. Within `-lock-timeout` it starts over if the command that it waited for has
-/// written the records of its plan.
+/// written the records of its plan, or if another apply got ahead of it.
 fn plan_and_apply(
     context: &Context,
-    arguments: &args::Destroy,
+    arguments: &args::Applying,
     mut options: PlanOptions,
 ) -> Result<Code, Failure> {
     options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
     let (started, timeout) = (Instant::now(), options.lock_timeout);
     loop {
-        match attempt(context, arguments, &options) {
-            Err(failure) if failure.code == Code::Stale && !options.lock_timeout.is_zero() => {
-                let text = "The state changed while this apply waited; planning again.\n\n";
-                context.ui.say(text);
-                options.lock_timeout = timeout.saturating_sub(started.elapsed());
-            }
-            result => return result,
+        let result = attempt(context, arguments, &options);
+        let has_waited = !options.lock_timeout.is_zero();
+        options.lock_timeout = timeout.saturating_sub(started.elapsed());
+        match &result {
+            Err(failure) if failure.code == Code::Stale && has_waited => {}
+            Err(failure) if failure.code == Code::Locked && !options.lock_timeout.is_zero() => {}
+            _ => return result,
         }
+        context
+            .ui
+            .say("The state changed while this apply waited; planning again.\n\n");
     }
 }
 
 fn attempt(
     context: &Context,
-    arguments: &args::Destroy,
+    arguments: &args::Applying,
     options: &PlanOptions,
 ) -> Result<Code, Failure> {
     let (ui, destroy) = (context.ui, options.destroy);

@@ -7,9 +7,9 @@ use crate::providers::{installer, sources};
 use pravo_actors::Installed;
 use pravo_plan::Plan;
 use pravo_plan::saved::Root;
-use pravo_plan::stale::new_dependents;
+use pravo_plan::stale::{expected, new_dependents};
 use pravo_spec::CachedConfig;
-use pravo_store::{Records, State};
+use pravo_store::{Records, State, moves};
 use std::collections::BTreeMap;
 
 /// The specification and the plugins of the root, for comparing saved plans with them.
@@ -33,6 +33,9 @@ impl Checkout {
 
     /// Compares a saved plan with the checkout and the state, as its apply would.
     pub(crate) fn differences(&self, plan: &Plan, state: &State, records: &Records) -> Vec<String> {
+        let records = &mut records.clone();
+        moves::as_expected(records, &expected(plan));
+
         let mut reasons = why_stale(plan, &self.specification, state, records, &self.installed);
         let all = records.values().map(|stored| &stored.value);
         let in_use = new_dependents(plan, plan.changes.iter(), &[], all).into_iter();

@@ -9,7 +9,7 @@ use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::policy::{Demand, Role};
 use pravo_state::{Address, Mode, Record};
 use pravo_store::recovery::Recovery;
-use pravo_store::{State, Versioned};
+use pravo_store::{State, Versioned, moves};
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
@@ -28,7 +28,7 @@ impl Removal {
     /// Returns [`Error::Refused`] if only an admin may.
     pub fn begin(project: &Project) -> Result<Self, Error> {
         let context = Context::begin(project);
-        require_admin(&context, "state rm")?;
+        prepare(&context, "state rm")?;
         Ok(Self(context))
     }
 
@@ -92,7 +92,7 @@ pub fn relocate(
     to: &Address,
 ) -> Result<Vec<(Versioned<Record>, Address)>, Error> {
     let context = &Context::begin(project);
-    require_admin(context, "state mv")?;
+    prepare(context, "state mv")?;
     let state = context.read_state()?;
     let records = context.wait(state.records())?;
     let (old, new) = (from.steps(), to.steps());
@@ -183,6 +183,24 @@ pub fn recover(project: &Project, file: &Path) -> Result<Vec<(Address, PutBack)>
     context.wait(locker.recover(&recovery))
 }
 
+/// Takes the tainted mark off a record, so that its object is no longer replaced.
+///
+/// # Errors
+/// Fails if the record is missing, locked or not tainted.
+pub fn untaint(project: &Project, address: &Address) -> Result<(), Error> {
+    let context = &Context::begin(project);
+    prepare(context, "untaint")?;
+
+    let stored = record(context, &context.read_state()?, address)?;
+    if !stored.tainted {
+        return Err(Error::failed(format!(
+            "{address} is not tainted; \"pravo why {}\" says why a plan changes it",
+            shell_word(address.as_str())
+        )));
+    }
+    context.wait(context.writing_locker()?.untaint(stored))
+}
+
 /// The result of [`replace_provider`].
 pub struct Replaced {
     /// The old source, with its host.
@@ -199,7 +217,7 @@ pub struct Replaced {
 /// Fails if no record has that provider.
 pub fn replace_provider(project: &Project, from: &str, to: &str) -> Result<Replaced, Error> {
     let context = &Context::begin(project);
-    require_admin(context, "state replace-provider")?;
+    prepare(context, "state replace-provider")?;
     let (from, to) = (
         Source::parse(from)?.to_string(),
         Source::parse(to)?.to_string(),
@@ -255,6 +273,24 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
             few(others, MAX_NAMED)
         ));
     }
+}
+
+/// Checks that the caller may edit records, and finishes the moves of a command that was killed.
+fn prepare(context: &Context, command: &str) -> Result<(), Error> {
+    require_admin(context, command)?;
+
+    // An edit may be meant to mend a state that can't be read as a whole.
+    let records = context
+        .wait(context.read_state()?.records())
+        .unwrap_or_default();
+    if let Some((record, _)) = moves::unfinished(&records).next() {
+        context.warn(&format!(
+            "a command was interrupted while it moved {}; cleaning up after it",
+            record.addr
+        ));
+        context.wait(context.writing_locker()?.finish_moves(&records))?;
+    }
+    Ok(())
 }
 
 /// Refuses a manual edit by a non-admin, if the policies restrict such edits.

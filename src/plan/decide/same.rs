@@ -53,7 +53,8 @@ pub fn is_imported(record: &Record) -> bool {
     record.extras.is_imported || record.extras.imported.is_some()
 }
 
-/// Returns true if two records are the halves of a move that was killed.
+/// Returns true if two records are the halves of a move that is running, or that was killed in an
+/// earlier release.
 pub fn is_copy(one: &Record, other: &Record) -> bool {
     let comes_from = |new: &Record, old: &Record| new.extras.moved_from.contains(&old.addr);
     (comes_from(one, other) || comes_from(other, one))

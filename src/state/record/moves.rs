@@ -1,8 +1,34 @@
 //! Updates moved records, and the records that depend on them.
 
-use super::{Mode, Record};
+use super::{Fit, Mode, Record, Revision};
 use crate::Address;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The mark on a record that is being moved. It stays only if the command is killed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Departure {
+    /// The new address.
+    pub to: Address,
+    /// True if a person asked for the move, and false if a plan makes it.
+    pub confirmed: bool,
+}
+
+/// The addresses that a record has had since anything but the move of a plan last changed it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trail {
+    /// The first revision at each address.
+    since: BTreeMap<Address, u64>,
+    /// The revision that the last move wrote. Any other change ends the trail.
+    until: u64,
+}
+
+impl Trail {
+    /// Returns the addresses.
+    pub fn addresses(&self) -> impl Iterator<Item = &Address> {
+        self.since.keys()
+    }
+}
 
 /// Records that move together.
 #[derive(Clone, Debug)]
@@ -49,6 +75,28 @@ impl Moves {
         self.addresses.iter()
     }
 
+    /// Returns the mark for a record that is about to move.
+    pub fn departure(&self, from: &Address) -> Option<Departure> {
+        Some(Departure {
+            to: self.addresses.get(from)?.clone(),
+            confirmed: self.is_confirmed,
+        })
+    }
+
+    /// Returns the trail for the next revision of a record that these moves change.
+    pub fn trail(&self, record: &Record) -> Option<Trail> {
+        if self.is_confirmed {
+            return None;
+        }
+        let mut trail = record.trail().cloned().unwrap_or_default();
+        trail
+            .since
+            .entry(record.addr.clone())
+            .or_insert(record.revision);
+        trail.until = record.revision + 1;
+        Some(trail)
+    }
+
     /// Returns true if a record stays where it is and depends on one that moves.
     pub fn is_followed_by(&self, record: &Record) -> bool {
         let moves = |address: &Address| self.addresses.contains_key(address);
@@ -70,6 +118,7 @@ impl Moves {
         }
         if let Some(to) = self.addresses.get(&record.addr) {
             (next.addr, next.name) = (to.clone(), to.name().into());
+            next.extras.departure = None;
             let former = &mut next.extras.moved_from;
             match former.iter().position(|address| address == to) {
                 _ if self.is_confirmed || record.mode == Mode::Data => former.clear(),
@@ -111,6 +160,24 @@ impl Moves {
 }
 
 impl Record {
+    /// Returns its trail, if the move of a plan was the last thing to change it.
+    pub fn trail(&self) -> Option<&Trail> {
+        let trail = self.extras.trail.as_deref();
+        trail.filter(|trail| trail.until == self.revision)
+    }
+
+    /// Returns true if it has this revision, or had it here before plans moved it or what it uses.
+    pub fn fits(&self, expected: &Revision) -> bool {
+        self.at().fit(expected) == Fit::Same || self.was_at(&self.addr, expected)
+    }
+
+    /// Returns true if it had this address and revision, and only moves of plans changed it since.
+    pub fn was_at(&self, address: &Address, expected: &Revision) -> bool {
+        let since = self.trail().and_then(|trail| trail.since.get(address));
+        since.is_some_and(|since| (*since..self.revision).contains(&expected.count))
+            && self.at().fit(expected) != Fit::Recreated
+    }
+
     /// Returns its address, followed by those that plans have moved it from since the last apply.
     pub fn addresses(&self) -> impl Iterator<Item = &Address> {
         std::iter::once(&self.addr).chain(&self.extras.moved_from)

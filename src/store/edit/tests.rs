@@ -195,32 +195,44 @@ async fn an_address_with_a_record_takes_no_other() {
     assert!(fixture.locks().is_empty());
 }
 
-/// A plan deletes what a record names and the specification does not. So of two records of one
-/// object the old one must say that its object is to be left alone.
 #[tokio::test]
-async fn a_move_that_dies_anywhere_never_has_its_object_destroyed() {
+async fn a_move_that_dies_anywhere_is_finished_or_called_off_as_a_whole() {
+    let edges = |records: &crate::Records| {
+        Vec::from_iter(
+            records
+                .values()
+                .map(|it| (it.addr.clone(), it.dependencies.clone())),
+        )
+    };
+    let mut outcomes = BTreeSet::new();
     for step in 0.. {
-        let fixture = Fixture::new(&[record("a"), reads("r", &["a"])]).await;
-        let from = fixture.kept("a").await;
+        let all = [record("a"), reads("b", &["a"]), reads("r", &["b"])];
+        let fixture = Fixture::new(&all).await;
+        let moves = [
+            (fixture.kept("a").await, address("x")),
+            (fixture.kept("b").await, address("y")),
+        ];
         fixture
             .memory
             .inject(fixture.memory.operations() + step, Fault::Dead);
-        let moved = fixture.locker.move_records(&[(from, address("b"))]).await;
-        fixture.memory.revive();
-        fixture.machine.kill(std::process::id());
-        let records = fixture.state().records().await.unwrap();
-        let old = records.get(&address("a"));
-        let new = records.get(&address("b"));
-        assert!(old.is_some() || new.is_some(), "step {step}");
-        assert!(
-            new.is_none() || old.is_none_or(|old| old.forget),
-            "step {step}"
-        );
-        if moved.is_ok() {
-            assert!(old.is_none() && step > 10, "step {step}");
+        if fixture.locker.move_records(&moves).await.is_ok() {
             break;
         }
+        fixture.memory.revive();
+        fixture.machine.kill(std::process::id());
+
+        let mut found = fixture.state().records().await.unwrap();
+        fixture.locker.finish_moves(&found).await.unwrap();
+        let finished = fixture.state().records().await.unwrap();
+        assert_eq!(moves::unfinished(&finished).count(), 0, "step {step}");
+        moves::as_finished(&mut found);
+        assert_eq!(edges(&found), edges(&finished), "step {step}");
+        outcomes.insert(fixture.records().await.join(", ").replace('"', ""));
     }
+    assert_eq!(
+        Vec::from_iter(outcomes),
+        ["a r1 [], b r1 [a], r r1 [b]", "r r2 [y], x r2 [], y r2 [x]"]
+    );
 }
 
 #[tokio::test]

@@ -27,7 +27,8 @@ type Attempt = (Vec<HeldLock>, Option<LockError>);
 impl Locker {
     /// Takes the locks of all nodes that a run writes, in address order. If one is held, it
     /// releases the others and retries: for up to three seconds while that holder has not begun to
-    /// apply, or until the timeout of `purpose`.
+    /// apply, or until the timeout of `purpose`. Within that timeout it also waits for applies that
+    /// conflict with its intent.
     ///
     /// # Errors
     /// Fails with the holder of the smallest locked address, or if the state can't be written.
@@ -39,7 +40,16 @@ impl Locker {
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
         loop {
-            let (held, refusal) = self.attempt(addrs, purpose).await;
+            let (held, mut refusal) = self.attempt(addrs, purpose).await;
+            if refusal.is_none()
+                && !purpose.intent.is_empty()
+                && started.elapsed() < purpose.timeout
+            {
+                refusal = self
+                    .refuse_conflicts(&purpose.intent, addrs.iter())
+                    .await
+                    .err();
+            }
             let Some(refusal) = refusal else {
                 return Ok(held);
             };

@@ -1,9 +1,10 @@
 //! Computes the status of a stored plan by comparing each change with the state.
 
 use super::{Claim, Done, Entry, Progress, Summary};
+use crate::moves::{Expected, as_expected};
 use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_state::holder::standing;
-use pravo_state::{Address, Fit, Mode, Record, Revision, Standing, Time, TransactionId};
+use pravo_state::{Address, Mode, Record, Revision, Standing, Time, TransactionId};
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
@@ -68,10 +69,8 @@ impl Locker {
         if plan.progress.finished.is_some() {
             return Ok(plan);
         }
-        let written = summary.changes.iter().map(|entry| &entry.addr);
-        let addrs = Vec::from_iter(written.chain(summary.reads.keys()).cloned());
-        let records = self.state().listed_records(&addrs).await?;
-        plan.split(summary, &records, &self.deletes_in_use(summary).await?);
+        let records = self.records_to_compare(summary, &plan.progress).await?;
+        plan.split(summary, &records, &deletes_in_use(summary, &records));
         if plan.status.is_open() {
             plan.status = match self.why_all_is_stale(summary, &records).await? {
                 Some(reason) => PlanStatus::Stale(reason),
@@ -107,22 +106,34 @@ impl Locker {
         Ok(plan)
     }
 
-    /// Returns the addresses that a plan deletes although a record outside of it depends on them.
-    /// That record is newer than the plan, which would have changed it otherwise.
-    async fn deletes_in_use(&self, summary: &Summary) -> Result<BTreeSet<Address>, Error> {
-        let deletes = summary.changes.iter().filter(|it| it.action == "delete");
-        let deletes = BTreeSet::from_iter(deletes.map(|entry| &entry.addr));
-        if deletes.is_empty() {
-            return Ok(BTreeSet::new());
+    /// Reads the records that decide the status of a plan, without the moves of later plans.
+    async fn records_to_compare(
+        &self,
+        summary: &Summary,
+        progress: &Progress,
+    ) -> Result<Records, Error> {
+        let mut expected = Expected::from_iter(&summary.reads);
+        expected.extend(summary.changes.iter().map(|it| (&it.addr, &it.expects)));
+        expected.extend(
+            progress
+                .applied
+                .iter()
+                .map(|(addr, done)| (addr, &done.left)),
+        );
+
+        let addrs = Vec::from_iter(expected.keys().copied().cloned());
+        let named = self.state().listed_records(&addrs).await?;
+        let may_be_moved = |(addr, revision): (&&Address, &&Revision)| match named.get(*addr) {
+            Some(record) => record.trail().is_some() && !record.fits(revision),
+            None => revision.count > 0,
+        };
+        if deletes(summary).is_empty() && !expected.iter().any(may_be_moved) {
+            return Ok(named);
         }
-        let planned = BTreeSet::from_iter(summary.changes.iter().map(|entry| &entry.addr));
-        let records = self.state().records().await?;
-        // The edges of a data source may be out of date.
-        let is_user =
-            |record: &Record| record.mode == Mode::Managed && !planned.contains(&record.addr);
-        let users = records.values().filter(|kept| is_user(kept));
-        let used = users.flat_map(|user| &user.dependencies);
-        Ok(used.filter(|at| deletes.contains(at)).cloned().collect())
+
+        let mut all = self.state().records().await?;
+        as_expected(&mut all, &expected);
+        Ok(all)
     }
 
     fn is_dead(&self, claim: &Claim) -> bool {
@@ -247,13 +258,29 @@ impl Stored {
     }
 }
 
+fn deletes(summary: &Summary) -> BTreeSet<&Address> {
+    let deletes = summary.changes.iter().filter(|it| it.action == "delete");
+    deletes.map(|entry| &entry.addr).collect()
+}
+
+/// Returns the addresses that a plan deletes although a record outside of it depends on them.
+/// That record is newer than the plan, which would have changed it otherwise.
+fn deletes_in_use(summary: &Summary, records: &Records) -> BTreeSet<Address> {
+    let deletes = deletes(summary);
+    let planned = BTreeSet::from_iter(summary.changes.iter().map(|entry| &entry.addr));
+
+    // The edges of a data source may be out of date.
+    let is_user = |record: &Record| record.mode == Mode::Managed && !planned.contains(&record.addr);
+    let users = records.values().filter(|kept| is_user(kept));
+    let used = users.flat_map(|user| &user.dependencies);
+    used.filter(|at| deletes.contains(at)).cloned().collect()
+}
+
 fn has_moved(records: &Records, addr: &Address, expected: &Revision) -> bool {
-    records
-        .get(addr)
-        .map(|kept| kept.at())
-        .unwrap_or_default()
-        .fit(expected)
-        != Fit::Same
+    match records.get(addr) {
+        Some(record) => !record.fits(expected),
+        None => expected.count > 0,
+    }
 }
 
 /// Returns true if the record shows that the transaction completed the change.

@@ -76,3 +76,17 @@ fn a_record_is_read_after_a_failed_call_even_if_the_edit_is_taken_back() {
         }
     }
 }
+
+#[test]
+fn an_untainted_object_is_read_and_stays() {
+    let mut estate = super::fresh(&format!("{TRUSTING} a: T"));
+    estate.rules = json!([{"call": "apply", "error": "half done"}]);
+    estate.fail();
+    estate.rules = json!([]);
+
+    estate.ends(0, "untaint a");
+    has(&estate.ends(1, "untaint a"), "a is not tainted");
+    assert_eq!(read_by_plan(&estate), ["a"]);
+    estate.apply();
+    assert_eq!(estate.deeds(), [""; 0]);
+}

@@ -122,3 +122,20 @@ fn a_reservation_keeps_others_out_and_a_timeout_waits_for_its_end() {
     estate.ends(0, "apply p --actor bo -lock-timeout 1m");
     assert_eq!(estate.deeds(), ["create a"]);
 }
+
+#[test]
+fn a_timeout_waits_for_a_reservation_and_for_an_apply_that_builds_on_a_destroyed_object() {
+    let mut estate = fresh("a: T");
+    estate.ends(0, "plan --reserve 2s --actor ann");
+    estate.ends(0, "apply -auto-approve --actor bo -lock-timeout 5m");
+    estate.forget();
+
+    edit(&estate, "a: T; b: T & {note: a.id}");
+    estate.rules = json!([{"call": "apply", "delay": 2000}]);
+    let mut building = estate.start("apply -auto-approve");
+    estate.wait_for("apply");
+    estate.rules = json!([]);
+    estate.ends(0, "destroy -auto-approve -lock-timeout 5m");
+    assert!(building.wait().unwrap().success());
+    assert_eq!(estate.deeds(), ["create b", "delete b", "delete a"]);
+}

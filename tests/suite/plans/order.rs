@@ -136,3 +136,21 @@ fn every_kind_of_reader_of_an_ignored_attribute_is_done_after_one_apply() {
         estate.ends(0, "plan -full -detailed-exitcode");
     }
 }
+
+#[test]
+fn an_approved_replacement_is_made_even_if_an_update_would_do_by_then() {
+    let text = r#"a: T; b: T & {name: "b\(len(a.id) * 0)", size: 1}"#;
+    let estate = standing(&format!(
+        "{text}; a: $lifecycle: create_before_destroy: true"
+    ));
+    edit(
+        &estate,
+        &format!(
+            r#"{}; a: {{name: "new", $lifecycle: create_before_destroy: true}}"#,
+            text.replace('1', "2")
+        ),
+    );
+    estate.apply();
+    assert!(estate.deeds().contains(&"create b0".to_owned()));
+    estate.ends(0, "plan -detailed-exitcode");
+}

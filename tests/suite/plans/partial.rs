@@ -102,3 +102,11 @@ fn selections_that_cannot_be_planned_are_refused() {
         has(&estate.ends(1, &format!("plan {flags}")), wanted);
     }
 }
+
+#[test]
+fn destroy_takes_a_part() {
+    let estate = standing("a: T; b: T; c: T");
+    estate.ends(0, "destroy -auto-approve -only a");
+    estate.ends(0, "destroy -auto-approve -except b");
+    assert_eq!(estate.deeds(), ["delete a", "delete c"]);
+}

@@ -195,3 +195,29 @@ fn a_provider_configuration_that_only_an_apply_makes_known_is_planned_afterwards
     estate.rules = json!([{"call": "plan", "name": "x", "set": {"mode": "newer"}}]);
     has(&estate.plan(), "# x (test_thing) will be updated in place");
 }
+
+#[test]
+fn only_an_unset_attribute_reads_as_null() {
+    let read = r#"a: T & {tags: owner: "x", names: ["y"]}; bare: T; _key: "team""#;
+    let estate = standing(read);
+    for (value, code) in [
+        ("a.tags.team", 6),
+        ("a.tags[_key]", 6),
+        ("a.names[1]", 6),
+        ("bare.tags.team", 6),
+        ("*a.tags.team | null", 0),
+        ("a.note, tags: bare.tags", 0),
+    ] {
+        edit(&estate, &format!("{read}; b: T & {{note: {value}}}"));
+        assert_eq!(estate.run(&["plan"]).status.code(), Some(code), "{value}");
+    }
+}
+
+#[test]
+fn a_cycle_of_typed_fields_waits_for_the_value_that_breaks_it() {
+    let estate = standing(
+        "#Range: {from: int, size: *10 | int, to: from + size, from: to - size}
+        a: T; _ports: #Range & {to: len(a.id) * 0 + 110}; b: T & {size: _ports.from}",
+    );
+    assert_eq!(estate.record("b").unwrap()["attributes"]["size"], 100);
+}

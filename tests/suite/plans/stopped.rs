@@ -94,6 +94,7 @@ fn the_first_interrupt_counts_what_runs_and_the_second_frees_the_locks() {
     wait_until(|| estate.count_asked("apply") == 10);
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
     estate.wait_for("stop");
+    std::thread::sleep(std::time::Duration::from_secs(1));
     kill_process(Pid::from_child(&apply), Signal::INT).unwrap();
     let reported = text(&apply.wait_with_output().unwrap().stderr);
     has(&reported, "Stopping: 10 operations are running");
@@ -201,4 +202,17 @@ fn a_killed_create_outlives_a_move_and_a_second_kill() {
     has(&estate.ends(0, "plan"), "Warning: x: an apply");
     estate.ends(0, "state mv x y");
     has(&estate.ends(0, "plan"), "Warning: x: an apply");
+}
+
+#[test]
+fn two_signals_at_once_are_one_interrupt() {
+    let mut estate = fresh("a: T");
+    estate.rules = json!([{"call": "apply", "delay": 2000}]);
+    let apply = estate.start(APPLY);
+    estate.wait_for("apply");
+    for signal in [Signal::INT, Signal::TERM] {
+        kill_process(Pid::from_child(&apply), signal).unwrap();
+    }
+    apply.wait_with_output().unwrap();
+    assert!(estate.record("a").is_some());
 }

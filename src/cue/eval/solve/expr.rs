@@ -301,9 +301,15 @@ impl Expressions<'_> {
         }
         match self.ev.vertices[v].base.data {
             Data::Err(e) if self.ev.errors.incomplete(e) => {
-                // An answer will provide the value that the cycle lacks.
-                let is_cycle = self.ev.errors.code(e) == Code::Cycle;
-                let unknown = is_cycle.then(|| self.ev.unknown_value(v, None)).flatten();
+                // An answer will provide the value that a cycle lacks. Through a field with a type,
+                // a cycle shows as an operand that is not concrete.
+                let may_resolve = self.ev.errors.code(e) == Code::Cycle
+                    || self.ev.noted_unknown(v).is_some()
+                        && !self.ev.is_unknown(e)
+                        && !self.ev.is_missing(e);
+                let unknown = may_resolve
+                    .then(|| self.ev.unknown_value(v, None))
+                    .flatten();
                 self.ev.reporter().add_error(unknown.unwrap_or(e));
                 Ok(Val::UNSET)
             }

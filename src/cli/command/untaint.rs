@@ -1,0 +1,17 @@
+//! `pravo untaint`: keeps an object whose creation failed halfway.
+
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use pravo_engine::state::edit::untaint;
+use pravo_state::Address;
+use serde_json::json;
+
+/// Runs the command.
+pub(super) fn run(context: &Context, address: &Address) -> Result<Code, Failure> {
+    untaint(&context.project, address)?;
+    context.report(
+        &format!("{address} is no longer tainted. The next plan reads its object.\n"),
+        &json!({"untainted": address}),
+    );
+    Ok(Code::Done)
+}

@@ -1,0 +1,178 @@
+//! Moves records to other addresses.
+//!
+//! A move takes several writes. It marks all old records, writes the new ones, updates their
+//! dependents, and removes the old ones last. So a move that was killed can always be found, and
+//! the next command finishes it.
+
+mod back;
+mod unfinished;
+
+pub use back::{Expected, as_expected};
+pub use unfinished::{as_finished, unfinished};
+
+use super::Edit;
+use crate::{Error, LockError, Locker, Records, Versioned};
+use pravo_state::record::Moves;
+use pravo_state::{Action, Address, Record, Touched, TransactionId, TransactionKind};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A record and its new address.
+type Move = (Versioned<Record>, Address);
+
+impl Locker {
+    /// Moves records to free addresses in one edit, and updates the recorded dependencies on them.
+    ///
+    /// # Errors
+    /// Fails if a node is locked, a new address has a record, a record was written since it was
+    /// read, or the state can't be written.
+    pub async fn move_records(&self, moves: &[Move]) -> Result<(), LockError> {
+        let records = self.state().records().await?;
+        let moving = Moving::new(Moves::confirmed(addresses(moves)), &records);
+        self.move_alone(moves, &moving).await
+    }
+
+    /// Like [`Locker::move_records`], but as part of a plan's transaction, and the records remember
+    /// their old addresses for other checkouts. The moves are added to `touched`, even after an
+    /// error.
+    ///
+    /// # Errors
+    /// See [`Locker::move_records`].
+    pub async fn move_within(
+        &self,
+        txn: TransactionId,
+        moves: &[Move],
+        timeout: Duration,
+        touched: &mut Vec<Touched>,
+    ) -> Result<(), LockError> {
+        let records = self.state().records().await?;
+        let moving = Moving::new(Moves::planned(addresses(moves)), &records);
+
+        let mut edit = Edit::hold(self, &moving.addresses(), txn, timeout).await?;
+        let done = edit.relocate(moves, &moving).await;
+        touched.append(&mut edit.touched);
+        Ok(done.and(edit.release().await)?)
+    }
+
+    /// Moves records in a transaction of their own.
+    async fn move_alone(&self, moves: &[Move], moving: &Moving) -> Result<(), LockError> {
+        let (mut edit, open) =
+            Edit::begin(self, &moving.addresses(), TransactionKind::Edit).await?;
+        let done = edit.relocate(moves, moving).await;
+        edit.end(open, done, "moved").await
+    }
+}
+
+/// The records that a move affects.
+struct Moving {
+    renames: Moves,
+    /// The records that stay and have an edge to one that moves.
+    readers: Vec<Arc<Versioned<Record>>>,
+    /// The new addresses that a killed command has written already.
+    arrived: BTreeSet<Address>,
+}
+
+impl Moving {
+    fn new(renames: Moves, records: &Records) -> Self {
+        let readers = records
+            .values()
+            .filter(|record| renames.is_followed_by(record));
+        Self {
+            readers: readers.cloned().collect(),
+            renames,
+            arrived: BTreeSet::new(),
+        }
+    }
+
+    fn addresses(&self) -> BTreeSet<Address> {
+        let readers = self.readers.iter().map(|reader| &reader.addr);
+        let moved = self.renames.iter().flat_map(|(from, to)| [from, to]);
+        readers.chain(moved).cloned().collect()
+    }
+
+    /// Returns each record that moves, with its new address.
+    fn moves(&self, records: &Records) -> Vec<Move> {
+        let with_record = |(from, to): (&Address, &Address)| {
+            Some((Versioned::clone(records.get(from)?), to.clone()))
+        };
+        self.renames.iter().filter_map(with_record).collect()
+    }
+
+    /// Makes the moves in memory, without raising a revision.
+    fn apply_to(&self, records: &mut Records) {
+        let leaving = self
+            .renames
+            .iter()
+            .filter_map(|(from, _)| records.remove(from));
+        for old in Vec::from_iter(leaving).iter().chain(&self.readers) {
+            let value = self.renames.apply(old);
+            let version = old.version.clone();
+            records.insert(value.addr.clone(), Arc::new(Versioned { value, version }));
+        }
+    }
+}
+
+impl Edit {
+    /// Moves records, and updates those that depend on them.
+    async fn relocate(&mut self, moves: &[Move], moving: &Moving) -> Result<usize, Error> {
+        let state = self.locker.state().clone();
+        let renames = &moving.renames;
+
+        let mut marked = Vec::with_capacity(moves.len());
+        for (from, _) in moves {
+            let mut leaving = from.value.clone();
+            leaving.extras.departure = renames.departure(&from.addr).map(Box::new);
+            marked.push(state.put_record(&leaving, Some(&from.version)).await?);
+        }
+
+        for ((from, to), version) in moves.iter().zip(&marked) {
+            let moved = self.next_after(renames, from);
+            if !moving.arrived.contains(to)
+                && let Err(error) = state.put_record(&moved, None).await
+            {
+                // After any other error the new record may exist, so the mark has to stay.
+                if matches!(error, Error::Conflict { .. }) {
+                    state.put_record(from, Some(version)).await?;
+                }
+                return Err(error);
+            }
+            self.note(to, Action::MoveTo, 0, moved.revision);
+            if self.left.contains(to) && from.extras.departure.is_none() {
+                // An object may have been created there of which the lock is the only trace.
+                self.done.remove(to);
+            }
+        }
+
+        for reader in &moving.readers {
+            let next = self.next_after(renames, reader);
+            state.put_record(&next, Some(&reader.version)).await?;
+            self.note(&reader.addr, Action::Edges, reader.revision, next.revision);
+        }
+
+        for ((from, _), version) in moves.iter().zip(&marked) {
+            state.delete_record(&from.addr, version).await?;
+            self.note(&from.addr, Action::MoveFrom, from.revision, 0);
+        }
+        // The log lists the moved records before their dependents.
+        self.touched
+            .sort_by_key(|touched| touched.action == Action::Edges);
+        Ok(moves.len())
+    }
+
+    /// Returns the next revision of a record that moves, or that depends on one that does.
+    fn next_after(&self, renames: &Moves, record: &Record) -> Record {
+        let mut next = renames.apply(&self.next(record));
+        // The lock of a stopped apply makes saved plans stale, and this edit removes that lock.
+        let is_known = !self.left.contains(&record.addr);
+        next.extras.trail = renames.trail(record).filter(|_| is_known).map(Box::new);
+        next
+    }
+}
+
+/// Returns the old and the new address of each move.
+fn addresses(moves: &[Move]) -> impl Iterator<Item = (Address, Address)> {
+    moves
+        .iter()
+        .map(|(from, to)| (from.addr.clone(), to.clone()))
+}

@@ -1,0 +1,61 @@
+//! Edits that change a field of records, and leave them at their addresses.
+
+use super::Edit;
+use crate::{Error, LockError, Locker, Versioned};
+use pravo_state::{Action, Record, TransactionKind};
+
+impl Locker {
+    /// Changes the provider of records as they were read. Nothing else of them changes.
+    ///
+    /// # Errors
+    /// Fails if a node is locked, if a record was written meanwhile, or if the state can't be
+    /// written.
+    pub async fn replace_provider(
+        &self,
+        records: &[Versioned<Record>],
+        source: &str,
+    ) -> Result<(), LockError> {
+        let addrs = records.iter().map(|stored| stored.addr.clone()).collect();
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
+        let change = |record: &mut Record| record.origin_mut().provider = source.into();
+        let done = edit
+            .rewrite(records, &Action::ReplaceProvider, change)
+            .await;
+        edit.end(open, done, &format!("given to {source}")).await
+    }
+
+    /// Takes the tainted mark off a record. Its object may be half made, so the next plan reads it
+    /// and compares it with the configuration.
+    ///
+    /// # Errors
+    /// See [`Locker::replace_provider`].
+    pub async fn untaint(&self, stored: Versioned<Record>) -> Result<(), LockError> {
+        let addrs = [stored.addr.clone()].into();
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
+        let change = |record: &mut Record| {
+            record.tainted = false;
+            record.refreshed_at = None;
+            record.config_hash.clear();
+        };
+        let done = edit.rewrite(&[stored], &Action::Untaint, change).await;
+        edit.end(open, done, "untainted").await
+    }
+}
+
+impl Edit {
+    async fn rewrite(
+        &mut self,
+        records: &[Versioned<Record>],
+        action: &Action,
+        change: impl Fn(&mut Record),
+    ) -> Result<usize, Error> {
+        for stored in records {
+            let mut next = self.next(stored);
+            change(&mut next);
+            let state = self.locker.state();
+            state.put_record(&next, Some(&stored.version)).await?;
+            self.note(&stored.addr, action.clone(), stored.revision, next.revision);
+        }
+        Ok(records.len())
+    }
+}
