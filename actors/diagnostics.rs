@@ -1,5 +1,6 @@
 //! Attributes the diagnostics of a provider to a node or to a provider instance.
 
+use crate::codes;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
 use pravo_state::{Address, Diagnostic, Severity};
@@ -16,7 +17,8 @@ pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic
         None => String::new(),
     };
     // Only the first line of an error begins at the margin, so that errors can be counted.
-    diagnostic.summary = format!("{address}{path}: {}", summary.replace('\n', "\n  "));
+    diagnostic.summary = summary.replace('\n', "\n  ");
+    diagnostic.add_subject(&format!("{address}{path}"));
     diagnostic.address = Some(address.clone());
     if !diagnostic.detail.is_empty() {
         let lines: Vec<String> = diagnostic
@@ -26,21 +28,25 @@ pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic
             .collect();
         diagnostic.detail = lines.join("\n");
     }
-    diagnostic
+    let code = diagnostic.code().unwrap_or(codes::PROVIDER);
+    diagnostic.with_code(code)
 }
 
 /// Returns the errors of an unusable provider. They are the same for all its nodes, so that they
 /// are shown once.
 pub(crate) fn not_ready(key: &str, problem: Problem) -> RunError {
-    let mut diagnostics = problem.diagnostics();
-    diagnostics.retain(|d| d.severity == Severity::Error);
+    let errors = problem
+        .diagnostics()
+        .into_iter()
+        .filter(|it| it.severity == Severity::Error);
+    let mut diagnostics = Vec::from_iter(errors.map(|it| it.with_code(codes::PROVIDER_NOT_READY)));
     for diagnostic in &mut diagnostics {
         // The attribute belongs to the provider, not to the node that made the call.
         let path = match diagnostic.attribute.take() {
             Some(path) => format!(".{path}"),
             None => String::new(),
         };
-        diagnostic.summary = format!("provider {key}{path}: {}", diagnostic.summary);
+        diagnostic.add_subject(&format!("provider {key}{path}"));
     }
     RunError {
         error_kind: ErrorKind::Failed,

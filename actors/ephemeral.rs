@@ -232,20 +232,11 @@ impl Ephemerals {
     async fn annotate(&self, ephemeral: &EphemeralValue, problem: Problem) -> RunError {
         let address = ephemeral.address();
         let named = problem.diagnostics().into_iter();
-        let diagnostics = named.map(|mut diagnostic| {
+        let diagnostics = named.map(|diagnostic| {
             // An error about an attribute gets the position of that attribute.
-            let index = ephemeral.decl.position.as_ref();
-            let index = index.filter(|_| diagnostic.attribute.is_none());
-            diagnostic = about(address, diagnostic);
-            if let Some(index) = index {
-                let line = if diagnostic.detail.is_empty() {
-                    ""
-                } else {
-                    "\n"
-                };
-                diagnostic.detail.push_str(&format!("{line}    {index}"));
-            }
-            diagnostic
+            let position = ephemeral.decl.position.as_ref();
+            let position = position.filter(|_| diagnostic.attribute.is_none());
+            about(address, diagnostic).at(position)
         });
         let mut error = RunError {
             error_kind: ErrorKind::Failed,

@@ -15,6 +15,7 @@
 //! that waits for it starts. Nothing is restarted.
 
 mod cancellation;
+pub mod codes;
 mod diagnostics;
 mod ephemeral;
 mod evaluator;

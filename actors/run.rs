@@ -1,5 +1,6 @@
 //! The errors and results of a run.
 
+use crate::codes;
 use pravo_state::{Address, Diagnostic, Outputs, Revision, Severity, TransactionId};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
@@ -59,8 +60,9 @@ impl RunError {
         } else {
             "the plan changed while it waited; run \"pravo apply\" again:"
         });
-        let lines: Vec<String> = reasons.iter().map(|why| format!("  - {why}")).collect();
-        diagnostic.detail = lines.join("\n");
+        for reason in reasons {
+            diagnostic.add_cause("- ", Diagnostic::error(reason.to_string()));
+        }
         Self::of(ErrorKind::Stale, diagnostic)
     }
 
@@ -69,15 +71,24 @@ impl RunError {
     pub fn rejected(what: &str, refusal: &pravo_store::LockError) -> Self {
         match refusal {
             pravo_store::LockError::State(error) => Self::failed(error.to_string()),
-            _ => Self::of(
-                ErrorKind::Locked,
-                Diagnostic::error(format!("{what} rejected: {refusal}")),
-            ),
+            _ => {
+                let mut diagnostic = Diagnostic::error(format!("{what} rejected: {refusal}"));
+                if let pravo_store::LockError::Held { lock, .. } = refusal {
+                    diagnostic.address = Some(lock.addr.clone());
+                }
+                Self::of(ErrorKind::Locked, diagnostic)
+            }
         }
     }
 
-    /// Creates an error from one diagnostic.
+    /// Creates an error from one diagnostic, which gets the code of a refusal.
     pub fn of(error_kind: ErrorKind, diagnostic: Diagnostic) -> Self {
+        let diagnostic = match error_kind {
+            ErrorKind::Stale => diagnostic.with_code(codes::STALE_PLAN),
+            ErrorKind::Locked => diagnostic.with_code(codes::LOCKED),
+            ErrorKind::Refused => diagnostic.with_code(codes::POLICY),
+            ErrorKind::Failed | ErrorKind::Specification => diagnostic,
+        };
         Self {
             error_kind,
             diagnostics: vec![diagnostic],
@@ -106,18 +117,21 @@ impl RunError {
     /// Adds a line of advice to the last diagnostic.
     pub(crate) fn with_advice(mut self, advice: &str) -> Self {
         if let Some(last) = self.diagnostics.last_mut() {
-            let start = if last.detail.is_empty() { "" } else { "\n" };
-            last.detail.push_str(&format!("{start}  {advice}"));
+            last.add_help(advice);
         }
         self
     }
 
     /// Adds advice on how to forget a resource whose object can't be destroyed.
-    pub(crate) fn with_way_to_forget(self, address: &Address) -> Self {
-        self.with_advice(&format!(
-            "if the object is gone or is to stay, forget it with \"pravo state rm {}\"",
-            pravo_state::diagnostic::shell_word(address.as_str())
-        ))
+    pub(crate) fn with_way_to_forget(mut self, address: &Address) -> Self {
+        if let Some(last) = self.diagnostics.last_mut() {
+            let address = pravo_state::diagnostic::shell_word(address.as_str());
+            last.add_command(
+                "if the object is gone or is to stay, forget it with",
+                format!("state rm {address}"),
+            );
+        }
+        self
     }
 
     /// Appends another error, and keeps the kind of this one.

@@ -123,15 +123,7 @@ impl Secrets {
     /// Masks the secrets in specification errors, but not in their source positions.
     pub fn mask_errors(&self, mut errors: SpecErrors) -> SpecErrors {
         for error in &mut errors.0 {
-            error.summary = self.mask(&error.summary);
-            let lines = error.detail.lines().map(|line| {
-                if is_position(line) {
-                    line.to_owned()
-                } else {
-                    self.mask(line)
-                }
-            });
-            error.detail = lines.collect::<Vec<_>>().join("\n");
+            error.map_texts(&|text| self.mask(text));
         }
         errors
     }
@@ -253,15 +245,6 @@ fn in_attributes(attributes: &[Attribute]) -> bool {
         AttributeKind::Nested(_, inner) => in_attributes(inner),
         AttributeKind::Value(_) => false,
     })
-}
-
-/// Returns true if a line is a source position such as `./web.cue:12:3`, whose numbers must not be
-/// masked.
-fn is_position(line: &str) -> bool {
-    let mut parts = line.rsplit(':');
-    let numbers = parts.by_ref().take(2);
-    numbers.filter(|part| part.parse::<u32>().is_ok()).count() == 2
-        && parts.next().is_some_and(|file| file.ends_with(".cue"))
 }
 
 /// Percent-encodes everything except letters, digits and `-._~`.

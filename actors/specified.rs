@@ -287,7 +287,7 @@ impl Specified for CachedConfig {
     }
 
     fn warnings(&self) -> Vec<String> {
-        Self::warnings(self).to_vec()
+        Self::warnings(self)
     }
 
     fn unread_protection(&self) -> Option<UnreadProtection> {

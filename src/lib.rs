@@ -42,7 +42,8 @@
 
 #[doc(inline)]
 pub use pravo_engine::{
-    Address, Applied, ApplyOptions, CancelToken, Diagnostic, Error, Event, InitOptions, Listener,
-    LogMask, Operation, PlanOptions, Planned, Position, Project, ProjectOptions, Refresh, Resource,
-    SavedPlan, Selection, Severity, State, TransactionId, serve_bundled_provider,
+    Address, Applied, ApplyOptions, CancelToken, Diagnostic, Error, Event, Help, InitOptions,
+    Label, Listener, LogMask, Operation, PlanOptions, Planned, Position, Project, ProjectOptions,
+    Refresh, Resource, SavedPlan, Selection, Severity, State, TransactionId,
+    serve_bundled_provider,
 };

@@ -6,7 +6,7 @@ use crate::run::RunError;
 use crate::secrets::{NodeSecrets, recorded_paths};
 use actix::{Addr, Handler, Message};
 use pravo_spec::Position;
-use pravo_state::{Address, AttributePath, Record};
+use pravo_state::{Address, AttributePath, Label, Record};
 
 /// The address of the evaluator, with helpers for requests that take several messages.
 #[derive(Clone)]
@@ -42,18 +42,22 @@ impl EvaluatorClient {
         asked.ok().flatten()
     }
 
-    /// Adds the source position to each error about an attribute.
+    /// Points each error about a node at its attribute, or else at the node.
     pub(crate) async fn add_positions(&self, address: &Address, error: &mut RunError) {
         for diagnostic in &mut error.diagnostics {
-            let path = diagnostic.attribute.as_deref();
-            let Some(path) = path.and_then(AttributePath::parse) else {
-                continue;
-            };
-            if let Some(index) = self.position_of(address, path).await {
-                if !diagnostic.detail.is_empty() {
-                    diagnostic.detail.push('\n');
+            if let Some(path) = diagnostic
+                .attribute
+                .as_deref()
+                .and_then(AttributePath::parse)
+            {
+                if let Some(position) = self.position_of(address, path).await {
+                    diagnostic.add_position(position);
                 }
-                diagnostic.detail.push_str(&format!("    {index}"));
+            } else if diagnostic.address.as_ref() == Some(address)
+                && diagnostic.labels().is_empty()
+                && let Some(position) = self.position_of(address, AttributePath::default()).await
+            {
+                diagnostic.add_label(Label::new(position, None));
             }
         }
     }

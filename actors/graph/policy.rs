@@ -256,7 +256,7 @@ fn secrets_in(change: &Change, after: Option<&Data>) -> Secrets {
 
 fn refusal(name: &str, rule: &Rule, lines: &[String], secrets: &Secrets) -> Diagnostic {
     let summary = format!("policy {name} refuses the plan: {}", rule.description);
-    let mut error = Diagnostic::error(one_line(summary.trim_end()));
+    let mut error = Diagnostic::error(one_line(summary.trim_end())).with_code(crate::codes::POLICY);
     let mut lines = Vec::from_iter(lines);
     lines.dedup();
     for line in lines.iter().take(MOST_LINES) {
@@ -264,12 +264,12 @@ fn refusal(name: &str, rule: &Rule, lines: &[String], secrets: &Secrets) -> Diag
         if let Some((end, _)) = line.char_indices().nth(MOST_CHARACTERS) {
             line.replace_range(end.., "…");
         }
-        error.detail.push_str(&format!("  {line}\n"));
+        error.add_cause("", Diagnostic::error(line));
     }
     if lines.len() > MOST_LINES {
         error
             .detail
-            .push_str(&format!("  and {} more\n", lines.len() - MOST_LINES));
+            .push_str(&format!("\n  and {} more", lines.len() - MOST_LINES));
     }
     error
 }

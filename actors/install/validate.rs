@@ -8,7 +8,9 @@ use crate::secrets::Secrets;
 use pravo_plan::decide::value_at;
 use pravo_provider::{CallError, Client};
 use pravo_spec::{Ephemeral, Position, ResourceType, Specification};
-use pravo_state::{Address, AttributePath, Data, Diagnostic, Mode, ProviderSchema, Severity};
+use pravo_state::{
+    Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -189,8 +191,7 @@ impl Check {
 
     /// Removes secrets from a diagnostic and adds the address.
     fn masked(&self, mut diagnostic: Diagnostic) -> Diagnostic {
-        diagnostic.summary = self.secrets.mask(&diagnostic.summary);
-        diagnostic.detail = self.secrets.mask(&diagnostic.detail);
+        diagnostic.map_texts(&|text| self.secrets.mask(text));
         about(&self.address, diagnostic)
     }
 
@@ -202,17 +203,13 @@ impl Check {
             .and_then(AttributePath::parse);
         let position = specification.position_of(&self.address, &path.unwrap_or_default());
         let mut diagnostic = self.masked(diagnostic);
-        if let Some(position) = position.as_ref().or(self.position.as_ref())
-            && diagnostic.severity == Severity::Error
-        {
-            let separator = if diagnostic.detail.is_empty() {
-                ""
-            } else {
-                "\n"
-            };
-            diagnostic
-                .detail
-                .push_str(&format!("{separator}    {position}"));
+        match (
+            position.or_else(|| self.position.clone()),
+            diagnostic.severity,
+        ) {
+            (Some(position), Severity::Error) => diagnostic.add_position(position),
+            (Some(position), Severity::Warning) => diagnostic.add_label(Label::new(position, None)),
+            (None, _) => {}
         }
         diagnostic
     }

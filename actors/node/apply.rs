@@ -349,7 +349,7 @@ impl Run<'_> {
             return RunError::stale(false, &[reason]);
         }
         let mut error = Diagnostic::error(reason);
-        error.detail = "  run \"pravo plan\" again".to_owned();
+        error.add_help("run \"pravo plan\" again");
         RunError::of(ErrorKind::Stale, error)
     }
 }

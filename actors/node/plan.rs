@@ -233,12 +233,13 @@ async fn warn_about_foreign(context: &NodeContext, address: &Address, config: &D
     let mut warnings = foreign_references(config, &is_node);
     for warning in &mut warnings {
         let path = warning.attribute.as_deref().and_then(AttributePath::parse);
-        if let Some(index) = context
+        if let Some(position) = context
             .evaluator
             .position_of(address, path.unwrap_or_default())
             .await
         {
-            warning.detail = format!("  {index}");
+            warning.detail = format!("  {position}");
+            warning.add_label(pravo_state::Label::new(position, None));
         }
     }
     context.progress.warn(address, warnings);

@@ -200,7 +200,9 @@ impl Gate {
             }
             _ => advice(address, objection),
         };
-        diagnostic.detail = format!("  {advice}");
+        diagnostic = diagnostic
+            .with_code(crate::codes::PROTECTED)
+            .with_help(advice);
         RunError::of(ErrorKind::Failed, diagnostic)
     }
 }

@@ -413,9 +413,10 @@ impl<'a> PlanRun<'a> {
     /// the rest are shown as one.
     fn fold(&mut self, address: &Address, mut error: RunError) -> RunError {
         for diagnostic in &mut error.diagnostics {
-            let Some(text) = diagnostic.summary.strip_prefix(&format!("{address}: ")) else {
+            if diagnostic.address.as_ref() != Some(address) {
                 continue;
-            };
+            }
+            let text = diagnostic.message();
             let count = self.losses.entry(text.to_owned()).or_default();
             *count += 1;
             if *count > NAMED {

@@ -54,7 +54,8 @@ impl Masked {
         mut answer: Result<T, CallError>,
         warnings_of: WarningsOf<T>,
     ) -> Result<T, CallError> {
-        if texts(&mut answer, warnings_of).is_empty() {
+        let (diagnostics, text) = written(&mut answer, warnings_of);
+        if diagnostics.is_empty() && text.is_none() {
             return answer;
         }
         let mut secrets = Secrets::default();
@@ -64,8 +65,13 @@ impl Masked {
         if let Ok(known) = self.evaluator.send(KnownSecrets).await {
             secrets.join(&known);
         }
-        for text in texts(&mut answer, warnings_of) {
-            *text = verbatim(&secrets.mask(text));
+
+        let mask = |text: &str| verbatim(&secrets.mask(text));
+        for diagnostic in diagnostics {
+            diagnostic.map_texts(&mask);
+        }
+        if let Some(text) = text {
+            *text = mask(text);
         }
         answer
     }
@@ -75,20 +81,20 @@ impl Masked {
     }
 }
 
-/// Returns the strings that the plugin wrote in a response.
-fn texts<T>(answer: &mut Result<T, CallError>, warnings_of: WarningsOf<T>) -> Vec<&mut String> {
-    let all = match answer {
-        Ok(answer) => warnings_of(answer),
-        Err(CallError::Diagnostics(all)) => all,
+/// Returns the diagnostics and the other text that the plugin wrote in a response.
+fn written<T>(
+    answer: &mut Result<T, CallError>,
+    warnings_of: WarningsOf<T>,
+) -> (&mut [Diagnostic], Option<&mut String>) {
+    match answer {
+        Ok(answer) => (warnings_of(answer), None),
+        Err(CallError::Diagnostics(all)) => (all, None),
         Err(CallError::Refused { text, .. } | CallError::Function { text, .. }) => {
-            return vec![text];
+            (&mut [], Some(text))
         }
-        Err(CallError::Lost { end: Some(end), .. }) => return vec![&mut end.words],
-        Err(_) => return Vec::new(),
-    };
-    all.iter_mut()
-        .flat_map(|warnings_of| [&mut warnings_of.summary, &mut warnings_of.detail])
-        .collect()
+        Err(CallError::Lost { end: Some(end), .. }) => (&mut [], Some(&mut end.words)),
+        Err(_) => (&mut [], None),
+    }
 }
 
 impl Plugin for Masked {

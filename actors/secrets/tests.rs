@@ -1,6 +1,6 @@
 //! Tests for masking.
 
-use super::{Secrets, is_position};
+use super::Secrets;
 use crate::testing::estate::attribute;
 use pravo_state::{AttributeKind, Block, Data, Nesting};
 
@@ -70,16 +70,4 @@ fn joined_secrets_are_masked_whatever_their_length() {
     secrets.join(&known());
     secrets.join(&Secrets::default());
     assert_eq!(secrets.mask("42, line one"), "(sensitive), (sensitive)");
-}
-
-#[test]
-fn only_a_file_with_line_and_column_is_a_place() {
-    for (line, is) in [
-        ("    ./web.cue:12:3", true),
-        ("    ./web.cue:12", false),
-        ("parsing 12:3", false),
-        ("secret.cue:a:3", false),
-    ] {
-        assert_eq!(is_position(line), is, "{line}");
-    }
 }

@@ -1,5 +1,6 @@
 //! Reads the `.tf` files of a root and of every module that it calls.
 
+use crate::ReadError;
 use crate::code::identifier;
 use pravo_hcl::{Attribute, Block, Body, Expr, Item, Kind, Part};
 use serde::Deserialize;
@@ -58,7 +59,7 @@ impl Folder {
     ///
     /// # Errors
     /// Fails if a file can't be read or is not valid HCL.
-    pub fn read(root: &Path) -> Result<Self, String> {
+    pub fn read(root: &Path) -> Result<Self, ReadError> {
         let path = ".terraform/modules/modules.json";
         let manifest = match fs::read(root.join(path)) {
             Ok(bytes) => {
@@ -71,7 +72,7 @@ impl Folder {
         };
         folder.add(root, ".", &[], &manifest, false)?;
         if folder.root().files.is_empty() {
-            return Err(format!("{} has no .tf file", root.display()));
+            return Err(format!("{} has no .tf file", root.display()).into());
         }
         folder.find_forwarded();
         Ok(folder)
@@ -134,15 +135,15 @@ impl Folder {
         calls: &[&str],
         manifest: &Manifest,
         waits: bool,
-    ) -> Result<usize, String> {
+    ) -> Result<usize, ReadError> {
         let dir = root
             .join(path)
             .canonicalize()
             .map_err(|error| format!("cannot read {path}: {error}"))?;
         if calls.len() > DEEPEST {
-            return Err(format!(
-                "{path}: modules are called more than {DEEPEST} levels deep"
-            ));
+            return Err(
+                format!("{path}: modules are called more than {DEEPEST} levels deep").into(),
+            );
         }
         let known = self.modules.iter().position(|module| module.dir == dir);
         let index = known.unwrap_or(self.modules.len());
@@ -203,7 +204,7 @@ impl Folder {
 }
 
 impl Module {
-    fn read(dir: PathBuf, path: &str) -> Result<Self, String> {
+    fn read(dir: PathBuf, path: &str) -> Result<Self, ReadError> {
         let entries = fs::read_dir(&dir).map_err(|error| format!("cannot read {path}: {error}"))?;
         let names = entries
             .flatten()
@@ -220,7 +221,8 @@ impl Module {
                 Some((stem, "json")) if stem.ends_with(".tf") || stem.ends_with(".tofu") => {
                     return Err(format!(
                         "{shown}: Terraform's JSON syntax is not translated; write this file in HCL"
-                    ));
+                    )
+                    .into());
                 }
                 // OpenTofu prefers `a.tofu` to `a.tf`.
                 Some((stem, "tf")) if !names.contains(&format!("{stem}.tofu")) => stem,
@@ -230,7 +232,8 @@ impl Module {
             if stem == "override" || stem.ends_with("_override") {
                 return Err(format!(
                     "{shown}: override files are not translated; merge it into the other files"
-                ));
+                )
+                .into());
             }
             module
                 .files
@@ -344,8 +347,9 @@ pub(crate) fn read_text(path: &Path, shown: &str) -> Result<String, String> {
         .map_err(|_| format!("{shown} is not UTF-8; save it as that"))
 }
 
-pub(crate) fn parse_file(path: &Path, shown: &str) -> Result<Body, String> {
-    pravo_hcl::parse(&read_text(path, shown)?).map_err(|error| format!("{shown}:{error}"))
+pub(crate) fn parse_file(path: &Path, shown: &str) -> Result<Body, ReadError> {
+    let text = read_text(path, shown)?;
+    pravo_hcl::parse(&text).map_err(|error| ReadError::syntax(shown, &text, &error))
 }
 
 /// Removes the `.` and the inner `..` of a relative path.

@@ -1,5 +1,6 @@
 //! Reads the values of the root's variables, in Terraform's order of precedence.
 
+use crate::ReadError;
 use crate::folder::{Folder, parse_file, read_text};
 use pravo_hcl::{Comments, Entry, Expr, Kind};
 use serde_json::Value;
@@ -23,7 +24,7 @@ impl Inputs {
         folder: &Folder,
         variable: &dyn Fn(&str) -> Option<String>,
         files: &[PathBuf],
-    ) -> Result<Self, String> {
+    ) -> Result<Self, ReadError> {
         let (root, mut inputs) = (folder.root(), Self::default());
         for (_, block) in root.all("variable") {
             let name = &block.labels[0];
@@ -72,7 +73,7 @@ impl Inputs {
     }
 }
 
-fn read_file(path: &Path, shown: &str) -> Result<Vec<(String, Expr)>, String> {
+fn read_file(path: &Path, shown: &str) -> Result<Vec<(String, Expr)>, ReadError> {
     if !shown.ends_with(".json") {
         return Ok(parse_file(path, shown)?
             .attributes()

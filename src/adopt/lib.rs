@@ -5,6 +5,7 @@
 
 mod blocks;
 mod code;
+mod error;
 mod expr;
 mod folder;
 mod inputs;
@@ -13,6 +14,7 @@ mod providers;
 mod scope;
 
 pub use blocks::{left_file, translate};
+pub use error::ReadError;
 pub use folder::Folder;
 pub use inputs::Inputs;
 pub use moved::{follow_moves, has_block, has_import, is_forgotten};

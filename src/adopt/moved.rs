@@ -50,8 +50,8 @@ pub fn has_import(folder: &Folder, name: &InstanceName) -> bool {
     naming(folder, name, "import", "to").next().is_some()
 }
 
-/// Returns the blocks of a type whose argument names the resource of an instance, or a module around
-/// it. Keys are not compared, because they may be computed.
+/// Returns the blocks of a type whose argument names the resource of an instance, or a module
+/// around it. Keys are not compared, because they may be computed.
 fn naming<'a>(
     folder: &'a Folder,
     name: &'a InstanceName,

@@ -50,6 +50,7 @@ impl Context {
             error_paint: Paint {
                 on: colour(system::stderr_is_terminal()),
             },
+            quotes_source: system::stderr_is_terminal() && system::variable("CI").is_none(),
             quiet: ui.quiet || global.quiet,
             verbose: global.verbose > 0,
             ..ui

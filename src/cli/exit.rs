@@ -1,8 +1,7 @@
 //! The exit codes, and the failures that lead to them.
 
-use crate::render::named::runnable;
-use crate::render::paint::Paint;
-use pravo_state::{Diagnostic, Severity, json};
+use crate::render::named::with_runnable_commands;
+use pravo_state::{Diagnostic, json};
 
 /// The exit code of the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,51 +75,17 @@ impl From<String> for Failure {
 
 /// Returns the JSON document for a failed command.
 pub(crate) fn document(failure: &Failure) -> String {
-    let errors: Vec<serde_json::Value> = failure.errors.iter().map(entry).collect();
+    let errors = entries(&failure.errors);
     json::pretty(&serde_json::json!({
         "exit_code": failure.code as u8,
         "diagnostics": errors,
     }))
 }
 
-/// Converts a diagnostic to JSON.
-pub(crate) fn entry(diagnostic: &Diagnostic) -> serde_json::Value {
-    let mut entry = serde_json::json!({
-        "severity": match diagnostic.severity {
-            Severity::Error => "error",
-            Severity::Warning => "warning",
-        },
-        "summary": runnable(&diagnostic.summary),
-    });
-    if !diagnostic.detail.is_empty() {
-        entry["detail"] = runnable(&diagnostic.detail).into();
-    }
-    if let Some(attribute) = &diagnostic.attribute {
-        entry["attribute"] = attribute.as_str().into();
-    }
-    entry
-}
-
-/// Formats a diagnostic for the terminal.
-pub(crate) fn diagnostic(diagnostic: &Diagnostic, paint: Paint) -> String {
-    let word = match diagnostic.severity {
-        Severity::Error => paint.red("Error:"),
-        Severity::Warning => paint.yellow("Warning:"),
-    };
-    let mut out = word;
-    for (index, line) in runnable(&diagnostic.summary).lines().enumerate() {
-        // Only the first line begins at the margin, so no other can pass for a message of its own.
-        let indent = match index {
-            0 => " ",
-            _ if line.starts_with(' ') => "\n",
-            _ => "\n  ",
-        };
-        out.extend([indent, line]);
-    }
-    out.push('\n');
-    if !diagnostic.detail.is_empty() {
-        out.push_str(runnable(&diagnostic.detail).trim_end_matches('\n'));
-        out.push('\n');
-    }
-    out
+/// Converts diagnostics to JSON, with one entry for each mistake.
+pub(crate) fn entries(diagnostics: &[Diagnostic]) -> Vec<serde_json::Value> {
+    let mistakes = diagnostics.iter().flat_map(Diagnostic::mistakes);
+    mistakes
+        .map(|mistake| with_runnable_commands(mistake).to_json())
+        .collect()
 }

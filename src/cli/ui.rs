@@ -5,17 +5,26 @@
 //! the terminal. Line breaks are escaped where text is put into a line, by
 //! [`pravo_state::text::one_line`].
 
-use crate::exit::{self, Code};
+use crate::exit::Code;
 use crate::render::events;
+use crate::render::named::with_runnable_commands;
 use crate::render::paint::Paint;
 use crate::render::plan::Style;
+use pravo_render::diagnostic::{for_log, for_terminal};
 use pravo_state::Diagnostic;
 use std::io::{self, ErrorKind, Write};
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// The first write to standard output that failed. There is one standard output, so there is one
 /// of these.
 static FAILED: OnceLock<io::Error> = OnceLock::new();
+
+/// The most excerpts that a command prints. Each one reads its file.
+const MAX_EXCERPTS: usize = 100;
+
+/// The number of excerpts so far.
+static EXCERPTS: AtomicUsize = AtomicUsize::new(0);
 
 /// The two output streams of a command. A closed pipe is not an error, so an apply continues
 /// without a reader.
@@ -25,6 +34,8 @@ pub(crate) struct Ui {
     pub(crate) paint: Paint,
     /// Colours of warnings and errors.
     pub(crate) error_paint: Paint,
+    /// If true, warnings and errors show their lines of source.
+    pub(crate) quotes_source: bool,
     /// If true, standard output is kept for a JSON document.
     pub(crate) json: bool,
     /// If true, standard output is kept for another document, or for a protocol.
@@ -115,8 +126,14 @@ impl Ui {
 
     /// Prints an error or a warning.
     pub(crate) fn report(self, diagnostic: &Diagnostic) {
-        self.emit([events::diagnostic(diagnostic)]);
-        let text = exit::diagnostic(diagnostic, self.error_paint);
+        let diagnostic = with_runnable_commands(diagnostic);
+        self.emit(diagnostic.mistakes().iter().map(events::diagnostic));
+
+        let text = if self.quotes_source {
+            for_terminal(&diagnostic, self.error_paint, &source_to_quote)
+        } else {
+            for_log(&diagnostic, self.error_paint)
+        };
         let mut out = io::stderr().lock();
         let _ = out.write_all(self.error_paint.printable(&text).as_bytes());
     }
@@ -125,6 +142,16 @@ impl Ui {
     pub(crate) fn warn(self, line: &str) {
         self.report(&Diagnostic::warning(line));
     }
+}
+
+/// Reads a file that a position names. The working directory is the root.
+fn source_to_quote(file: &str) -> Option<String> {
+    if EXCERPTS.fetch_add(1, Ordering::Relaxed) >= MAX_EXCERPTS
+        || !std::path::Path::new(file).is_file()
+    {
+        return None;
+    }
+    Some(pravo_load::decode(std::fs::read(file).ok()?).text)
 }
 
 /// Remembers the first failed write. A closed pipe does not count.

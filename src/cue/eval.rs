@@ -2,7 +2,7 @@
 //!
 //! An [`Evaluator`] owns everything that it loads and computes. Add packages to it ([`package`]),
 //! evaluate their vertices ([`vertex`]) and read the results ([`inspect`]). Errors are values too
-//! ([`error`]). `docs/evaluator.md` explains how it works.
+//! ([`error`]). `docs/internals/evaluator.md` explains how it works.
 
 pub mod context;
 mod edit;

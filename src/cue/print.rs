@@ -20,7 +20,10 @@ pub use crate::data::json_writer::{JsonStyle, write_json};
 pub use data::{DataError, DataStyle, NotData, to_data};
 pub use order::Around;
 pub use printer::{Profile, print_open, print_value, value_tree};
-pub use report::{Report, ReportStyle, position_text, sort_reports, write_brief, write_reports};
+pub use report::{
+    BriefBlock, Explained, Reason, Report, ReportStyle, brief_blocks, position_file, position_text,
+    sort_reports, write_brief, write_reports,
+};
 pub use toml::write_toml;
 pub use yaml::write_yaml;
 

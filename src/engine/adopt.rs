@@ -15,7 +15,7 @@ use crate::init::{InitOptions, init};
 use crate::project::Project;
 use crate::state::tfstate::read;
 use draft::Draft;
-use pravo_adopt::{Caution, Folder, Inputs, Instances, Job, follow_moves, translate};
+use pravo_adopt::{Caution, Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
 use pravo_spec::generate::Category;
 use pravo_state::record::tfstate::{InstanceName, Tfstate};
 use pravo_state::{Block, Diagnostic, Mode, Outputs};
@@ -74,7 +74,7 @@ struct Recorded {
 pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Error> {
     let context = &Context::begin(project);
     let only_looks = options.dry_run || options.out.is_some();
-    let wrong = |text: String| Error::Specification(vec![Diagnostic::error(text)]);
+    let wrong = |ReadError(error)| Error::Specification(vec![error]);
     let folder = Folder::read(&context.root).map_err(wrong)?;
     let inputs = Inputs::read(
         &folder,

@@ -72,15 +72,15 @@ impl Error {
     }
 
     pub(crate) fn stale(summary: impl Into<String>) -> Self {
-        Self::Stale(vec![Diagnostic::error(summary)])
+        RunError::of(ErrorKind::Stale, Diagnostic::error(summary)).into()
     }
 
     pub(crate) fn locked(summary: impl Into<String>) -> Self {
-        Self::Locked(vec![Diagnostic::error(summary)])
+        RunError::of(ErrorKind::Locked, Diagnostic::error(summary)).into()
     }
 
     pub(crate) fn refused(summary: impl Into<String>) -> Self {
-        Self::Refused(vec![Diagnostic::error(summary)])
+        RunError::of(ErrorKind::Refused, Diagnostic::error(summary)).into()
     }
 
     /// Creates an [`Error::Failed`] with further lines below its summary.

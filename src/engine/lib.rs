@@ -37,6 +37,8 @@ pub use plan::PlanOptions;
 pub use pravo_actors::LogMask;
 pub use pravo_plan::Refresh;
 pub use pravo_plan::saved::Selection;
-pub use pravo_state::{Address, Diagnostic, Event, Operation, Position, Severity, TransactionId};
+pub use pravo_state::{
+    Address, Diagnostic, Event, Help, Label, Operation, Position, Severity, TransactionId,
+};
 pub use project::{Listener, Project, ProjectOptions};
 pub use saved::ApplyOptions;

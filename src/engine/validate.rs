@@ -7,7 +7,7 @@ use crate::providers::{constraints, installer_for, warn_of_missing_configuration
 use crate::run::policies::doubts;
 use crate::schemas::Schemas;
 use pravo_spec::{CachedConfig, Counts, SpecErrors, Specification};
-use pravo_state::{Diagnostic, Event, Severity};
+use pravo_state::{Data, Diagnostic, Event, Severity};
 use std::time::Instant;
 
 /// Evaluates the specification. Returns what it declares, and the warnings, which are also emitted.
@@ -25,13 +25,7 @@ pub fn validate(
     let counts = specification.counts();
     let mut warnings = check(context, &mut specification)?;
     warnings.extend(unusable_imports(&mut specification));
-    warnings.extend(specification.warnings().iter().map(Diagnostic::warning));
-    warnings.extend(
-        specification
-            .alias_warnings()
-            .iter()
-            .map(Diagnostic::warning),
-    );
+    warnings.extend(specification.warnings().cloned());
     for (address, rule) in specification.rules() {
         warnings.extend(doubts(address, rule).into_iter().map(Diagnostic::warning));
     }
@@ -64,11 +58,12 @@ fn unusable_imports(specification: &mut Specification) -> Vec<Diagnostic> {
     let errors = addresses
         .iter()
         .filter_map(|address| specification.import(address).err());
-    let warning = |mut error: Diagnostic| {
-        error.severity = Severity::Warning;
-        error
-    };
-    errors.flat_map(|errors| errors.0).map(warning).collect()
+    let errors = errors.flat_map(|errors| errors.0);
+    let mut warnings = Vec::from_iter(errors.flat_map(|error| error.mistakes().to_vec()));
+    for warning in &mut warnings {
+        warning.severity = Severity::Warning;
+    }
+    warnings
 }
 
 fn loaded(counts: &Counts, start: Instant) -> Event {
@@ -135,10 +130,14 @@ pub(crate) fn check(
         }
     }
     let outputs = specification.outputs().iter();
-    let outputs: Vec<String> = outputs.map(|output| output.address.to_string()).collect();
-    for name in outputs {
-        if let Err(wrong) = specification.output(&name) {
-            errors.append(wrong);
+    for address in Vec::from_iter(outputs.map(|output| output.address.clone())) {
+        match specification.output(address.as_str()) {
+            Ok(output) if output.sensitive => {}
+            Ok(output) => {
+                let fields = Data::Map([("value", output.value)].into_iter().collect());
+                warnings.extend(specification.foreign_references(&address, &fields));
+            }
+            Err(wrong) => errors.append(wrong),
         }
     }
     errors.into_result()?;

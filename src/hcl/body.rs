@@ -36,10 +36,12 @@ impl Parser<'_> {
                 Item::Attribute(Attribute {
                     name,
                     value,
+                    range: self.range_from(start),
                     comments,
                 })
             } else {
                 let labels = self.labels()?;
+                let header = self.range_from(start);
                 let body = self.nested(false, Self::body)?;
                 if !self.take_if("}") {
                     return self.fail_at(start, "this block is not closed by \"}\"");
@@ -50,6 +52,8 @@ impl Parser<'_> {
                     labels,
                     body,
                     line,
+                    range: self.range_from(start),
+                    header,
                     comments,
                 })
             });

@@ -1,6 +1,6 @@
 //! Parses expressions.
 
-use crate::scanner::{Parsed, Parser};
+use crate::scanner::{Parsed, Parser, Start};
 use crate::{Entry, Expr, Kind, Loop};
 
 /// The binary operators with their precedence. One that begins another comes after it.
@@ -22,21 +22,24 @@ const OPERATORS: [(&str, u8); 13] = [
 
 impl Parser<'_> {
     pub(crate) fn expression(&mut self) -> Parsed<Expr> {
+        self.skip()?;
+        let start = self.start();
         let condition = self.binary(1)?;
         if !self.eat("?")? {
             return Ok(condition);
         }
-        let line = condition.line;
         let (then, otherwise) = self.nested(self.ignores_line_ends, |parser| {
             let then = parser.expression()?;
             parser.expect(":")?;
             Ok((then, parser.expression()?))
         })?;
-        self.expr(Kind::Conditional(condition, then, otherwise), line)
+        self.expr(Kind::Conditional(condition, then, otherwise), start)
     }
 
     /// Parses operands that are joined by operators of at least this precedence.
     fn binary(&mut self, least: u8) -> Parsed<Expr> {
+        self.skip()?;
+        let start = self.start();
         let mut left = self.unary()?;
         loop {
             self.skip()?;
@@ -48,25 +51,25 @@ impl Parser<'_> {
                 return Ok(left);
             };
             self.take(sign.len());
-            let (line, right) = (left.line, self.binary(precedence + 1)?);
-            left = self.expr(Kind::Binary(sign, left, right), line)?;
+            let right = self.binary(precedence + 1)?;
+            left = self.expr(Kind::Binary(sign, left, right), start)?;
         }
     }
 
     fn unary(&mut self) -> Parsed<Expr> {
         self.skip()?;
-        let line = self.line;
+        let start = self.start();
         let Some(sign @ ('-' | '!')) = self.peek() else {
             let term = self.term()?;
-            return self.traversals(term);
+            return self.traversals(term, start);
         };
         self.take(1);
         let operand = self.nested(self.ignores_line_ends, Self::unary)?;
-        self.expr(Kind::Unary(sign, operand), line)
+        self.expr(Kind::Unary(sign, operand), start)
     }
 
     fn term(&mut self) -> Parsed<Expr> {
-        let line = self.line;
+        let start = self.start();
         let kind = match self.peek() {
             Some('"') => return self.quoted(),
             Some('<') if self.rest().starts_with("<<") => return self.heredoc(),
@@ -80,7 +83,7 @@ impl Parser<'_> {
             Some('\'') => return self.fail("a string is written in double quotes"),
             _ => self.named()?,
         };
-        self.expr(kind, line)
+        self.expr(kind, start)
     }
 
     fn closed_by<T>(&mut self, end: &str, parse: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
@@ -144,22 +147,21 @@ impl Parser<'_> {
     }
 
     /// Parses the attributes, indexes and splats that follow a term.
-    fn traversals(&mut self, mut value: Expr) -> Parsed<Expr> {
+    fn traversals(&mut self, mut value: Expr, start: Start) -> Parsed<Expr> {
         loop {
             self.skip()?;
-            let line = value.line;
-            let element = || Expr::new(Kind::Element, line);
+            let step_start = self.start();
             let kind = if self.rest().starts_with("...") {
                 return Ok(value);
             } else if self.take_if(".*") {
                 // This older form takes only the steps with a dot into the splat.
-                let mut each = element();
+                let mut each = self.expr(Kind::Element, step_start)?;
                 while !self.rest().starts_with("...")
                     && !self.rest().starts_with(".*")
                     && self.take_if(".")
                 {
                     let step = self.after_dot(each)?;
-                    each = self.expr(step, line)?;
+                    each = self.expr(step, step_start)?;
                 }
                 Kind::Splat(value, each)
             } else if self.take_if(".") {
@@ -169,13 +171,15 @@ impl Parser<'_> {
                     Some(key) => Kind::Index(value, key),
                     None => Kind::Splat(
                         value,
-                        self.nested(self.ignores_line_ends, |it| it.traversals(element()))?,
+                        self.nested(self.ignores_line_ends, |it| {
+                            it.traversals(it.expr(Kind::Element, step_start)?, step_start)
+                        })?,
                     ),
                 }
             } else {
                 return Ok(value);
             };
-            value = self.expr(kind, line)?;
+            value = self.expr(kind, start)?;
         }
     }
 
@@ -189,9 +193,10 @@ impl Parser<'_> {
     }
 
     fn after_dot(&mut self, value: Expr) -> Parsed<Kind> {
+        let start = self.start();
         Ok(match self.digits() {
             digits if digits.is_empty() => Kind::Get(value, self.name("the name of an attribute")?),
-            digits => Kind::Index(value, Expr::new(Kind::Number(digits), self.line)),
+            digits => Kind::Index(value, self.expr(Kind::Number(digits), start)?),
         })
     }
 
@@ -229,7 +234,10 @@ impl Parser<'_> {
             let word = self.peek_name();
             let mut key = self.expression()?;
             if !word.is_empty() && matches!(*key.kind, Kind::Name(_) | Kind::Null | Kind::Bool(_)) {
-                key = Expr::string(word, key.line);
+                key = Expr {
+                    range: key.range,
+                    ..Expr::string(word, key.line)
+                };
             }
             if !self.eat("=")? && !self.eat(":")? {
                 return self.fail("expected \"=\" after the key");

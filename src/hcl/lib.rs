@@ -32,6 +32,8 @@ pub struct Error {
     pub line: usize,
     /// The column in characters, from 1.
     pub column: usize,
+    /// The offset in bytes. Like every range, it does not count a byte order mark.
+    pub offset: usize,
     /// The description of the error.
     pub message: String,
 }

@@ -1,8 +1,16 @@
 //! The position of the parser in its text: words, white space, comments and limits.
 
 use crate::{Comments, Error, Expr, Kind, MAX_BYTES, MAX_DEPTH, MAX_HEIGHT};
+use std::ops::Range;
 
 pub(crate) type Parsed<T> = Result<T, Error>;
+
+/// The place where a node begins.
+#[derive(Clone, Copy)]
+pub(crate) struct Start {
+    pub(crate) line: usize,
+    pub(crate) offset: usize,
+}
 
 pub(crate) struct Parser<'a> {
     text: &'a str,
@@ -10,6 +18,8 @@ pub(crate) struct Parser<'a> {
     pub(crate) line: usize,
     /// The line on which the last token ended.
     token_line: usize,
+    /// The offset at which it ended.
+    token_end: usize,
     /// True inside brackets, where a line end is white space.
     pub(crate) ignores_line_ends: bool,
     depth: usize,
@@ -26,6 +36,7 @@ impl<'a> Parser<'a> {
             offset: 0,
             line: 1,
             token_line: 1,
+            token_end: 0,
             ignores_line_ends: false,
             depth: 0,
             comments: Vec::new(),
@@ -46,12 +57,25 @@ impl<'a> Parser<'a> {
         Err(Error {
             line: before.matches('\n').count() + 1,
             column: before.chars().rev().take_while(|c| *c != '\n').count() + 1,
+            offset,
             message: message.to_owned(),
         })
     }
 
     pub(crate) fn offset(&self) -> usize {
         self.offset
+    }
+
+    pub(crate) fn start(&self) -> Start {
+        Start {
+            line: self.line,
+            offset: self.offset,
+        }
+    }
+
+    /// Returns the range from an offset to the end of the last token.
+    pub(crate) fn range_from(&self, offset: usize) -> Range<usize> {
+        offset..self.token_end.max(offset)
     }
 
     pub(crate) fn rest(&self) -> &'a str {
@@ -73,6 +97,7 @@ impl<'a> Parser<'a> {
     pub(crate) fn take(&mut self, bytes: usize) -> &'a str {
         let token = self.pass(bytes);
         self.token_line = self.line;
+        self.token_end = self.offset;
         token
     }
 
@@ -218,10 +243,11 @@ impl<'a> Parser<'a> {
         self.nested(true, parse)
     }
 
-    /// Makes the expression that began on `line` and has just ended.
-    pub(crate) fn expr(&self, kind: Kind, line: usize) -> Parsed<Expr> {
-        let mut value = Expr::new(kind, line);
-        value.is_multiline = self.token_line > line;
+    /// Makes the expression that began at `start` and has just ended.
+    pub(crate) fn expr(&self, kind: Kind, start: Start) -> Parsed<Expr> {
+        let mut value = Expr::new(kind, start.line);
+        value.range = self.range_from(start.offset);
+        value.is_multiline = self.token_line > start.line;
         if value.height > MAX_HEIGHT {
             return self.fail(&format!(
                 "this expression has more than {MAX_HEIGHT} levels"

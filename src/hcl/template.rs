@@ -29,34 +29,37 @@ impl Parser<'_> {
     }
 
     pub(crate) fn heredoc(&mut self) -> Parsed<Expr> {
+        let start = self.offset();
         self.take(2);
         let is_indented = self.take_if("-");
         let marker = self.take(self.peek_name().len());
         if marker.is_empty() || !self.rest().trim_start_matches('\r').starts_with('\n') {
             return self.fail("expected a marker such as EOT, and then the end of the line");
         }
-        self.template(Form::Heredoc {
+        let mut value = self.template(Form::Heredoc {
             marker,
             is_indented,
-        })
+        })?;
+        value.range.start = start;
+        Ok(value)
     }
 
     pub(crate) fn template(&mut self, form: Form<'_>) -> Parsed<Expr> {
-        let (start, line) = (self.offset(), self.line);
+        let start = self.start();
         match form {
             Form::Quoted => self.take(1),
             Form::Heredoc { .. } => self.take(self.rest().find('\n').map_or(0, |at| at + 1)),
             Form::File => "",
         };
-        let mut pieces = self.pieces(form, start)?;
+        let mut pieces = self.pieces(form, start.offset)?;
         if let Form::Heredoc {
             is_indented: true, ..
         } = form
         {
             remove_indentation(&mut pieces);
         }
-        match self.parts(&mut pieces.into_iter(), start)? {
-            (parts, None) => self.expr(Kind::Template(parts), line),
+        match self.parts(&mut pieces.into_iter(), start.offset)? {
+            (parts, None) => self.expr(Kind::Template(parts), start),
             (_, Some((word, at))) => {
                 self.fail_at(at, &format!("this {word} belongs to no if or for"))
             }

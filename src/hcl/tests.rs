@@ -212,3 +212,25 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_range_covers_its_node_and_nothing_around_it() {
+    for value in [
+        "(1 + 2) * 3",
+        "(a).b[*].c",
+        "c ? -1 : f(é)",
+        "\"é ${a}\"",
+        "{ a = [1] }",
+        "<<EOT\nx\nEOT",
+    ] {
+        let text = format!("# é\r\nb \"l\" {{\r\n\ta = {value}\n}} # end\r\n");
+        let body = crate::parse(&format!("\u{feff}{text}")).unwrap();
+        let block = body.blocks().next().unwrap();
+        let attribute = block.body.attributes().next().unwrap();
+
+        assert_eq!(&text[block.header.clone()], "b \"l\" {");
+        assert_eq!(&text[block.range.end..], " # end\r\n");
+        assert_eq!(text[attribute.range.clone()], format!("a = {value}"));
+        assert_eq!(&text[attribute.value.range.clone()], value);
+    }
+}

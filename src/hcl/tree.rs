@@ -1,5 +1,7 @@
 //! The syntax tree.
 
+use std::ops::Range;
+
 /// The comments of an item, without their `#`, `//` or `/* */`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Comments {
@@ -61,6 +63,8 @@ pub struct Attribute {
     pub name: String,
     /// Its value.
     pub value: Expr,
+    /// Its bytes in the text, from its name to the end of its value.
+    pub range: Range<usize>,
     /// Its comments.
     pub comments: Comments,
 }
@@ -76,6 +80,10 @@ pub struct Block {
     pub body: Body,
     /// The line on which it begins, from 1.
     pub line: usize,
+    /// Its bytes in the text.
+    pub range: Range<usize>,
+    /// The bytes from its type to its opening brace.
+    pub header: Range<usize>,
     /// Its comments.
     pub comments: Comments,
 }
@@ -87,6 +95,8 @@ pub struct Expr {
     pub kind: Box<Kind>,
     /// The line on which it begins, from 1.
     pub line: usize,
+    /// Its bytes in the text. The range is empty if it was not parsed.
+    pub range: Range<usize>,
     /// True if it spans several lines.
     pub is_multiline: bool,
     pub(crate) height: usize,
@@ -190,6 +200,7 @@ impl Expr {
         Self {
             kind: Box::new(kind),
             line,
+            range: 0..0,
             is_multiline: false,
             height: height + 1,
         }

@@ -35,7 +35,7 @@ pub use instance::{Instance, Set, Shadow};
 pub use module::Module;
 pub use rewrite::{Sources, sources};
 pub use tag::Taken;
-pub use text::{Decoded, decode};
+pub use text::{Decoded, decode, is_damaged_at};
 
 use pravo_cue::eval::Evaluator;
 use pravo_cue::print::Report;

@@ -128,6 +128,12 @@ pub(crate) fn explain(sources: &Sources, problems: &mut Problems) {
 /// Lines that a merge leaves where both sides changed the same text.
 const MARKS: [&str; 4] = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"];
 
+/// Returns true if a syntax error at an offset comes from how the text was saved, pasted or merged.
+/// Its message says so.
+pub fn is_damaged_at(text: &str, at: usize) -> bool {
+    cause(text, at, text[at..].starts_with('"')).is_some()
+}
+
 fn of_merge(mark: &str) -> String {
     format!("\"{mark}\" is the mark of a merge conflict; keep one side and delete the marks")
 }

@@ -129,7 +129,7 @@ impl Answer {
 impl From<Error> for Answer {
     fn from(error: Error) -> Self {
         let fields = json!({"exit_code": error.exit_code()});
-        let diagnostics = error.diagnostics().iter().map(diagnostic);
+        let diagnostics = diagnostics(error.diagnostics());
         Self {
             is_error: true,
             ..Self::new(fields, "diagnostics", diagnostics)
@@ -137,9 +137,11 @@ impl From<Error> for Answer {
     }
 }
 
-/// Returns a diagnostic without its empty fields.
-pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
-    compact(json!(diagnostic))
+/// Converts diagnostics to JSON, with one entry for each mistake.
+pub(crate) fn diagnostics(all: &[Diagnostic]) -> impl Iterator<Item = Value> {
+    all.iter()
+        .flat_map(Diagnostic::mistakes)
+        .map(Diagnostic::to_json)
 }
 
 /// Removes the fields of an object that are null, false or empty.

@@ -2,6 +2,7 @@
 //!
 //! Only [`terraform`] puts sensitive values into its output.
 
+pub mod diagnostic;
 mod diff;
 mod lines;
 pub mod markdown;

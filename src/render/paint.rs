@@ -27,6 +27,11 @@ impl Paint {
         self.wrap(colour, columns)
     }
 
+    /// The first word of advice.
+    pub fn cyan(self, text: &str) -> String {
+        self.wrap("36", text)
+    }
+
     /// A heading.
     pub fn bold(self, text: &str) -> String {
         self.wrap("1", text)

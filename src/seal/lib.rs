@@ -1,4 +1,5 @@
-//! Encrypts and signs a state. `docs/sealed-format.md` describes the format. Start with [`Sealed`].
+//! Encrypts and signs a state. `docs/reference/sealed-format.md` describes the format. Start with
+//! [`Sealed`].
 //!
 //! - [`Sealed`] is a backend that seals what it writes to another, and opens what it reads.
 //! - [`Identity`] has the secret keys of a person or job, and [`Readers`] the public ones with

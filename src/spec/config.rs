@@ -4,10 +4,13 @@ mod dynamic;
 mod path;
 
 use crate::body::{Body, Entry, Item, Open};
+use crate::codes;
+use crate::explain::{EVALUATING, as_cue_prints};
+use crate::reason::depends;
 use crate::{Position, SpecErrors};
 use path::Path;
 use pravo_state::{
-    Attribute, AttributeKind, Block, Data, Diagnostic, Entries, NestedBlock, Nesting, Type,
+    Attribute, AttributeKind, Block, Data, Diagnostic, Entries, Label, NestedBlock, Nesting, Type,
 };
 use std::collections::{BTreeMap, HashMap};
 
@@ -53,22 +56,27 @@ pub(crate) fn convert(
 
 /// Builds the error for missing required fields. It uses the position of the subject, because a
 /// missing field has none.
-pub(crate) fn missing_fields(lines: Vec<String>) -> SpecErrors {
-    SpecErrors::with_detail("evaluating .:", lines.join("\n"))
+pub(crate) fn missing_fields(fields: Vec<Diagnostic>) -> SpecErrors {
+    let lines = fields
+        .iter()
+        .map(|it| as_cue_prints(&it.summary, it.position.as_deref()));
+    Diagnostic::group(EVALUATING, Vec::from_iter(lines).join("\n"), fields).into()
 }
 
-/// Formats the lines for one missing required field.
-pub(crate) fn missing_line(path: &str, position: Option<&Position>) -> String {
-    match position {
-        Some(position) => format!("{path}: field is required but not present:\n    {position}"),
-        None => format!("{path}: field is required but not present"),
-    }
+/// Builds the error for one missing required field.
+pub(crate) fn missing_field(path: &str, position: Option<&Position>) -> Diagnostic {
+    let mut error = Diagnostic::error("field is required but not present")
+        .with_code(codes::MISSING_FIELD)
+        .at(position)
+        .with_help(format!("give {path} a value"));
+    error.add_subject(path);
+    error
 }
 
 struct Conversion<'a> {
     subject: &'a Subject<'a>,
     path: Path,
-    missing: Vec<String>,
+    missing: Vec<Diagnostic>,
     errors: SpecErrors,
     /// True inside a value of any type, whose parts have no schema.
     is_in_dynamic: bool,
@@ -85,9 +93,18 @@ impl Conversion<'_> {
     }
 
     fn fail(&mut self, what: &str, position: Option<&Position>) {
-        let mut error = Diagnostic::error(format!("{}: {what}", self.path));
-        if let Some(position) = position {
-            error.detail = format!("    {position}");
+        self.report(
+            Diagnostic::error(what)
+                .with_code(codes::INVALID)
+                .at(position),
+        );
+    }
+
+    /// Adds an error about the current attribute.
+    fn report(&mut self, mut error: Diagnostic) {
+        error.add_subject(&self.path.to_string());
+        if let (None, Some(position)) = (&error.position, self.subject.position) {
+            error.add_label(Label::new(position.clone(), None));
         }
         self.errors.0.push(error);
     }
@@ -160,8 +177,8 @@ impl Conversion<'_> {
         let only_provider = attribute.is_only_computed();
         let is_marked = entry.is_some_and(|e| e.is_required || e.body.is_none()) && !only_provider;
         if (attribute.required || is_marked) && data.is_null() && self.errors.0.len() == errors {
-            let line = missing_line(&self.path.to_string(), self.subject.position);
-            self.missing.push(line);
+            let field = missing_field(&self.path.to_string(), self.subject.position);
+            self.missing.push(field);
         } else if entry.is_some_and(|entry| entry.rejects_null)
             && (attribute.write_only || !self.subject.has_answer)
         {
@@ -186,7 +203,7 @@ impl Conversion<'_> {
     ) -> Data {
         match (nesting, body) {
             (_, Body::Null) => Data::Null,
-            (_, Body::Open(open)) => self.open(open),
+            (_, Body::Open(open)) => self.open(open, position),
             (Nesting::Single | Nesting::Group, Body::Struct(entries)) => element(self, entries),
             (Nesting::List | Nesting::Set, Body::List(items)) => {
                 let items = self.items(items, |s, item| match &item.body {
@@ -256,7 +273,7 @@ impl Conversion<'_> {
             (_, Body::Open(Open::Nothing)) if self.is_in_dynamic => {
                 self.not_concrete("a part of a dynamic value", position)
             }
-            (_, Body::Open(open)) => self.open(open),
+            (_, Body::Open(open)) => self.open(open, position),
             (Type::Bool, Body::Bool(value)) => Data::Bool(*value),
             (Type::Number, Body::Number(value)) => Data::Number(value.clone()),
             (Type::String, Body::String(value)) => Data::String(value.clone()),
@@ -369,7 +386,7 @@ impl Conversion<'_> {
         Data::Null
     }
 
-    fn open(&mut self, open: &Open) -> Data {
+    fn open(&mut self, open: &Open, position: Option<&Position>) -> Data {
         match open {
             Open::Node => Data::Unknown,
             Open::Nothing | Open::Null => Data::Null,
@@ -378,11 +395,16 @@ impl Conversion<'_> {
                 Data::Null
             }
             Open::Depends { on, tag } => {
-                let hint = if *tag { " (is a -t tag missing?)" } else { "" };
-                self.fail(
-                    &format!("value depends on {on}, which is not concrete{hint}"),
-                    None,
-                );
+                let mut error = Diagnostic::error(depends("value", on, *tag));
+                if let Some(position) = position {
+                    error.add_label(Label::new(position.clone(), None));
+                }
+                if !tag {
+                    error.add_help(format!(
+                        "give {on} a value, or mark one as its default with *"
+                    ));
+                }
+                self.report(error.with_code(codes::NOT_CONCRETE));
                 Data::Null
             }
         }

@@ -1,5 +1,6 @@
 //! The errors from loading, evaluating or converting a specification.
 
+use crate::codes;
 use pravo_state::Diagnostic;
 pub use pravo_state::Position;
 use std::fmt;
@@ -13,24 +14,27 @@ pub struct SpecErrors(pub Vec<Diagnostic>, bool);
 impl SpecErrors {
     /// Creates an error with only a summary.
     pub fn one(summary: impl Into<String>) -> Self {
-        Self(vec![Diagnostic::error(summary)], false)
+        Self::at(summary, None)
     }
 
-    /// Creates an error with a summary and detail lines.
-    pub fn with_detail(summary: impl Into<String>, detail: impl Into<String>) -> Self {
-        let mut error = Diagnostic::error(summary);
-        error.detail = detail.into();
-        Self(vec![error], false)
+    /// Creates an error that a log shows below a heading.
+    pub(crate) fn under(heading: &str, message: impl Into<String>) -> Self {
+        let message = message.into();
+        Diagnostic::group(heading, &message, Self::one(&message).0).into()
     }
 
     /// Creates an error with a summary and an optional source position.
     pub fn at(summary: impl Into<String>, position: Option<&Position>) -> Self {
-        let Some(position) = position else {
-            return Self::one(summary);
-        };
-        let mut errors = Self::with_detail(summary, format!("    {position}"));
-        errors.0[0].position = Some(Box::new(position.clone()));
-        errors
+        Diagnostic::error(summary)
+            .with_code(codes::INVALID)
+            .at(position)
+            .into()
+    }
+
+    /// Gives all errors a code.
+    pub(crate) fn with_code(self, code: &'static str) -> Self {
+        let errors = self.0.into_iter().map(|error| error.with_code(code));
+        Self(errors.collect(), self.1)
     }
 
     /// Like [`Self::at`], for an error in the environment or the command line.
@@ -60,6 +64,12 @@ impl SpecErrors {
             return Ok(());
         }
         Err(self)
+    }
+}
+
+impl From<Diagnostic> for SpecErrors {
+    fn from(error: Diagnostic) -> Self {
+        Self(vec![error], false)
     }
 }
 

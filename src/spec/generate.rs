@@ -35,10 +35,13 @@ pub const PRAVO_TEXT: &str = include_str!("generate/pravo.cue");
 /// The import path of the package with Terraform's functions.
 pub const FUNCTIONS_IMPORT: &str = "pravo.dev/terraform";
 
+/// The text of that package.
+pub(crate) const FUNCTIONS_TEXT: &str = include_str!("generate/terraform.cue");
+
 /// The import path and the text of each package that is part of pravo.
 const BUILT_IN: [(&str, &str); 2] = [
     (PRAVO_IMPORT, PRAVO_TEXT),
-    (FUNCTIONS_IMPORT, include_str!("generate/terraform.cue")),
+    (FUNCTIONS_IMPORT, FUNCTIONS_TEXT),
 ];
 
 /// The flag on `$type` which says that nested attributes of flat types allow null. Packages

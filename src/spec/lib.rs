@@ -12,12 +12,15 @@
 //! name, never ignored.
 
 mod body;
+pub mod codes;
 mod config;
 mod discover;
 pub mod error;
+mod explain;
 mod extract;
 mod fill;
 mod fingerprint;
+pub mod functions;
 pub mod generate;
 mod graph;
 mod lifecycle;

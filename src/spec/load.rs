@@ -1,6 +1,5 @@
 //! Reads the root of a specification from disk and hands it to the evaluator.
 
-mod hint;
 mod memory;
 mod plain;
 mod tags;
@@ -9,21 +8,24 @@ mod versions;
 pub use plain::{Answer, PlainEvaluation};
 pub use versions::{Versions, provider_versions};
 
+use crate::codes;
 use crate::error::SpecErrors;
+use crate::explain::Files;
+use crate::explain::load::{self as explain, LOADING, Stage};
 use crate::fingerprint::Fingerprint;
 use crate::generate::{built_in_packages, member_of, source_of_import};
 use crate::specification::{LoadOptions, Specification};
-use crate::view::{View, evaluating, first_position};
+use crate::view::View;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::package::PackageId;
 use pravo_cue::eval::validate::Config;
-use pravo_cue::print::{Report, ReportStyle, position_text, write_reports};
 use pravo_cue::syntax::format::{Node, Style, format};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::Sources;
 use pravo_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
+use pravo_state::{Diagnostic, Position};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -125,13 +127,13 @@ fn package_with(
         ..Request::default()
     };
     let mut set = pravo_load::load_with(ev, &request, generated, disk)
-        .map_err(|reports| loading(ev, &reports, &directory))?;
+        .map_err(|reports| explain::errors(ev, &reports, Stage::Reading, &directory))?;
     if set.instances.is_empty() {
-        return Err(SpecErrors::with_detail("loading .:", "no CUE files in ."));
+        return Err(SpecErrors::under(LOADING, "no CUE files in ."));
     }
     match set.build(ev, 0) {
         Ok(package) => Ok((package, set)),
-        Err(error) => Err(built(ev, error.0, &directory)),
+        Err(error) => Err(explain::errors(ev, &error.0, Stage::Building, &directory)),
     }
 }
 
@@ -191,53 +193,45 @@ fn one_package(heads: &[Head]) -> Result<(), SpecErrors> {
         .iter()
         .find(|(_, count)| *count == most)
         .map(|(name, _)| *name);
-    let mut lines = Vec::new();
-    for head in files() {
-        let name = &head.name;
-        let rest = main.map(|main| format!("; the other files are package {main}"));
-        match (&head.package, main) {
-            (Some(package), Some(main)) if package != main => {
-                lines.push(format!(
-                    "{name} is package {package}{}",
-                    rest.unwrap_or_default()
-                ));
-            }
-            (None, _) if !head.broken => {
-                lines.push(format!(
-                    "{name} has no package clause{}",
-                    rest.unwrap_or_default()
-                ));
-            }
-            _ => {}
-        }
-    }
-    if lines.is_empty() {
+
+    let mistakes = Vec::from_iter(files().filter_map(|head| wrong_package(head, main)));
+    if mistakes.is_empty() {
         return Ok(());
     }
-    Err(SpecErrors::with_detail("loading .:", lines.join("\n")))
+    let lines = Vec::from_iter(mistakes.iter().map(|it| it.summary.as_str())).join("\n");
+    Err(Diagnostic::group(LOADING, lines, mistakes).into())
 }
 
-/// Formats the errors of a load.
-fn loading(ev: &Evaluator, reports: &[Report], directory: &str) -> SpecErrors {
-    let style = ReportStyle {
-        directory: Some(directory),
-        ..ReportStyle::default()
+fn wrong_package(head: &Head, main: Option<&str>) -> Option<Diagnostic> {
+    let name = &head.name;
+    let mut summary = match &head.package {
+        Some(package) if Some(package.as_str()) != main => format!("{name} is package {package}"),
+        None if !head.broken => format!("{name} has no package clause"),
+        _ => return None,
     };
-    let mut text = write_reports(reports, &ev.sources, style);
-    for line in hint::of(reports, &ev.sources) {
-        text.push_str(&format!("  {line}\n"));
-    }
-    let mut errors = SpecErrors::with_detail("loading .:", text.trim_end_matches('\n'));
-    errors.0[0].position = first_position(ev, reports, style);
-    errors
+    summary.extend(main.map(|main| format!("; the other files are package {main}")));
+
+    let text = String::from_utf8_lossy(&head.bytes);
+    let is_code = |line: &str| !line.trim().is_empty() && !line.starts_with(['/', '@']);
+    let first = (1..).zip(text.lines()).find(|(_, line)| is_code(line));
+    let position = Position {
+        file: format!("./{name}").into(),
+        line: first.map_or(1, |(number, _)| number),
+        column: 1,
+    };
+
+    let help = format!("begin the file with: package {}", main.unwrap_or("NAME"));
+    Some(
+        Diagnostic::error(summary)
+            .with_code(codes::PACKAGE)
+            .at(Some(&position))
+            .with_help(help),
+    )
 }
 
 /// Reports fields that refer to themselves because their labels shadow the intended name.
 fn shadowed(ev: &Evaluator, set: &Set, directory: &str) -> SpecErrors {
-    let style = ReportStyle {
-        directory: Some(directory),
-        ..ReportStyle::default()
-    };
+    let files = Files::new(ev, directory);
     let mut errors = SpecErrors::default();
     for Shadow {
         field,
@@ -247,26 +241,16 @@ fn shadowed(ev: &Evaluator, set: &Set, directory: &str) -> SpecErrors {
     } in set.shadows(ev)
     {
         let read = read.as_deref().unwrap_or("…");
-        errors.append(SpecErrors::with_detail(
-            format!(
-                "{field} refers to itself, as its label hides the {label} further out: put the \
+        errors.append(
+            SpecErrors::at(
+                format!(
+                    "{field} refers to itself, as its label hides the {label} further out: put the \
                  label in quotes: \"{label}\": {read}"
-            ),
-            format!("    {}", position_text(pos, &ev.sources, style)),
-        ));
-    }
-    errors
-}
-
-/// Formats the errors in names and literals, which the `cue` command also reports while loading.
-fn built(ev: &Evaluator, reports: Vec<Report>, directory: &str) -> SpecErrors {
-    let advice = hint::of(&reports, &ev.sources);
-    let mut errors = evaluating(ev, reports, directory);
-    for error in &mut errors.0 {
-        error.summary = "loading .:".into();
-        for line in &advice {
-            error.detail.push_str(&format!("\n  {line}"));
-        }
+                ),
+                files.position(pos).as_ref(),
+            )
+            .with_code(codes::SELF_REFERENCE),
+        );
     }
     errors
 }

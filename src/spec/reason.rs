@@ -42,7 +42,7 @@ impl Reasons<'_> {
             let (hits, _) = self.graph.lead(references, self.view);
             let hint = hits.iter().find_map(|hit| self.null_hint(hit));
             if let (Some(hint), Some(last)) = (hint, errors.0.last_mut()) {
-                last.detail = format!("{}\n{hint}", last.detail);
+                last.add_help(hint);
             }
             Open::Fails(errors)
         })

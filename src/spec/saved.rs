@@ -111,7 +111,7 @@ type Saved = (Seen, InputDigests, ConfigSummary);
 fn changed_in_use() -> SpecErrors {
     let detail =
         "an environment variable or remote output changed during the run; run the command again";
-    SpecErrors::with_detail("loading .:", detail)
+    SpecErrors::under("loading .:", detail)
 }
 
 /// A specification that is evaluated only if the evaluation cache does not cover a request.
@@ -285,9 +285,9 @@ impl CachedConfig {
         self.either(|o| o.open.as_slice(), Specification::open_containers)
     }
 
-    /// Like [`Specification::warnings`].
-    pub fn warnings(&self) -> &[String] {
-        self.either(|o| o.warnings.as_slice(), Specification::warnings)
+    /// Like [`Specification::plan_warnings`].
+    pub fn warnings(&self) -> Vec<String> {
+        self.either(|it| it.warnings.clone(), Specification::plan_warnings)
     }
 
     /// Returns true if the values of nodes may still decide which nodes exist.

@@ -49,7 +49,7 @@ use crate::{
 };
 use pravo_cue::eval::label::Label;
 use pravo_state::policy::Rules;
-use pravo_state::{Address, Data, Schema};
+use pravo_state::{Address, Data, Diagnostic, Schema};
 use rustc_hash::FxHashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -97,8 +97,8 @@ pub struct Specification {
     /// The open containers, including those that only recorded values decide.
     open: Vec<OpenContainer>,
     /// Warnings about valid CUE that is probably a mistake.
-    warnings: Vec<String>,
-    alias_warnings: Vec<String>,
+    warnings: Vec<Diagnostic>,
+    alias_warnings: Vec<Diagnostic>,
     outputs: Vec<OutputDecl>,
     output_paths: Vec<Path>,
     rules: Rules,
@@ -149,14 +149,14 @@ impl Specification {
     }
 
     /// Returns warnings about what is valid, but probably not meant.
-    pub fn warnings(&self) -> &[String] {
-        &self.warnings
+    pub fn warnings(&self) -> impl Iterator<Item = &Diagnostic> {
+        self.warnings.iter().chain(&self.alias_warnings)
     }
 
-    /// Returns a warning for each resource that looks like an alias of another. Only `validate`
-    /// shows them: a plan lists both resources anyway.
-    pub fn alias_warnings(&self) -> &[String] {
-        &self.alias_warnings
+    /// Returns the texts of the warnings that a plan has too. It needs none for a resource that
+    /// looks like an alias of another, because it lists both anyway.
+    pub fn plan_warnings(&self) -> Vec<String> {
+        self.warnings.iter().map(|it| it.summary.clone()).collect()
     }
 
     /// Returns the outputs, in the order of the specification.
@@ -216,7 +216,7 @@ impl Specification {
             reads: self.reads.clone(),
             answers: self.answers.clone(),
             open: self.open.clone(),
-            warnings: self.warnings.clone(),
+            warnings: self.plan_warnings(),
             outputs: self.outputs.clone(),
             counts: self.counts,
             rules: self.rules.clone(),

@@ -3,13 +3,12 @@
 
 mod advice;
 mod answers;
-mod causes;
 mod declarations;
 mod references;
 
 pub(crate) use advice::{meant, nearest};
-pub(crate) use causes::{evaluating, first_position};
 
+use crate::explain::evaluating;
 use crate::fill::{Ambiguous, Filling};
 use crate::waits::SeenReads;
 use crate::{Position, SpecErrors};
@@ -23,7 +22,7 @@ use pravo_cue::eval::reference::{Guards, Part, Undecided};
 use pravo_cue::eval::validate::Config;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
-use pravo_cue::print::{ReportStyle, position_text};
+use pravo_cue::print::{ReportStyle, position_file};
 use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_state::address::push_step;
 use pravo_state::{Address, AttributePath, Name, PathStep, Step};
@@ -90,7 +89,7 @@ struct File {
 const BUILDERS: [&str; 4] = ["#Resource", "#Data", "#Ephemeral", "#Function"];
 
 /// The directory of generated packages, as it appears in positions.
-const GENERATED: &str = "cue.mod/gen/";
+pub(crate) const GENERATED: &str = "cue.mod/gen/";
 
 impl View {
     /// Wraps a loaded package. Positions are relative to `directory`, the absolute path of its
@@ -193,18 +192,18 @@ impl View {
         if error == ErrId::default() {
             return Ok(());
         }
-        let reports = explained(self, self.ev.reports(error));
+        let reports = explained(self, self.ev.explain(error));
         Err(evaluating(&self.ev, reports, &self.directory))
     }
 
     /// Formats an evaluation error as the `cue` command does.
     pub(crate) fn errors(&self, error: ErrId) -> SpecErrors {
-        evaluating(&self.ev, self.ev.reports(error), &self.directory)
+        evaluating(&self.ev, self.ev.explain(error), &self.directory)
     }
 
     /// Does the same for the error of a value, adding the value's position if the error has none.
     pub(crate) fn errors_of(&mut self, v: VId, error: ErrId) -> SpecErrors {
-        let reports = self.ev.reports_of(v, error);
+        let reports = self.ev.explain_at(v, error);
         let reports = explained(self, reports);
         evaluating(&self.ev, reports, &self.directory)
     }
@@ -425,8 +424,7 @@ impl View {
                 directory: Some(&self.directory),
                 ..ReportStyle::default()
             };
-            let text = position_text(pos, &self.ev.sources, style);
-            let name = text.rsplitn(3, ':').nth(2)?;
+            let name = &*position_file(&self.ev.sources.locate(pos)?.name, style);
             Some(File {
                 name: name.into(),
                 is_generated: name.contains(GENERATED),

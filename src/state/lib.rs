@@ -35,7 +35,7 @@ pub mod transaction;
 pub use address::{Address, Step};
 pub use clock::ClockAndRng;
 pub use data::{Data, Entries};
-pub use diagnostic::{Diagnostic, Position, Severity, text};
+pub use diagnostic::{Diagnostic, Help, Label, Position, Severity, text};
 pub use event::{Event, Operation};
 pub use holder::{Holder, Host, Liveness, Standing, TransactionId};
 pub use lock::{Lock, LockKind};

@@ -213,8 +213,8 @@ pub struct RecordExtras {
     pub drifted_in: Vec<String>,
     /// Replaced objects that are not deleted yet.
     pub deposed: Vec<Deposed>,
-    /// The nodes beyond its dependencies that the object may use, sorted: those that it read through
-    /// data sources, and those on either side of an update that failed.
+    /// The nodes beyond its dependencies that the object may use, sorted: those that it read
+    /// through data sources, and those on either side of an update that failed.
     pub also_uses: Vec<Address>,
     /// The digest of each value of `replace_triggered_by` at the last apply, by name.
     pub triggers: BTreeMap<String, String>,

@@ -1,4 +1,4 @@
-// Makes `docs/viewer.png` from the example `docs/examples/web`. Run it in the project's root.
+// Makes `docs/guides/viewer.png` from the example `docs/examples/web`. Run it in the project's root.
 
 import { readFileSync } from "node:fs";
 import { Root, launch, shows } from "./harness.js";
@@ -13,7 +13,7 @@ try {
   const url = `${await root.view(id)}&resource=ports.shop`;
   const page = await root.open(url, { viewport: { width: 1440, height: 620 }, deviceScaleFactor: 1.5 });
   await shows(page, "#inspector", "Why");
-  await page.screenshot({ path: "docs/viewer.png" });
+  await page.screenshot({ path: "docs/guides/viewer.png" });
 } finally {
   await root.close();
 }

@@ -19,6 +19,7 @@ mod leaks;
 mod library;
 mod manual;
 mod mishaps;
+mod mistakes;
 mod plans;
 mod question;
 mod rules;

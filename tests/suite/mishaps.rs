@@ -215,6 +215,7 @@ fn whoever_insists_or_kills_leaves_no_plugin_behind() {
         } else {
             kill_process(pid, Signal::INT).unwrap();
             estate.wait_for("stop");
+            std::thread::sleep(std::time::Duration::from_secs(1));
             kill_process(pid, Signal::INT).unwrap();
         }
         let reported = text(&child.wait_with_output().unwrap().stderr);

@@ -59,6 +59,25 @@ impl World {
         command
     }
 
+    /// Runs a shell command on a terminal without colours, and returns what it prints.
+    pub(crate) fn on_terminal(&self, line: &str) -> String {
+        let (mut near, far) = terminal();
+        let mut child = self
+            .command("sh")
+            .args(["-c", line])
+            .env("NO_COLOR", "1")
+            .stdout(far.try_clone().unwrap())
+            .stderr(far)
+            .spawn()
+            .unwrap();
+
+        // The end of a terminal's output is an error.
+        let mut printed = Vec::new();
+        let _ = std::io::Read::read_to_end(&mut near, &mut printed);
+        child.wait().unwrap();
+        text(&printed).replace("\r\n", "\n")
+    }
+
     /// Runs pravo with these words.
     pub(crate) fn pravo(&self, words: &[&str]) -> Output {
         self.command(PRAVO).args(words).output().unwrap()

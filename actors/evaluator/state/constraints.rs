@@ -31,8 +31,8 @@ impl EvalState {
             .err()
             .and_then(|errors| errors.0.last_mut())
         {
-            error.detail.push_str(&format!(
-                "\n{address} leaves this value open, and what its provider picks does not meet the \
+            error.add_help(format!(
+                "{address} leaves this value open, and what its provider picks does not meet the \
                  constraint; set the value"
             ));
         }

@@ -1,5 +1,5 @@
-//! Records what a failed call left. It may have taken effect anyway, as after a timeout, so the next
-//! plan reads the record whatever its refresh age.
+//! Records what a failed call left. It may have taken effect anyway, as after a timeout, so the
+//! next plan reads the record whatever its refresh age.
 
 use super::{Run, Stopped};
 use crate::node::ask::{Asked, Object};
@@ -76,7 +76,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Returns the record without its refresh time, and with the edges that an update would give it.
+    /// Returns the record without its refresh time, and with the edges that an update would give
+    /// it.
     fn doubtful_record(&self) -> Option<Box<Record>> {
         let mut record = Box::new(self.recorded()?.clone());
         record.refreshed_at = None;

@@ -1,8 +1,8 @@
 //! Makes the records due for a read whose objects may have gone with another one.
 //!
 //! A role takes its policies along, and a file may be the very one of another record. So the
-//! *neighbours* of an object that is destroyed or gone lose their refresh time: the records that use
-//! it, and those of its type and name. Their revisions stay, so no saved plan becomes stale.
+//! *neighbours* of an object that is destroyed or gone lose their refresh time: the records that
+//! use it, and those of its type and name. Their revisions stay, so no saved plan becomes stale.
 //!
 //! This happens before the first step, because the apply may be killed, and again after the last,
 //! because a plan may have read them in between.
@@ -211,7 +211,7 @@ impl ApplyRun<'_> {
             ))
         };
         let failures: Vec<_> = stream::iter(&records)
-            .map(|record| failure(record))
+            .map(&failure)
             .buffered(AT_ONCE)
             .collect()
             .await;

@@ -76,7 +76,7 @@ impl PlanRun<'_> {
                     let mut error = Diagnostic::error(format!(
                         "{address}: a deposed object would be destroyed, but {why}"
                     ));
-                    error.detail = format!("  {}", advice(address, &why));
+                    error.add_help(advice(address, &why));
                     self.errors
                         .push((LAST, RunError::of(ErrorKind::Failed, error)));
                 }

@@ -292,6 +292,7 @@ impl Scope<'_> {
             name,
             value,
             comments,
+            ..
         } in given
         {
             let block = called.block(&format!("variable.{name}"));

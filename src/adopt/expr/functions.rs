@@ -7,66 +7,9 @@ use crate::code::{Code, PRIMARY, Shape, call, member, quote};
 use crate::providers::Instance;
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
+use pravo_spec::functions::{PRINTF, STANDARD};
 use pravo_spec::generate::Category;
 use pravo_state::Type;
-
-/// The name of the call that pads a number for `format`. No function of Terraform can have it.
-const PRINTF: &str = "%d";
-
-/// The functions of the standard library: the name, the types of the arguments and of the result as
-/// letters for [`letter`], and the form, in which `@` begins a member of a package.
-const STANDARD: [(&str, &str, &str); 34] = [
-    ("lower", "s>s", "@strings.ToLower($0)"),
-    ("upper", "s>s", "@strings.ToUpper($0)"),
-    ("trimspace", "s>s", "@strings.TrimSpace($0)"),
-    ("trim", "ss>s", "@strings.Trim($0, $1)"),
-    ("trimprefix", "ss>s", "@strings.TrimPrefix($0, $1)"),
-    ("trimsuffix", "ss>s", "@strings.TrimSuffix($0, $1)"),
-    ("chomp", "s>s", "@strings.TrimRight($0, \"\\r\\n\")"),
-    (
-        "indent",
-        "ns>s",
-        "@strings.Replace($1, \"\\n\", \"\\n\"+@strings.Repeat(\" \", $0), -1)",
-    ),
-    ("parseint", "sn>n", "@strconv.ParseInt($0, $1, 0)"),
-    ("startswith", "ss>b", "@strings.HasPrefix($0, $1)"),
-    ("endswith", "ss>b", "@strings.HasSuffix($0, $1)"),
-    ("strcontains", "ss>b", "@strings.Contains($0, $1)"),
-    ("split", "ss>S", "@strings.Split($1, $0)"),
-    ("basename", "s>s", "@path.Base($0, \"unix\")"),
-    ("dirname", "s>s", "@path.Dir($0, \"unix\")"),
-    ("contains", "__>b", "@list.Contains($0, $1)"),
-    ("flatten", "_>L", "@list.FlattenN($0, -1)"),
-    ("slice", "_nn>0", "@list.Slice($0, $1, $2)"),
-    ("reverse", "_>0", "@list.Reverse($0)"),
-    ("sum", "N>n", "@list.Sum($0)"),
-    ("alltrue", "_>b", "(!@list.Contains($0, false))"),
-    ("anytrue", "_>b", "@list.Contains($0, true)"),
-    ("abs", "n>n", "@math.Abs($0)"),
-    ("ceil", "n>n", "@math.Ceil($0)"),
-    ("floor", "n>n", "@math.Floor($0)"),
-    ("base64encode", "s>s", "@encoding/base64.Encode(null, $0)"),
-    (
-        "base64decode",
-        "s>s",
-        "\"\\(@encoding/base64.Decode(null, $0))\"",
-    ),
-    ("md5", "s>s", "@encoding/hex.Encode(@crypto/md5.Sum($0))"),
-    ("sha1", "s>s", "@encoding/hex.Encode(@crypto/sha1.Sum($0))"),
-    (
-        "sha256",
-        "s>s",
-        "@encoding/hex.Encode(@crypto/sha256.Sum256($0))",
-    ),
-    (
-        "base64sha256",
-        "s>s",
-        "@encoding/base64.Encode(null, @crypto/sha256.Sum256($0))",
-    ),
-    (PRINTF, "sn>s", "@text/template.Execute($0, $1)"),
-    ("jsondecode", "s>_", "@encoding/json.Unmarshal($0)"),
-    ("yamldecode", "s>_", "@encoding/yaml.Unmarshal($0)"),
-];
 
 /// The functions of `pravo.dev/terraform` with their types. The last argument may be repeated.
 const PACKAGE: &str = "tonumber:_>n tobool:_>b toset:_>T length:_>n merge:_>M lookup:_>_ keys:_>S \

@@ -21,7 +21,7 @@ pub(super) fn run(context: &Context, arguments: &Validate) -> Result<Code, Failu
 
 /// Returns the counts and warnings as a JSON document.
 fn document(counts: &Counts, warnings: &[Diagnostic]) -> serde_json::Value {
-    let warnings: Vec<serde_json::Value> = warnings.iter().map(exit::entry).collect();
+    let warnings = exit::entries(warnings);
     serde_json::json!({
         "exit_code": Code::Done as u8,
         "diagnostics": warnings,

@@ -1,6 +1,6 @@
 //! The events of `apply --json`: one object a line, none with a sensitive value.
 
-use crate::exit::{self, Code};
+use crate::exit::Code;
 use pravo_engine::plan::Outcome;
 use pravo_plan::{Action, Plan, Reason, Summary};
 use pravo_state::{Diagnostic, Event, Operation};
@@ -18,7 +18,7 @@ pub(crate) fn end(code: Code) -> Value {
 
 /// Builds the event for an error or a warning.
 pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
-    let mut event = exit::entry(diagnostic);
+    let mut event = diagnostic.to_json();
     if let Value::Object(fields) = &mut event {
         fields.shift_insert(0, "type".to_owned(), "diagnostic".into());
     }

@@ -2,6 +2,7 @@
 //! them, a suggested command would reach another state.
 
 use crate::args::Global;
+use pravo_state::Diagnostic;
 use pravo_state::diagnostic::shell_word;
 use pravo_state::text::SUGGESTION;
 use std::sync::{Mutex, PoisonError};
@@ -49,6 +50,15 @@ pub(crate) fn runnable(message: &str) -> String {
         message,
         &FLAGS.lock().unwrap_or_else(PoisonError::into_inner),
     )
+}
+
+/// Adds the flags to the commands in all parts of a diagnostic.
+pub(crate) fn with_runnable_commands(diagnostic: &Diagnostic) -> Diagnostic {
+    let flags = FLAGS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut diagnostic = diagnostic.clone();
+    diagnostic.map_texts(&|text| with_flags(text, &flags));
+    diagnostic.map_commands(&|command| format!("{}{}{command}", flags.root, flags.tags));
+    diagnostic
 }
 
 fn with_flags(message: &str, flags: &Flags) -> String {

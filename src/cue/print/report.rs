@@ -1,6 +1,7 @@
 //! Formats errors: each message with its causes and its positions, in a stable order.
 
 mod brief;
+mod reason;
 
 use std::cmp::Ordering;
 
@@ -13,7 +14,8 @@ use crate::print::origin::Origins;
 use crate::syntax::error::SyntaxError;
 use crate::syntax::source::{Pos, Sources};
 
-pub use brief::write_brief;
+pub use brief::{BriefBlock, brief_blocks, write_brief};
+pub use reason::{Explained, Reason};
 
 /// One error, ready to be printed.
 #[derive(Clone, Debug)]
@@ -79,6 +81,11 @@ pub struct ReportStyle<'a> {
 impl Evaluator {
     /// Returns a report for each distinct message of an error, sorted.
     pub fn reports(&self, e: ErrId) -> Vec<Report> {
+        self.explain(e).into_iter().map(|it| it.report).collect()
+    }
+
+    /// Like [`Evaluator::reports`], with the reason of each.
+    pub fn explain(&self, e: ErrId) -> Vec<Explained> {
         self.origins().reports_under(&[], e)
     }
 
@@ -86,49 +93,57 @@ impl Evaluator {
     ///
     /// An error that was combined with itself is reported without its causes.
     pub fn reports_of(&self, v: VId, e: ErrId) -> Vec<Report> {
+        self.explain_at(v, e)
+            .into_iter()
+            .map(|it| it.report)
+            .collect()
+    }
+
+    /// Like [`Evaluator::reports_of`], with the reason of each.
+    pub fn explain_at(&self, v: VId, e: ErrId) -> Vec<Explained> {
         let path = self.path_texts(&self.path(v));
         let mut out = self.origins().reports_under(&path, e);
         if let Some(m) = met_itself(self, e)
             && let [one] = out.as_mut_slice()
         {
-            one.message = self.message_text(m);
+            one.report.message = self.message_text(m);
         }
         out
     }
 }
 
 impl Origins<'_> {
-    fn reports_under(&self, path: &[String], e: ErrId) -> Vec<Report> {
+    fn reports_under(&self, path: &[String], e: ErrId) -> Vec<Explained> {
         let bottom = self.ev.error(e);
-        let mut out: Vec<Report> = bottom
+        let mut out: Vec<Explained> = bottom
             .messages
             .iter()
             .map(|m| match self.ev.view().cause_behind(e, *m) {
                 Some(cause) => self.cause_report(cause, *m),
-                None => report(self.ev, *m, bottom.code),
+                None => explained(self.ev, *m, bottom.code),
             })
             .collect();
-        for report in out.iter_mut().filter(|r| r.path.is_empty()) {
+        for Explained { report, .. } in out.iter_mut().filter(|it| it.report.path.is_empty()) {
             report.path = path.to_vec();
         }
-        sort_reports(&mut out, &self.ev.sources);
+        sort_by_report(&mut out, &self.ev.sources, |it| &it.report);
         out
     }
 
     /// Returns a report that names what an unknown value waits for.
-    fn cause_report(&self, cause: Cause, message: MsgId) -> Report {
-        let mut general = report(self.ev, message, Code::Incomplete);
+    fn cause_report(&self, cause: Cause, message: MsgId) -> Explained {
+        let mut general = explained(self.ev, message, Code::Incomplete);
         let path = match cause {
             Cause::Attribute {
                 node, attribute, ..
             } => self.ev.attribute_path(node, attribute),
             Cause::Tag(address) => self.ev.address_path(address),
             Cause::Clause(clause) => {
-                let mut reports = clause.error.into_iter().flat_map(|e| self.ev.reports(e));
+                let mut reports = clause.error.into_iter().flat_map(|e| self.ev.explain(e));
                 return reports.next().unwrap_or(general);
             }
         };
-        general.path = self.ev.path_texts(&path);
+        general.report.path = self.ev.path_texts(&path);
         general
     }
 }
@@ -147,6 +162,10 @@ impl Evaluator {
 
 /// Sorts errors as they are printed and drops repeated ones.
 pub fn sort_reports(reports: &mut Vec<Report>, sources: &Sources) {
+    sort_by_report(reports, sources, |report| report);
+}
+
+fn sort_by_report<T>(items: &mut Vec<T>, sources: &Sources, report: fn(&T) -> &Report) {
     let by_place = |a: &Report, b: &Report| -> Ordering {
         match (a.primary.is_valid(), b.primary.is_valid()) {
             (false, true) => Ordering::Less,
@@ -154,12 +173,13 @@ pub fn sort_reports(reports: &mut Vec<Report>, sources: &Sources) {
             _ => sources.compare(a.primary, b.primary),
         }
         .then_with(|| a.path.cmp(&b.path))
+        .then_with(|| a.message.cmp(&b.message))
     };
-    if reports.len() < 2 {
-        return;
-    }
-    reports.sort_by(|a, b| by_place(a, b).then_with(|| a.message.cmp(&b.message)));
-    reports.dedup_by(|a, b| a.primary == b.primary && a.path == b.path && a.message == b.message);
+    let is_same = |a: &Report, b: &Report| {
+        a.primary == b.primary && a.path == b.path && a.message == b.message
+    };
+    items.sort_by(|a, b| by_place(report(a), report(b)));
+    items.dedup_by(|a, b| is_same(report(a), report(b)));
 }
 
 /// Formats errors: each message, followed by its positions, one on each line.
@@ -194,6 +214,11 @@ pub fn position_text(pos: Pos, sources: &Sources, style: ReportStyle<'_>) -> Str
         grouped(location.column, style),
     );
     format!("{file}{colon}{line}:{column}")
+}
+
+/// Formats the name of a file as [`position_text`] does.
+pub fn position_file(name: &str, style: ReportStyle<'_>) -> String {
+    relative(name, style.directory)
 }
 
 fn grouped(number: u32, style: ReportStyle<'_>) -> String {
@@ -235,6 +260,13 @@ fn relative(name: &str, directory: Option<&str>) -> String {
         out
     } else {
         format!("./{out}")
+    }
+}
+
+fn explained(ev: &Evaluator, m: MsgId, code: Code) -> Explained {
+    Explained {
+        report: report(ev, m, code),
+        reason: reason::of(ev, ev.message(m)),
     }
 }
 

@@ -159,7 +159,8 @@ fn refuse_pending_imports(job: &Job<'_>, specification: &Specification) -> Resul
     }
 }
 
-/// Returns a remark if Terraform's state marks attributes as sensitive, and the translation does not.
+/// Returns a remark if Terraform's state marks attributes as sensitive, and the translation does
+/// not.
 fn lost_marks(
     job: &Job<'_>,
     specification: &mut Specification,

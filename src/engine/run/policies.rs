@@ -36,7 +36,7 @@ pub(crate) fn given(context: &Context, paths: &[PathBuf]) -> Result<Named, Error
                 errors
                     .0
                     .iter_mut()
-                    .for_each(|error| error.summary.insert_str(0, &format!("--policy {shown}: ")));
+                    .for_each(|error| error.add_subject(&format!("--policy {shown}")));
                 errors
             },
         )?;
@@ -189,7 +189,8 @@ impl Run {
         };
         let (mut checker, demand) = self.check(context, plan, given)?;
         if let Some(lack) = demand.and_then(|demand| approved.lack(&demand)) {
-            return Err(Error::MissingApprovals(vec![Diagnostic::error(lack)]));
+            let error = Diagnostic::error(lack).with_code(pravo_actors::codes::MISSING_APPROVALS);
+            return Err(Error::MissingApprovals(vec![error]));
         }
         if let Some(checker) = &mut checker {
             checker.approved = approved;

@@ -128,8 +128,8 @@ impl Claimed<'_> {
         let error = &mut errors[0];
         error.summary = format!("{id} is stale; run \"pravo plan\" again:");
         if now.status == PlanStatus::PartlyStale {
-            error.detail.push_str(&format!(
-                "\n  {} applies what is still current",
+            error.add_help(format!(
+                "{} applies what is still current",
                 only_command(self.summary, &now.live)
             ));
         }

@@ -1,7 +1,7 @@
 //! The tools for writing a specification.
 
 use super::{Call, Nothing};
-use crate::answer::{Answer, diagnostic};
+use crate::answer::{Answer, diagnostics};
 use pravo_engine::{Error, catalog};
 use rmcp::schemars::JsonSchema;
 use serde::Deserialize;
@@ -12,11 +12,7 @@ pub(super) fn validate(call: &Call, _: Nothing) -> Result<Answer, Error> {
     let project = call.project.with_options(|options| options.listener = None);
     let (counts, warnings) = pravo_engine::validate::validate(&project, false)?;
     let fields = json!({"valid": true, "declared": counts});
-    Ok(Answer::new(
-        fields,
-        "diagnostics",
-        warnings.iter().map(diagnostic),
-    ))
+    Ok(Answer::new(fields, "diagnostics", diagnostics(&warnings)))
 }
 
 #[derive(Default, Deserialize, JsonSchema)]

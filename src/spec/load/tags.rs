@@ -1,11 +1,11 @@
-//! Reports tag values that do not fit their fields. Everything that reads such a field fails too,
-//! so this error is reported alone.
+//! Explaineds tag values that do not fit their fields. Everything that reads such a field fails
+//! too, so this error is reported alone.
 
 use crate::SpecErrors;
 use crate::view::{Path, View};
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::validate::Config;
-use pravo_cue::print::Report;
+use pravo_cue::print::{Explained, Reason};
 use pravo_cue::syntax::literal::{quote_string, unquote_string};
 use pravo_load::Taken;
 
@@ -38,6 +38,7 @@ pub(super) fn wrong(view: &mut View, taken: &[Taken]) -> SpecErrors {
 fn error(view: &View, field: &Taken, what: &str) -> SpecErrors {
     let position = view.locate(field.pos);
     SpecErrors::at(format!("tag {}: {what}", field.tag), position.as_ref())
+        .with_code(crate::codes::TAG)
 }
 
 /// Returns the path of a field; `None` if a label on the way is computed.
@@ -51,7 +52,7 @@ fn path(view: &mut View, field: &Taken) -> Option<Path> {
 }
 
 /// Returns the errors of the value at a path.
-fn reports(view: &mut View, path: &Path) -> Vec<Report> {
+fn reports(view: &mut View, path: &Path) -> Vec<Explained> {
     let root = view.root();
     let error = match view.ev.eval_path(root, path) {
         Ok(v) => view.ev.validate(v, Config::default()),
@@ -60,7 +61,7 @@ fn reports(view: &mut View, path: &Path) -> Vec<Report> {
     if error == ErrId::default() || view.ev.is_unknown(error) {
         return Vec::new();
     }
-    view.ev.reports(error)
+    view.ev.explain(error)
 }
 
 fn shown(field: &Taken) -> String {
@@ -72,20 +73,20 @@ fn shown(field: &Taken) -> String {
 }
 
 /// Describes the errors of a field that got a tag value.
-fn problem(view: &View, field: &Taken, reports: &[Report]) -> Option<String> {
+fn problem(view: &View, field: &Taken, reports: &[Explained]) -> Option<String> {
     let value = shown(field);
     let reported = reports.iter();
-    let mut reported: Vec<&Report> = reported
-        .filter(|r| !r.message.contains("empty disjunction"))
+    let mut reported: Vec<&Explained> = reported
+        .filter(|r| r.reason != Reason::NoAlternative)
         .collect();
-    reported.sort_by_key(|report| {
-        let positions = report.positions(&view.ev.sources);
+    reported.sort_by_key(|it| {
+        let positions = it.report.positions(&view.ev.sources);
         positions.first().map(|pos| pos.place())
     });
     let first = reported.first()?;
-    let others: Option<Vec<&str>> = reported.iter().map(|r| other(&r.message, &value)).collect();
+    let others: Option<Vec<&str>> = reported.iter().map(|r| other(&r.reason, &value)).collect();
     let Some(mut others) = others else {
-        return Some(format!("{value} does not fit: {}", first.message));
+        return Some(format!("{value} does not fit: {}", first.report.message));
     };
     others.dedup();
     if let Some(kind) = others
@@ -105,16 +106,16 @@ fn problem(view: &View, field: &Taken, reports: &[Report]) -> Option<String> {
     })
 }
 
-/// Returns the other side of the conflict in a message.
-fn other<'a>(message: &'a str, value: &str) -> Option<&'a str> {
-    if let Some(bound) = message.split_once(" (out of bound ") {
-        return bound.1.strip_suffix(')');
+/// Returns what a value conflicts with.
+fn other<'a>(reason: &'a Reason, value: &str) -> Option<&'a str> {
+    match reason {
+        Reason::OutOfBound(bound) => Some(bound),
+        Reason::Conflict {
+            values: [own, other] | [other, own],
+            ..
+        } if own == value => Some(other),
+        _ => None,
     }
-    let both = message.strip_prefix("conflicting values ")?;
-    let both = both.split(" (mismatched types").next()?;
-    let first = both.strip_suffix(value);
-    let first = first.and_then(|rest| rest.strip_suffix(" and "));
-    first.or_else(|| both.strip_prefix(value)?.strip_prefix(" and "))
 }
 
 /// Returns the `type=` that a tag needs for a field with this constraint, or `None` for a string.

@@ -61,7 +61,7 @@ impl Part {
                 let text = file.reduced();
                 if text.contains(char::REPLACEMENT_CHARACTER) {
                     let problem = format!("{} is not UTF-8", file.name);
-                    return Err(SpecErrors::with_detail("loading .:", problem));
+                    return Err(SpecErrors::under("loading .:", problem));
                 }
                 kept.push_str(&text);
                 let names = given.entry(file.directory).or_default();
@@ -83,7 +83,7 @@ fn all_read(directory: &Path, found: &[Head]) -> Result<(), SpecErrors> {
         Some(name) => {
             let path = directory.join(name);
             let problem = format!("{} cannot be read", path.display());
-            Err(SpecErrors::with_detail("loading .:", problem))
+            Err(SpecErrors::under("loading .:", problem))
         }
         None => Ok(()),
     }

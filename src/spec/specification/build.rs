@@ -7,7 +7,7 @@ use super::edges::Edges;
 use super::environment::{Answers, Environment, nameless};
 use super::undecided::OpenContainers;
 use super::{Links, Specification, doubts, ephemeral, former, policy, settings};
-use crate::config::{missing_fields, missing_line};
+use crate::config::{missing_field, missing_fields};
 use crate::discover::{Discovery, Found, Kind, discover};
 use crate::fingerprint::Fingerprint;
 use crate::graph::{Graph, Target};
@@ -277,7 +277,7 @@ fn required(view: &View, found: &[Found]) -> Result<(), SpecErrors> {
             continue;
         };
         for path in missing(view, &thing.path, v) {
-            lines.push(missing_line(&view.text(&path), thing.position.as_ref()));
+            lines.push(missing_field(&view.text(&path), thing.position.as_ref()));
         }
     }
     if lines.is_empty() {

@@ -1,10 +1,13 @@
 //! Checks for mistakes in nodes that CUE itself does not detect.
 
 use crate::SpecErrors;
+use crate::codes;
 use crate::discover::Found;
+use crate::explain::{EVALUATING, as_cue_prints};
 use crate::graph::{Graph, References};
 use crate::view::{Path, Shape, View, meant};
 use pravo_cue::eval::label::Label;
+use pravo_state::{Diagnostic, Position};
 use std::collections::HashSet;
 
 /// Checks that each element of `$depends_on` leads to a node.
@@ -77,16 +80,8 @@ pub(super) fn wrong_names(
                 };
                 let meant = meant(view, &target, wrong);
                 let (name, wrong) = (view.text(&path), view.label(wrong));
-                let position = view
-                    .locate(pos)
-                    .map(|position| format!(":\n    {position}"));
-                errors.append(SpecErrors::with_detail(
-                    "evaluating .:",
-                    format!(
-                        "{name}: undefined field: {wrong}{meant}{}",
-                        position.unwrap_or_default()
-                    ),
-                ));
+                let summary = format!("{name}: undefined field: {wrong}");
+                errors.append(undefined_field(summary, meant, view.locate(pos).as_ref()));
             }
         }
         let children = if deep {
@@ -208,4 +203,23 @@ pub(super) fn handed_over(
         ),
         thing.position.as_ref(),
     ))
+}
+
+fn undefined_field(
+    summary: String,
+    help: Option<String>,
+    position: Option<&Position>,
+) -> SpecErrors {
+    let mut mistake = Diagnostic::error(&summary)
+        .with_code(codes::UNDEFINED_FIELD)
+        .at(position);
+    let mut line = summary;
+    match help {
+        Some(help) => {
+            line.push_str(&format!(" ({help})"));
+            mistake.add_help(help);
+        }
+        None => mistake.add_command("list the attributes of its type with", "schema TYPE"),
+    }
+    Diagnostic::group(EVALUATING, as_cue_prints(&line, position), vec![mistake]).into()
 }

@@ -5,10 +5,11 @@ use crate::view::{Path, Shape, View};
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
+use pravo_state::{Diagnostic, Position};
 use std::collections::HashSet;
 
 /// Returns the warnings about the inputs of modules.
-pub(super) fn about_inputs(view: &mut View, found: &[Found]) -> Vec<String> {
+pub(super) fn about_inputs(view: &mut View, found: &[Found]) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     for thing in found.iter().filter(|thing| thing.kind.is_node()) {
         inputs_without_value(view, &thing.path, &mut warnings);
@@ -18,7 +19,7 @@ pub(super) fn about_inputs(view: &mut View, found: &[Found]) -> Vec<String> {
 }
 
 /// Returns a warning for each of `copies` that is only a reference to another node.
-pub(super) fn about_copies(view: &mut View, found: &[Found], copies: &[&Found]) -> Vec<String> {
+pub(super) fn about_copies(view: &mut View, found: &[Found], copies: &[&Found]) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     let nodes: HashSet<&Path> = found.iter().map(|thing| &thing.path).collect();
     for copy in copies {
@@ -28,16 +29,17 @@ pub(super) fn about_copies(view: &mut View, found: &[Found], copies: &[&Found]) 
         let mut sources = view.taken_from(&copy.path).into_iter();
         if let Some((original, _)) = sources.find(|(path, _)| is_bare && nodes.contains(path)) {
             let (name, original) = (&copy.address, view.text(&original));
-            warnings.push(format!(
+            let text = format!(
                 "{name} is a second resource, not another name for {original}; for an alias, use let"
-            ));
+            );
+            warnings.push(warning(text, copy.position.clone()));
         }
     }
     warnings
 }
 
 /// Finds attributes that are left to the provider because a `#` input has no value.
-fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<String>) {
+fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<Diagnostic>) {
     let mut stack = Vec::from_iter(view.vertex(node).map(|v| (node.to_vec(), v)));
     while let Some((path, v)) = stack.pop() {
         for child in view.children(v) {
@@ -51,10 +53,11 @@ fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<Stri
                     let attribute = below();
                     if let Some(input) = open_input(view, &attribute) {
                         let (attribute, input) = (view.text(&attribute), view.text(&input));
-                        warnings.push(format!(
+                        let text = format!(
                             "{attribute} is left unset, because the input {input} has no value or \
                              has two defaults; give it one"
-                        ));
+                        );
+                        warnings.push(warning(text, view.position(child)));
                     }
                 }
                 _ => {}
@@ -87,7 +90,7 @@ fn open_input(view: &mut View, path: &[Label]) -> Option<Path> {
 
 /// Finds `#` fields that are passed to a module which neither declares nor reads them. CUE allows
 /// any definition in a closed struct.
-fn undeclared_inputs(view: &mut View, warnings: &mut Vec<String>) {
+fn undeclared_inputs(view: &mut View, warnings: &mut Vec<Diagnostic>) {
     let (kind, mut read) = (view.ev.string_label(KIND), None);
     let mut stack = view.children(view.root());
     while let Some(v) = stack.pop() {
@@ -107,12 +110,21 @@ fn undeclared_inputs(view: &mut View, warnings: &mut Vec<String>) {
             {
                 let name = view.text(&view.ev.path(*arc));
                 let place = view.position(*arc).map(|at| format!(" ({at})"));
-                warnings.push(format!(
+                let text = format!(
                     "{name} has no effect, because the module declares no such input{}",
                     place.unwrap_or_default()
-                ));
+                );
+                warnings.push(warning(text, view.position(*arc)));
             }
         }
         stack.extend(view.searched(inner));
     }
+}
+
+fn warning(text: String, position: Option<Position>) -> Diagnostic {
+    let mut warning = Diagnostic::warning(text).with_code(crate::codes::SUSPICIOUS);
+    if let Some(position) = position {
+        warning.add_label(pravo_state::Label::new(position, None));
+    }
+    warning
 }

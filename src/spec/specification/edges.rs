@@ -394,7 +394,8 @@ impl Edges {
             let names = self.sorted(group.iter().copied());
             let names: Vec<&str> = names.iter().map(Address::as_str).collect();
             let mut error =
-                Diagnostic::error(format!("dependency cycle between {}", names.join(", ")));
+                Diagnostic::error(format!("dependency cycle between {}", names.join(", ")))
+                    .with_code(crate::codes::CYCLE);
             let mut lines = Vec::new();
             for from in &group {
                 let inside = self.nodes[*from]
@@ -403,6 +404,10 @@ impl Edges {
                 for (to, pos) in inside {
                     let (from, to) = (&self.addresses[*from], &self.addresses[*to]);
                     let at = view.locate(*pos);
+                    if let Some(at) = &at {
+                        let label = pravo_state::Label::new(at.clone(), None);
+                        error.add_label(label.with_text(format!("{from} reads {to}")));
+                    }
                     let at = at.map(|p| format!(" ({p})")).unwrap_or_default();
                     lines.push(format!("  {from} reads {to}{at}"));
                 }

@@ -4,16 +4,22 @@ use crate::Specification;
 use pravo_state::{Address, AttributePath, Data, Diagnostic, PathStep};
 
 impl Specification {
-    /// Returns a warning, with its position, for each string in a node's configuration that refers
-    /// to another node in that syntax.
+    /// Returns a warning, with its position, for each string in a configuration or an output that
+    /// refers to another node in that syntax.
     pub fn foreign_references(&mut self, address: &Address, config: &Data) -> Vec<Diagnostic> {
         let mut found = foreign_references(config, &|address| self.node(address).is_some());
         for warning in &mut found {
             let path = warning.attribute.as_deref().unwrap_or_default();
-            warning.summary = format!("{address}.{path}: {}", warning.summary);
+            let subject = format!("{address}.{path}");
             let path = AttributePath::parse(path).unwrap_or_default();
-            if let Some(place) = self.position_of(address, &path) {
-                warning.detail = format!("    {place}");
+            warning.add_subject(&subject);
+            let output = self
+                .outputs
+                .iter()
+                .find(|output| output.address == *address);
+            let declared = output.and_then(|output| output.position.clone());
+            if let Some(place) = declared.or_else(|| self.position_of(address, &path)) {
+                warning.add_position(place);
             }
         }
         found
@@ -49,13 +55,13 @@ fn find(
 ) {
     match data {
         Data::String(text) => {
-            if let Some(reference) = reference(text, is_node) {
+            if let Some((written, reference)) = reference(text, is_node) {
                 let mut warning = Diagnostic::warning(format!(
-                    "\"${{{reference}}}\" is taken as plain text; write \"\\({reference})\" for \
+                    "\"${{{written}}}\" is taken as plain text; write \"\\({reference})\" for \
                      the value"
                 ));
                 warning.attribute = Some(path.to_string());
-                found.push(warning);
+                found.push(warning.with_code(crate::codes::PLAIN_TEXT));
             }
         }
         Data::List(items) => {
@@ -75,15 +81,34 @@ fn find(
     }
 }
 
-/// Returns the first reference in a text that leads to a node or into one.
-fn reference<'a>(text: &'a str, is_node: &dyn Fn(&Address) -> bool) -> Option<&'a str> {
-    let mut inner = text.split("${").skip(1).filter_map(|rest| {
-        let (inner, _) = rest.split_once('}')?;
-        Some(inner.trim())
-    });
-    inner.find(|inner| {
-        let steps = Address::parse(inner).map_or_else(|_| Vec::new(), |address| address.steps());
+/// Returns the first interpolation of Terraform in a text, and what to write in its place. A
+/// shell's `${HOME}` is none.
+fn reference<'a>(text: &'a str, is_node: &dyn Fn(&Address) -> bool) -> Option<(&'a str, &'a str)> {
+    let leads_to_node = |reference: &str| {
+        let steps =
+            Address::parse(reference).map_or_else(|_| Vec::new(), |address| address.steps());
         (1..=steps.len()).any(|length| is_node(&Address::from_steps(&steps[..length])))
+    };
+    let instead = |inner: &'a str| {
+        if leads_to_node(inner) {
+            return Some(inner);
+        }
+        if let Some((function, _)) = inner.split_once('(') {
+            return crate::functions::instead_of(function).map(|_| "…");
+        }
+        Address::parse(inner).ok()?;
+        match inner.split_once('.')? {
+            ("var" | "local" | "module", rest) => Some(rest),
+            ("each", _) | ("count", "index") | ("terraform", "workspace") => Some("…"),
+            ("path", "module" | "root" | "cwd") => Some("…"),
+            ("data", rest) => Some(rest.split_once('.')?.1).filter(|it| leads_to_node(it)),
+            (type_name, rest) => (type_name.contains('_') && leads_to_node(rest)).then_some(rest),
+        }
+    };
+
+    text.split("${").skip(1).find_map(|rest| {
+        let inner = rest.split_once('}')?.0.trim();
+        Some((inner, instead(inner)?))
     })
 }
 

@@ -53,7 +53,8 @@ impl Specification {
         Val::bare(Data::Vertex(self.view.ev.altered(v, &parts)))
     }
 
-    /// Returns the parts that are made from secrets below a path, or in the node that it leads into.
+    /// Returns the parts that are made from secrets below a path, or in the node that it leads
+    /// into.
     fn derived_parts(&mut self, at: &[Label], showing: Showing) -> Vec<SecretPart> {
         let node = self.graph.node_of(at, &self.view);
         let top = node

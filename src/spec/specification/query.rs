@@ -4,7 +4,7 @@ use super::Showing;
 use super::mask::MASK;
 use super::show::{Shown, sound};
 use crate::SpecErrors;
-use crate::view::evaluating;
+use crate::explain::evaluating;
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::altered::Instead;
@@ -83,7 +83,7 @@ pub fn export(name: &str, text: String) -> Result<Value, SpecErrors> {
     let root = ev.root(shown.package);
     ev.finalize(root);
     match ev.error_of_value(root) {
-        Some(error) => Err(evaluating(&ev, ev.reports(error), "")),
+        Some(error) => Err(evaluating(&ev, ev.explain(error), "")),
         None => Answer {
             ev,
             shown,
@@ -178,7 +178,7 @@ impl Answer {
             _ => None,
         };
         match error {
-            Some(error) => Err(evaluating(&ev, ev.reports(error), "")),
+            Some(error) => Err(evaluating(&ev, ev.explain(error), "")),
             None => Ok(Self { ev, shown, value }),
         }
     }

@@ -53,7 +53,8 @@ impl Specification {
         let mut seen = FxHashSet::default();
         let mut open = vec![path.to_vec()];
         while let Some(path) = open.pop() {
-            // A part of a value that is taken from elsewhere as a whole has no reference of its own.
+            // A part of a value that is taken from elsewhere as a whole has no reference of its
+            // own.
             let mut inherited = self.view.inherited(&path, 0);
             inherited.retain(|reference| self.view.vertex(&reference.path).is_some());
             let mut hits = self.graph.sources(&path, &mut self.view);

@@ -1,8 +1,8 @@
 //! Finds the parts of a value that are made from secrets.
 //!
-//! Plain is proven, never guessed. A copy of the evaluator, the *shadow*, gets the same answers with
-//! every secret withheld as unknown. A part or a key is plain only if the shadow has it too, so no
-//! form of the language needs a rule of its own.
+//! Plain is proven, never guessed. A copy of the evaluator, the *shadow*, gets the same answers
+//! with every secret withheld as unknown. A part or a key is plain only if the shadow has it too,
+//! so no form of the language needs a rule of its own.
 //!
 //! | File | Job |
 //! |---|---|

@@ -4,7 +4,7 @@ pub(super) mod state;
 
 use super::build::missing;
 use crate::body::Open;
-use crate::config::{missing_fields, missing_line};
+use crate::config::{missing_field, missing_fields};
 use crate::graph::{Graph, References};
 use crate::reason::{Reasons, depends};
 use crate::view::{Shape, View};
@@ -120,7 +120,7 @@ pub(super) fn read(view: &mut View) -> Result<Settings, SpecErrors> {
     if !missing.is_empty() {
         let lines = missing
             .iter()
-            .map(|p| missing_line(&view.text(p), position.as_ref()));
+            .map(|p| missing_field(&view.text(p), position.as_ref()));
         return Err(missing_fields(lines.collect()));
     }
     if let Some(Shape::String(text)) = setting(view, &[label], &["refresh"])? {

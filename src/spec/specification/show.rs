@@ -3,7 +3,7 @@
 use super::Specification;
 use super::mask::PRINTED_MASK;
 use crate::SpecErrors;
-use crate::view::evaluating;
+use crate::explain::evaluating;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::package::PackageId;
@@ -84,7 +84,7 @@ impl Shown {
         };
         let error = ev.validate(v, config);
         if error != ErrId::default() {
-            return Err(evaluating(ev, ev.reports(error), &self.directory));
+            return Err(evaluating(ev, ev.explain(error), &self.directory));
         }
         Ok(Val::bare(Data::Vertex(v)))
     }
@@ -102,7 +102,7 @@ impl Shown {
             ..Profile::eval(&package)
         };
         let text = print_value(ev, value, &profile, Style::default())
-            .map_err(|error| evaluating(ev, ev.reports(error), &self.directory))?;
+            .map_err(|error| evaluating(ev, ev.explain(error), &self.directory))?;
         Ok(text.replace(PRINTED_MASK, "_ // (sensitive)"))
     }
 
@@ -115,8 +115,8 @@ impl Shown {
                 };
                 Ok(write_json(&data, style) + "\n")
             }
-            Err(DataError::Error(error)) => Err(evaluating(ev, ev.reports(error), &self.directory)),
-            Err(DataError::NotData(e)) => Err(SpecErrors::with_detail("evaluating .:", e.text)),
+            Err(DataError::Error(error)) => Err(evaluating(ev, ev.explain(error), &self.directory)),
+            Err(DataError::NotData(e)) => Err(SpecErrors::under("evaluating .:", e.text)),
         }
     }
 }

@@ -117,7 +117,7 @@ impl Specification {
             if error.detail.is_empty()
                 && let Some(position) = &output.position
             {
-                error.detail = format!("    {position}");
+                error.add_position(position.clone());
             }
         }
         errors

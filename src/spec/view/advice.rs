@@ -1,26 +1,40 @@
-//! Adds advice to evaluation errors.
+//! Adds the advice to evaluation errors that needs a look at the evaluated package.
 
 mod spelling;
 mod types;
 
 use super::{Path, Shape, View};
+use crate::explain::Finding;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_cue::print::Report;
+use pravo_cue::print::{Explained, Reason};
 use pravo_cue::syntax::literal::unquote_string;
 use pravo_cue::syntax::source::Pos;
+use pravo_state::diagnostic::tokens::tokens;
 use spelling::is_transposition;
 pub(crate) use spelling::nearest;
 
 /// The maximum number of errors that get advice.
 const MOST: usize = 50;
 
-/// The most attributes that a type may have for swapped letters in one of them to be obvious. The
-/// message then stays exactly as `cue` words it, which the specification of `validate` shows.
+/// The most attributes that a type may have for swapped letters in one of them to be obvious. A log
+/// then has the message exactly as `cue` words it, which the specification of `validate` shows.
 const FEW_ATTRIBUTES: usize = 5;
 
+/// The most fields that advice lists.
+const MAX_LISTED: usize = 16;
+
 /// Fields that Terraform users write in a resource out of habit, with advice for each.
-const HABITS: [(&[&str], &str); 6] = [
+const HABITS: [(&[&str], &str); 7] = [
+    (
+        &[
+            "prevent_destroy",
+            "create_before_destroy",
+            "ignore_changes",
+            "replace_triggered_by",
+        ],
+        "it belongs inside $lifecycle: {…}",
+    ),
     (
         &["count", "for_each"],
         "write a loop around the resource: for name, x in … {(name): …}",
@@ -42,90 +56,125 @@ const HABITS: [(&[&str], &str); 6] = [
 ];
 
 /// Adds suggestions to errors.
-pub(crate) fn explained(view: &mut View, mut reports: Vec<Report>) -> Vec<Report> {
-    for report in reports.iter_mut().take(MOST) {
-        if let Some(path) = path(view, &report.path) {
-            explain(view, &path, report);
+pub(crate) fn explained(view: &mut View, errors: Vec<Explained>) -> Vec<Finding> {
+    let mut findings = Vec::from_iter(errors.into_iter().map(Finding::from));
+    for finding in findings.iter_mut().take(MOST) {
+        if let Some(path) = path(view, &finding.report.path) {
+            explain(view, &path, finding);
         }
     }
-    reports
+    findings
 }
 
-fn explain(view: &mut View, path: &[Label], report: &mut Report) {
-    let message = &mut report.message;
-    if message == "field not allowed" {
-        if let Some(advice) = instead_of_field(view, path) {
-            message.push_str(&format!(" ({advice})"));
-        } else if let Some(meant) = allowed_field(view, path) {
-            message.push_str(&format!(" (did you mean {meant}?)"));
+/// Returns `None` if there is nothing to add.
+fn explain(view: &mut View, path: &[Label], finding: &mut Finding) -> Option<()> {
+    match finding.reason.clone() {
+        Reason::NotAllowed => match instead_of_field(view, path) {
+            Some(advice) => finding.suggest(advice.to_owned()),
+            None => allowed_field(view, path, finding)?,
+        },
+        Reason::Undefined(wrong) => match types::missing_type(view, path, &wrong) {
+            Some((type_name, advice)) => {
+                finding.reword(format!("undefined field: {type_name}"));
+                finding.suggest(advice);
+            }
+            None => finding.suggest(instead_of_selector(view, path, &wrong)?),
+        },
+        Reason::Unsatisfied { validator, length } => {
+            finding.reword(wrong_length(&validator, length)?)
         }
-    } else if let Some(wrong) = message.strip_prefix("undefined field: ") {
-        if let Some(reported) = types::missing_type(view, path, wrong) {
-            *message = reported;
-        } else if let Some(meant) = instead_of_selector(view, path, wrong) {
-            message.push_str(&meant);
+        Reason::InInterpolation(cause) => match *cause {
+            Reason::WrongType { found, .. } if found == "struct" => {
+                whole_node(view, path, finding, |name| {
+                    format!("the whole of {name} is not a string")
+                })?;
+            }
+            Reason::Undefined(wrong) => finding.suggest(instead_of_selector(view, path, &wrong)?),
+            _ => {}
+        },
+        // A conflict with null says nothing about the expected type.
+        Reason::Conflict {
+            values,
+            types: Some(types),
+        } if !types.iter().any(|kind| kind == "null") => {
+            let wanted = types.iter().find(|kind| *kind != "struct")?;
+            let message = |name: &str| format!("want a {wanted}, found the whole of {name}");
+            if whole_node(view, path, finding, message).is_none() {
+                let (message, help) = list_or_struct(&view.label(*path.last()?), &values, &types)?;
+                finding.correct(message, help);
+            }
         }
-    } else if let Some(reported) = wrong_length(message) {
-        *message = reported;
-    } else if message.starts_with("invalid interpolation: cannot use {") {
-        if let Some((node, position)) = node_in(view, path) {
-            let (name, read) = (view.text(&node), read(view, &node));
-            *message = format!("the whole of {name} is not a string; write {read}");
-            report.primary = position;
-            report.more.clear();
-        }
-    } else if let Some((one, other)) = mismatch(message) {
-        if let Some((reported, position)) = whole_node(view, path, &one, &other) {
-            *message = reported;
-            report.primary = position;
-            report.more.clear();
-        } else if let Some(advice) = list_or_struct(path, view, &one, &other) {
-            *message = advice;
-        }
+        _ => {}
     }
+    Some(())
 }
 
 /// Suggests the closest existing name for a missing step of a path.
-pub(crate) fn meant(view: &View, target: &[Label], wrong: Label) -> String {
-    let parent = target.iter().position(|label| *label == wrong);
-    let above = parent.map(|at| &target[..at]);
-    let parent = above.and_then(|above| view.vertex(above));
-    if let (Some(above), Some(Shape::List(_))) = (above, parent.map(|v| view.shape(v))) {
-        let (list, wrong) = (view.text(above), view.label(wrong));
-        return format!(" ({list} is a list; write {list}[0].{wrong})");
+pub(crate) fn meant(view: &View, target: &[Label], wrong: Label) -> Option<String> {
+    let above = &target[..target.iter().position(|label| *label == wrong)?];
+    let parent = view.vertex(above)?;
+    let name = view.text(above);
+    let wrong = view.label(wrong);
+    if let Shape::List(_) = view.shape(parent) {
+        return Some(format!("{name} is a list; write {name}[0].{wrong}"));
     }
-    let names = parent.map_or_else(Vec::new, |parent| fields(view, parent));
-    match nearest(&view.label(wrong), names.iter().map(String::as_str)) {
-        Some(meant) => format!(" (did you mean {meant}?)"),
-        None => String::new(),
+
+    let names = fields(view, parent);
+    if let Some(meant) = nearest(&wrong, names.iter().map(String::as_str)) {
+        return Some(format!("did you mean {meant}?"));
     }
+    if types::is_provider(view, parent) {
+        return Some(format!(
+            "a type is written {name}.#Resource.TYPE or {name}.#Data.TYPE"
+        ));
+    }
+    let mut members = view.children(parent).into_iter();
+    let member = members.find(|member| fields(view, *member).contains(&wrong))?;
+    let member = view.text(&[above, &[view.ev.label(member)]].concat());
+    Some(format!("did you mean {member}.{wrong}?"))
 }
 
-/// Returns the allowed field that is nearest to the last label of `path`.
-fn allowed_field(view: &mut View, path: &[Label]) -> Option<String> {
+/// Suggests the allowed field that is nearest to the last label of `path`, or lists them.
+fn allowed_field(view: &mut View, path: &[Label], finding: &mut Finding) -> Option<()> {
     let (last, above) = path.split_last()?;
-    let (wrong, parent) = (view.label(*last), view.vertex(above)?);
+    let wrong = view.label(*last);
+    let parent = view.vertex(above)?;
+
     let arcs = view.ev.arcs(view.ev.deref(parent)).iter();
     let arcs = arcs.filter(|arc| !matches!(view.shape(**arc), Shape::Error(_)));
     let labels = arcs
         .map(|arc| view.ev.label(*arc))
         .filter(|l| l.is_string());
     let names: Vec<String> = labels.map(|label| view.label(label)).collect();
-    let meant = nearest(&wrong, names.iter().map(String::as_str))?;
-    let is_attribute = |name: &&String| !name.starts_with('$') && **name != wrong;
-    let is_obvious = names.iter().filter(is_attribute).count() <= FEW_ATTRIBUTES
-        && is_transposition(&wrong, meant)
-        && is_node(view, parent);
-    (!is_obvious).then(|| meant.to_owned())
+    let names = names.iter().map(String::as_str);
+    let plain = Vec::from_iter(
+        names
+            .clone()
+            .filter(|it| !it.starts_with('$') && *it != wrong),
+    );
+
+    let Some(meant) = nearest(&wrong, names) else {
+        finding.help = Some(match plain.len() {
+            1..=MAX_LISTED => format!("the fields here are {}", plain.join(", ")),
+            _ => "pravo schema TYPE lists the attributes of a resource type".to_owned(),
+        });
+        return Some(());
+    };
+    let help = format!("did you mean {meant}?");
+    if plain.len() <= FEW_ATTRIBUTES && is_transposition(&wrong, meant) && is_node(view, parent) {
+        finding.help = Some(help);
+    } else {
+        finding.suggest(help);
+    }
+    Some(())
 }
 
 /// Rewords the errors of `list.MinItems` and `list.MaxItems`, which print the whole list.
-fn wrong_length(message: &str) -> Option<String> {
-    let (_, cause) = message.rsplit_once("): len(list) ")?;
-    let (_, counts) = cause.strip_suffix(')')?.rsplit_once(" (")?;
-    let (bound, (found, limit)) = match counts.split_once(" > ") {
-        Some(counts) => ("most", counts),
-        None => ("least", counts.split_once(" < ")?),
+fn wrong_length(validator: &str, found: usize) -> Option<String> {
+    let (bound, limit) = match validator.strip_suffix(')')?.split_once('(')? {
+        ("list.MinItems", limit) => ("least", limit),
+        ("list.MaxItems", limit) => ("most", limit),
+        _ => return None,
     };
     let plural = if limit == "1" { "" } else { "s" };
     Some(format!(
@@ -194,45 +243,36 @@ fn instead_of_selector(view: &mut View, path: &[Label], wrong: &str) -> Option<S
     let targets = view.own_positions(path).into_iter();
     let mut found = targets.filter_map(|(target, _)| {
         let wrong = *target.iter().find(|label| view.label(**label) == wrong)?;
-        Some(meant(view, &target, wrong))
+        meant(view, &target, wrong)
     });
-    found.find(|meant| !meant.is_empty())
+    found.next()
 }
 
-/// One side of a type conflict: its text and its type.
-type Side = (String, String);
-
-/// Returns the sides of an error about types.
-fn mismatch(message: &str) -> Option<(Side, Side)> {
-    let (values, types) = message
-        .strip_prefix("conflicting values ")?
-        .rsplit_once(" (mismatched types ")?;
-    let (one, other) = types.strip_suffix(')')?.split_once(" and ")?;
-    let (first, second) = values.split_once(" and ")?;
-    // A conflict with null says nothing about the expected type.
-    if [one, other].contains(&"null") {
-        return None;
-    }
-    Some((
-        (first.to_owned(), one.to_owned()),
-        (second.to_owned(), other.to_owned()),
-    ))
-}
-
-/// Returns advice, with its position, if a whole resource was given instead of one of its
-/// attributes.
-fn whole_node(view: &mut View, path: &[Label], one: &Side, other: &Side) -> Option<(String, Pos)> {
-    let (_, wanted) = [one, other].into_iter().find(|side| side.1 != "struct")?;
+/// Rewords an error if a whole resource was given instead of one of its attributes.
+fn whole_node(
+    view: &mut View,
+    path: &[Label],
+    finding: &mut Finding,
+    message: impl Fn(&str) -> String,
+) -> Option<()> {
     let (node, position) = node_in(view, path)?;
-    let (name, read) = (view.text(&node), read(view, &node));
-    let message = format!("want a {wanted}, found the whole of {name}; write {read}");
-    Some((message, position))
+    finding.correct(
+        message(&view.text(&node)),
+        format!("write {}", read(view, &node)),
+    );
+    finding.report.primary = position;
+    finding.report.more.clear();
+    Some(())
 }
 
 /// Returns a node that a value refers to as a whole, and the position of that reference.
 fn node_in(view: &mut View, path: &[Label]) -> Option<(Path, Pos)> {
     let mut targets = view.own_positions(path).into_iter();
-    targets.find(|(target, _)| view.vertex(target).is_some_and(|v| is_node(view, v)))
+    targets.find(|(target, _)| {
+        view.vertex(target)
+            .is_some_and(|v| view.named(v, "$kind").is_some())
+            && !target.iter().any(|label| label.is_definition())
+    })
 }
 
 /// Returns an example of reading an attribute of a node.
@@ -241,35 +281,45 @@ fn read(view: &mut View, node: &[Label]) -> String {
     let v = view.vertex(node);
     match v.and_then(|v| view.named(v, "id")) {
         Some(_) => format!("{name}.id, or another attribute of it"),
+        None if v.is_some_and(|v| view.named(v, "value").is_some()) => format!("{name}.value"),
         None => format!("one of its attributes, {name}.NAME"),
     }
 }
 
-/// Returns advice if a struct was written for a list of structs, or the other way round.
-fn list_or_struct(path: &[Label], view: &View, one: &Side, other: &Side) -> Option<String> {
-    let is_type =
-        |side: &Side| side.0.starts_with("[...") || side.0.contains("?:") || side.0 == "string";
-    let (wanted, found) = match (is_type(one), is_type(other)) {
-        (true, false) => (one, other),
-        (false, true) => (other, one),
+/// Returns a message and advice if a struct was written for a list, or the other way round.
+fn list_or_struct(
+    label: &str,
+    values: &[String; 2],
+    types: &[String; 2],
+) -> Option<(String, String)> {
+    let is_type = |value: &str| {
+        value.starts_with("[...") || value == "string" || tokens(value).any(|it| it.text == "?")
+    };
+    let (wanted, found) = match (is_type(&values[0]), is_type(&values[1])) {
+        (true, false) => (0, 1),
+        (false, true) => (1, 0),
         _ => return None,
     };
-    let label = view.label(*path.last()?);
-    match (wanted.1.as_str(), found.1.as_str()) {
-        ("list", "struct") => Some(format!(
-            "want a list, found a struct; write it in brackets, also a single one: {label}: [{{…}}]"
-        )),
-        ("list", _) => Some(format!(
-            "want a list, found {}; write {label}: [{}]",
-            found.0, found.0
-        )),
-        ("string", "struct") => Some(format!(
-            "want a string, found a struct; for JSON, import \"encoding/json\" and write \
-             {label}: json.Marshal({{…}})"
-        )),
-        ("struct", "list") => Some(format!(
-            "want a struct, found a list; write it without brackets: {label}: {{…}}"
-        )),
-        _ => None,
-    }
+
+    let value = values[found].as_str();
+    let (shown, help) = match (types[wanted].as_str(), types[found].as_str()) {
+        ("list", "struct") => (
+            "a struct",
+            format!("write it in brackets, also a single one: {label}: [{{…}}]"),
+        ),
+        ("list", _) => (value, format!("write {label}: [{value}]")),
+        ("string", "struct") => (
+            "a struct",
+            format!("for JSON, import \"encoding/json\" and write {label}: json.Marshal({{…}})"),
+        ),
+        ("struct", _) if values[wanted].contains("value!:") => {
+            (value, "write pravo.#Output & {value: …}".to_owned())
+        }
+        ("struct", "list") => (
+            "a list",
+            format!("write it without brackets: {label}: {{…}}"),
+        ),
+        _ => return None,
+    };
+    Some((format!("want a {}, found {shown}", types[wanted]), help))
 }

@@ -50,8 +50,9 @@ fn kill(mut apply: Child) {
     apply.wait().unwrap();
 }
 
-/// Kills an apply of 200 creates, and rewrites its locks as `f041999` leaves them: hard links to one
-/// file that marks every create, and a journal of the ten that began. Returns the journal's path.
+/// Kills an apply of 200 creates, and rewrites its locks as `f041999` leaves them: hard links to
+/// one file that marks every create, and a journal of the ten that began. Returns the journal's
+/// path.
 fn killed_in_earlier_format(estate: &mut Estate) -> PathBuf {
     kill(hanging(estate));
     let state = estate.world.dir.join("pravo.state");

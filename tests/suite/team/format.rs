@@ -1,5 +1,5 @@
-//! A second reader of sealed states, written from `docs/sealed-format.md`. It shares no code with
-//! pravo, and takes its cipher, digests and signatures from another library.
+//! A second reader of sealed states, written from `docs/reference/sealed-format.md`. It shares no
+//! code with pravo, and takes its cipher, digests and signatures from another library.
 
 use super::{CAREFUL, READERS, REKEY, part, seal, shell, store};
 use crate::plans::{fresh, standing};

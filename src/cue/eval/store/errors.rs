@@ -64,6 +64,10 @@ impl Errors {
         e.is_some() && self[e].code.is_incomplete()
     }
 
+    pub(crate) fn all_messages(&self) -> &[Message] {
+        &self.messages
+    }
+
     pub(crate) fn code(&self, e: ErrId) -> Code {
         self[e].code
     }

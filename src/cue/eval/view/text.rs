@@ -172,6 +172,11 @@ impl View<'_> {
         format(&source.tree, &self.ev.names, Node::Expr(node), style)
     }
 
+    /// Returns the text of one argument of a message.
+    pub(crate) fn argument(&self, a: &Arg) -> String {
+        self.arg_text(a, Around::NOTHING)
+    }
+
     fn arg_text(&self, a: &Arg, around: Around<'_>) -> String {
         let mut p = CompactPrinter::new(self.ev, around);
         match a {

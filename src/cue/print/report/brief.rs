@@ -23,54 +23,83 @@ pub fn write_brief(
     style: ReportStyle<'_>,
     is_own: impl Fn(&str) -> bool,
 ) -> (String, usize) {
-    let mut blocks: Vec<(Pos, Vec<&Report>)> = Vec::new();
-    for report in reports {
-        let place = own_place(report, sources, &is_own);
-        match blocks.iter_mut().find(|(p, _)| *p == place && p.is_valid()) {
-            Some((_, list)) => list.push(report),
-            None => blocks.push((place, vec![report])),
-        }
-    }
-    // The summary of a failed disjunction adds nothing to the errors of its alternatives.
-    let in_place = |r: &Report| blocks.iter().any(|(_, l)| l.iter().any(|o| told_by(r, o)));
-    let heads: Vec<bool> = blocks
-        .iter()
-        .map(|(_, list)| list.iter().all(|r| in_place(r)))
-        .collect();
     let mut text = String::new();
-    for ((place, list), _) in blocks.iter().zip(heads).filter(|(_, head)| !head) {
-        let places = own_places(*place, list, sources, &is_own);
-        write_block(&mut text, &places, list, sources, style);
+    for block in brief_blocks(reports, sources, is_own) {
+        let mut lines = Vec::from_iter(block.reports.iter().map(|at| reports[*at].headline()));
+        if block.omitted > 0 {
+            lines.push(format!("(and {} more alternatives)", block.omitted));
+        }
+        text.push_str(&lines.join("\n"));
+        if !block.positions.is_empty() {
+            text.push(':');
+        }
+        for place in block.positions {
+            let _ = write!(text, "\n    {}", position_text(place, sources, style));
+        }
+        text.push('\n');
     }
+
     let full = super::write_reports(reports, sources, style);
     let hidden = full.lines().count().saturating_sub(text.lines().count());
     (text, hidden)
 }
 
-fn write_block(
-    text: &mut String,
-    places: &[Pos],
-    list: &[&Report],
+/// The errors about one position in the user's own files.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct BriefBlock {
+    /// The indexes of the reports to show.
+    pub reports: Vec<usize>,
+    /// The number of further reports with a path as short as theirs.
+    pub omitted: usize,
+    /// The position, followed by the user's other positions that it conflicts with.
+    pub positions: Vec<Pos>,
+}
+
+/// Returns the blocks that [`write_brief`] prints.
+pub fn brief_blocks(
+    reports: &[Report],
     sources: &Sources,
-    style: ReportStyle<'_>,
-) {
-    let shortest = list.iter().map(|r| r.path.len()).min().unwrap_or(0);
-    let nearest = list.iter().filter(|r| r.path.len() == shortest);
-    let mut lines: Vec<String> = nearest.map(|r| r.headline()).collect();
-    lines.retain(|line| !line.ends_with(" errors in empty disjunction:") || list.len() == 1);
-    let more = lines.len().saturating_sub(MAX_MESSAGES);
-    lines.truncate(MAX_MESSAGES);
-    if more > 0 {
-        lines.push(format!("(and {more} more alternatives)"));
+    is_own: impl Fn(&str) -> bool,
+) -> Vec<BriefBlock> {
+    let mut by_place: Vec<(Pos, Vec<usize>)> = Vec::new();
+    for (at, report) in reports.iter().enumerate() {
+        let place = own_place(report, sources, &is_own);
+        match by_place
+            .iter_mut()
+            .find(|(p, _)| *p == place && p.is_valid())
+        {
+            Some((_, list)) => list.push(at),
+            None => by_place.push((place, vec![at])),
+        }
     }
-    text.push_str(&lines.join("\n"));
-    if !places.is_empty() {
-        text.push(':');
-    }
-    for place in places {
-        let _ = write!(text, "\n    {}", position_text(*place, sources, style));
-    }
-    text.push('\n');
+
+    // The summary of a failed disjunction adds nothing to the errors of its alternatives.
+    let is_told = |at: &usize| reports.iter().any(|other| told_by(&reports[*at], other));
+    by_place.retain(|(_, list)| !list.iter().all(is_told));
+
+    let block = |(place, mut shown): (Pos, Vec<usize>)| {
+        let all = Vec::from_iter(shown.iter().map(|at| &reports[*at]));
+        let shortest = all.iter().map(|it| it.path.len()).min().unwrap_or(0);
+        shown.retain(|at| {
+            reports[*at].path.len() == shortest && (all.len() == 1 || !is_summary(&reports[*at]))
+        });
+
+        let omitted = shown.len().saturating_sub(MAX_MESSAGES);
+        shown.truncate(MAX_MESSAGES);
+        BriefBlock {
+            reports: shown,
+            omitted,
+            positions: own_places(place, &all, sources, &is_own),
+        }
+    };
+    by_place.into_iter().map(block).collect()
+}
+
+/// Returns true for the count of failed alternatives. A report that a caller built has only its
+/// text.
+fn is_summary(report: &Report) -> bool {
+    report.message.ends_with(" errors in empty disjunction:")
 }
 
 /// Returns the position of a block, and others in somebody's own files that its errors name.
@@ -93,9 +122,7 @@ fn own_places(
 
 /// Returns true if `report` only summarises failed alternatives, and `other` is one of them.
 fn told_by(report: &Report, other: &Report) -> bool {
-    report.message.ends_with(" errors in empty disjunction:")
-        && report.path == other.path
-        && report.message != other.message
+    is_summary(report) && report.path == other.path && report.message != other.message
 }
 
 /// Returns the first position of an error in the user's own files. That of a conflicting value

@@ -2,8 +2,9 @@
 
 use super::check::{DEMAND, mistakes};
 use crate::SpecErrors;
+use crate::explain::evaluating;
 use crate::specification::show::sound;
-use crate::view::{Shape, View, evaluating};
+use crate::view::{Shape, View};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
@@ -14,6 +15,7 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{DataStyle, JsonStyle, to_data, write_json};
 use pravo_cue::syntax::parser::{Options, parse_file};
+use pravo_state::Diagnostic;
 use pravo_state::policy::{Demand, Role};
 use serde_json::Value;
 use std::sync::Arc;
@@ -45,8 +47,7 @@ pub struct RuleResult {
 /// # Errors
 /// Returns a line for each conflict. A rule that can't be decided also refuses the plan.
 pub fn check_rule(source: &str, document: &Value) -> Result<RuleResult, Vec<String>> {
-    let explain =
-        |errors| Vec::from_iter(lines(errors).iter().map(|line| explained(line, document)));
+    let explain = |errors| lines(&errors, document);
     let plan = document.to_string().replace(UNKNOWN, CLOSED_UNKNOWN);
     let (mut view, root) =
         evaluate(source, &plan.replace('\u{feff}', "\\ufeff")).map_err(explain)?;
@@ -69,7 +70,12 @@ pub fn check_rule(source: &str, document: &Value) -> Result<RuleResult, Vec<Stri
 /// Rejects a rule that no plan can satisfy, because it is not a struct or is not self-contained.
 pub(super) fn check(source: &str) -> Result<(), String> {
     let checked = evaluate(source, "{format: 1}").and_then(|(mut view, _)| view.evaluate());
-    checked.map_err(|errors| format!("no plan can satisfy it: {}", lines(errors).join("; ")))
+    checked.map_err(|errors| {
+        format!(
+            "no plan can satisfy it: {}",
+            lines(&errors, &Value::Null).join("; ")
+        )
+    })
 }
 
 /// Puts a rule at a field. At the top of a file it would be embedded, which opens the structs that
@@ -94,7 +100,7 @@ fn evaluate(rule: &str, plan: &str) -> Result<(View, VId), SpecErrors> {
         let file = ev
             .sources
             .add(name, text)
-            .map_err(|_| SpecErrors::with_detail("", format!("the {name} is too large")))?;
+            .map_err(|_| SpecErrors::under("", format!("the {name} is too large")))?;
         let parsed = parse_file(&ev.sources, file, &mut ev.names, &Options::default());
         files.push(Arc::new(sound(&ev, parsed, "")?));
     }
@@ -109,7 +115,7 @@ fn evaluate(rule: &str, plan: &str) -> Result<(View, VId), SpecErrors> {
     let mut view = View::new(ev, package, String::new());
     let field = view
         .named(root, "plan")
-        .ok_or_else(|| SpecErrors::with_detail("", "the rule is damaged"))?;
+        .ok_or_else(|| SpecErrors::under("", "the rule is damaged"))?;
     Ok((view, field))
 }
 
@@ -126,7 +132,7 @@ fn validate(view: &mut View, top: VId) -> Result<(), SpecErrors> {
         },
     );
     if error != ErrId::default() {
-        return Err(evaluating(&view.ev, view.ev.reports(error), ""));
+        return Err(evaluating(&view.ev, view.ev.explain(error), ""));
     }
     let mut open = vec![top];
     while let Some(v) = open.pop() {
@@ -195,29 +201,20 @@ fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
         .or_else(|| value.get(name.parse::<usize>().ok()?))
 }
 
-/// Returns the messages without their positions, which refer to generated text.
-fn lines(errors: SpecErrors) -> Vec<String> {
-    let lines = errors
-        .0
-        .iter()
-        .flat_map(|error| error.detail.lines())
-        .filter(|line| !line.starts_with(' '));
-    lines
-        .map(|line| {
-            line.strip_prefix("plan.")
-                .unwrap_or(line)
-                .trim_end_matches(':')
-                .to_owned()
-        })
-        .collect()
+/// Returns a line for each error, without its positions, which refer to generated text.
+fn lines(errors: &SpecErrors, document: &Value) -> Vec<String> {
+    let mistakes = errors.0.iter().flat_map(Diagnostic::mistakes);
+    let all = mistakes.flat_map(|mistake| std::iter::once(mistake).chain(mistake.causes()));
+    all.map(|error| explained(error, document)).collect()
 }
 
 /// Adds to a message which resource its path means, and whether the value there is unknown.
-fn explained(line: &str, document: &Value) -> String {
-    let Some((path, problem)) = line.split_once(": ") else {
-        return line.to_owned();
+fn explained(error: &Diagnostic, document: &Value) -> String {
+    // The first label is the field that holds the plan.
+    let Some(path) = error.path().get(1..).filter(|path| !path.is_empty()) else {
+        return error.summary.clone();
     };
-    let on_path = path.split('.').scan(document, |value, name| {
+    let on_path = path.iter().scan(document, |value, name| {
         *value = step(value, name.trim_matches('"'))?;
         Some(*value)
     });
@@ -230,7 +227,7 @@ fn explained(line: &str, document: &Value) -> String {
     let problem = if is_unknown {
         "the value is known only after apply"
     } else {
-        problem
+        error.message()
     };
-    format!("{path}{}: {problem}", owner.unwrap_or_default())
+    format!("{}{}: {problem}", path.join("."), owner.unwrap_or_default())
 }

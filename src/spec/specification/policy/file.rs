@@ -3,6 +3,7 @@
 use crate::SpecErrors;
 use crate::specification::{LoadOptions, Specification};
 use pravo_load::{Disk, decode};
+use pravo_state::Position;
 use pravo_state::policy::Rules;
 use std::path::Path;
 
@@ -19,7 +20,7 @@ const CLAUSE: &str = "package policy, ";
 /// Fails if it can't be read or evaluated, or declares no policy.
 pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {
     let Some(directory) = path.parent().filter(|_| !path.is_dir()) else {
-        let place = |inside: &str| shown.join(inside).display().to_string();
+        let place = |old: &Position| in_file(&shown.join(name(old)), old);
         return load(&Disk::default(), path, options).map_err(|errors| located(errors, place));
     };
     let mut bytes = std::fs::read(path)
@@ -32,15 +33,15 @@ pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rul
     }
     let files = [(LOADED_AS.to_owned(), bytes)].into();
     let disk = Disk::with_files([(directory.to_owned(), files)].into());
-    let place = |inside: &str| {
-        let Some(position) = inside.strip_prefix(LOADED_AS) else {
-            return shown.with_file_name(inside).display().to_string();
-        };
-        let column = position.strip_prefix(":1:").filter(|_| lacks_clause);
-        match column.and_then(|column| column.parse::<usize>().ok()?.checked_sub(CLAUSE.len())) {
-            Some(column) => format!("{}:1:{column}", shown.display()),
-            None => format!("{}{position}", shown.display()),
+    let place = |old: &Position| {
+        if name(old) != LOADED_AS {
+            return in_file(&shown.with_file_name(name(old)), old);
         }
+        let mut position = in_file(shown, old);
+        if lacks_clause && old.line == 1 {
+            position.column = old.column.saturating_sub(CLAUSE.len() as u32).max(1);
+        }
+        position
     };
     load(&disk, directory, options).map_err(|errors| located(errors, place))
 }
@@ -61,15 +62,20 @@ fn load(disk: &Disk, root: &Path, options: LoadOptions) -> Result<Rules, SpecErr
 }
 
 /// Rewrites the positions in errors, which are relative to the loaded directory.
-fn located(mut errors: SpecErrors, place: impl Fn(&str) -> String) -> SpecErrors {
+fn located(mut errors: SpecErrors, place: impl Fn(&Position) -> Position) -> SpecErrors {
     for error in &mut errors.0 {
-        let lines = error.detail.split('\n').map(|line| {
-            let position = line.strip_prefix("    ./");
-            position.map_or(line.to_owned(), |inside| format!("    {}", place(inside)))
-        });
-        error.detail = Vec::from_iter(lines).join("\n");
-        // The position names the file as it was loaded, which is not a file of the root.
-        error.position = None;
+        error.map_positions(&place);
     }
     errors
+}
+
+fn name(position: &Position) -> &str {
+    position.file.trim_start_matches("./")
+}
+
+fn in_file(file: &Path, position: &Position) -> Position {
+    Position {
+        file: file.display().to_string().into(),
+        ..*position
+    }
 }

@@ -1,4 +1,4 @@
-//! The closed schema of the plan document, as `docs/plan-document.md` describes it.
+//! The closed schema of the plan document, as `docs/reference/plan-document.md` describes it.
 
 use std::hash::{Hash, Hasher};
 

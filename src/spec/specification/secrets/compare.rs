@@ -105,7 +105,8 @@ impl Comparison<'_> {
         parts
     }
 
-    /// Returns the current value at a path in the shadow, or the secrets that keep it from existing.
+    /// Returns the current value at a path in the shadow, or the secrets that keep it from
+    /// existing.
     fn find_in_shadow(&mut self, path: &[Label]) -> (Option<VId>, Vec<Source>) {
         let path = self.shadow.path_from(&self.spec.view, path);
         // Asking for a path that does not exist would cost an evaluation from the start each time.

@@ -50,19 +50,35 @@ impl Specification {
 }
 
 impl View {
+    /// Masks the computed labels that a sentence names. CUE prints those without quotes.
+    fn mask_labels(&self, text: &str) -> String {
+        let is_in_label = |c: char| c.is_alphanumeric() || c == '_' || c == '$';
+        let mut words = text.split(' ');
+        let mut masked = words.next().unwrap_or_default().to_owned();
+        for word in words {
+            let rest = word.trim_start_matches(is_in_label);
+            let label = &word[..word.len() - rest.len()];
+            let is_computed = self.ev.names.lookup(label).is_some() && !self.is_in_source(label);
+            masked.extend([" ", if is_computed { MASK } else { label }, rest]);
+        }
+        masked
+    }
+
     /// Masks these keys, and all strings and numbers, unless they stand in the source.
     fn mask_values(&self, mut errors: SpecErrors, keys: &[String]) -> SpecErrors {
         let keys = Vec::from_iter(keys.iter().filter(|key| !self.is_in_source(key)));
         let mask = |text: &str| {
             let mut text = mask_literals(text, |literal| self.is_in_source(literal));
             for key in &keys {
+                if text == **key {
+                    return MASK.to_owned();
+                }
                 text = text.replace(&format!(".{key}"), &format!(".{MASK}"));
             }
-            text
+            self.mask_labels(&text)
         };
         for error in &mut errors.0 {
-            error.summary = mask(&error.summary);
-            error.detail = mask(&error.detail);
+            error.map_texts(&mask);
         }
         errors
     }
@@ -101,7 +117,8 @@ fn mask_literals(text: &str, is_plain: impl Fn(&str) -> bool) -> String {
     masked
 }
 
-/// Returns the offset of the quote that closes the one at the start, or else of the end of the line.
+/// Returns the offset of the quote that closes the one at the start, or else of the end of the
+/// line.
 fn closing_quote(text: &str, quote: char) -> usize {
     let mut is_escaped = false;
     for (at, c) in text.char_indices().skip(1) {

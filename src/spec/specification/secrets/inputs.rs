@@ -24,8 +24,8 @@ pub struct SensitiveInputs {
 }
 
 impl Specification {
-    /// Returns the parts of a node's configuration that are made from sensitive values. A type whose
-    /// schema was never given ([`Self::know`]) is assumed to have no sensitive attribute.
+    /// Returns the parts of a node's configuration that are made from sensitive values. A type
+    /// whose schema was never given ([`Self::know`]) is assumed to have no sensitive attribute.
     pub fn sensitive_inputs(&mut self, address: &Address) -> SensitiveInputs {
         let Ok(number) = self.number(address) else {
             return SensitiveInputs::default();
@@ -107,7 +107,8 @@ impl Specification {
         Ok(!parts.is_empty())
     }
 
-    /// Returns true if a source is an ephemeral value, or the schema of its node calls it sensitive.
+    /// Returns true if a source is an ephemeral value, or the schema of its node calls it
+    /// sensitive.
     pub(super) fn is_declared(&self, source: &Source) -> bool {
         source.node.is_some_and(|number| {
             number >= self.nodes.len()
@@ -183,10 +184,7 @@ impl Specification {
         );
 
         let declared = source.and_then(|source| source.position.as_ref());
-        let lines = written
-            .iter()
-            .chain(declared)
-            .map(|position| format!("    {position}"));
-        SpecErrors::with_detail(summary, Vec::from_iter(lines).join("\n"))
+        let error = pravo_state::Diagnostic::error(summary).with_code(crate::codes::SECRET);
+        error.at(written.as_ref()).at(declared).into()
     }
 }

@@ -4,6 +4,7 @@ use super::fields;
 use super::spelling::nearest_type;
 use crate::view::View;
 use pravo_cue::eval::label::Label;
+use pravo_cue::eval::vertex::VId;
 
 /// The definitions of a provider that hold its types, and what each of these is.
 const KINDS: [(&str, &str); 4] = [
@@ -13,9 +14,13 @@ const KINDS: [(&str, &str); 4] = [
     ("#Function", "function"),
 ];
 
-/// Returns the message for the value at `path` if it refers to a missing type. `undefined` is the
+/// Returns the missing type that the value at `path` refers to, with advice. `undefined` is the
 /// field that the evaluator missed: the type, or its definition if the provider has none of a kind.
-pub(super) fn missing_type(view: &mut View, path: &[Label], undefined: &str) -> Option<String> {
+pub(super) fn missing_type(
+    view: &mut View,
+    path: &[Label],
+    undefined: &str,
+) -> Option<(String, String)> {
     let targets = view.own_positions(path);
     targets.iter().find_map(|(target, _)| {
         let kind_of = |label: &Label| KINDS.iter().find(|(name, _)| *name == view.label(*label));
@@ -24,7 +29,7 @@ pub(super) fn missing_type(view: &mut View, path: &[Label], undefined: &str) -> 
         let wrong = view.label(*target.get(at + 1)?);
         let provider = &target[..at];
         let names = types(view, provider, definition);
-        let is_provider = fields(view, view.vertex(provider)?).contains(&"$source".to_owned());
+        let is_provider = is_provider(view, view.vertex(provider)?);
         if !is_provider || names.contains(&wrong) || ![definition, &*wrong].contains(&undefined) {
             return None;
         }
@@ -35,7 +40,7 @@ pub(super) fn missing_type(view: &mut View, path: &[Label], undefined: &str) -> 
             (None, Some(meant)) => format!("did you mean {meant}?"),
             (None, None) => format!("the provider {name} has no such {noun}"),
         };
-        Some(format!("undefined field: {wrong} ({advice})"))
+        Some((wrong, advice))
     })
 }
 
@@ -47,4 +52,9 @@ fn types(view: &View, provider: &[Label], definition: &str) -> Vec<String> {
     let mut arcs = view.ev.arcs(view.ev.deref(provider)).iter();
     let found = arcs.find(|arc| view.label(view.ev.label(**arc)) == definition);
     found.map_or_else(Vec::new, |arc| fields(view, *arc))
+}
+
+pub(super) fn is_provider(view: &View, v: VId) -> bool {
+    let names = fields(view, v);
+    names.iter().any(|name| name == "$source") && names.iter().all(|name| name != "$type")
 }

@@ -1,0 +1,16 @@
+//! The codes of diagnostics about runs. `docs/reference/diagnostics.md` explains each.
+
+/// A provider reports a problem.
+pub const PROVIDER: &str = "provider";
+/// A provider can't be started or configured.
+pub const PROVIDER_NOT_READY: &str = "provider-not-ready";
+/// Another command holds a lock or a reservation.
+pub const LOCKED: &str = "locked";
+/// A plan no longer fits the state or the specification.
+pub const STALE_PLAN: &str = "stale-plan";
+/// A policy refuses.
+pub const POLICY: &str = "policy";
+/// A plan lacks approvals.
+pub const MISSING_APPROVALS: &str = "missing-approvals";
+/// A plan would destroy something that must stay.
+pub const PROTECTED: &str = "protected";

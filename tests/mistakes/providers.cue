@@ -1,0 +1,7 @@
+package shop
+
+import "pravo.dev/providers/hashicorp/random"
+
+$random: random.#Provider
+
+#Pet: $random.#Resource.random_pet
