@@ -2,7 +2,7 @@
 //!
 //! A block of `cue` that begins with a comment such as `// web.cue` is that file; one without a
 //! name has to be well formed. A block of `console` holds commands (`$ pravo plan`) and what they
-//! print; a line `…` there stands for any lines.
+//! print; a line `…` there stands for any lines. Those of `console terminal` run on a terminal.
 
 mod aws;
 mod ci;
@@ -63,7 +63,7 @@ fn agrees(says: &[&str], printed: &[&str]) -> bool {
     }
 }
 
-/// Returns what a command prints on both streams, as a terminal shows it.
+/// Returns what a command prints on both streams, into one pipe.
 fn printed_together(world: &World, command: &str) -> String {
     let command = format!("{{ {command}\n}} 2>&1");
     let output = world.command("sh").args(["-c", &command]).output().unwrap();
@@ -80,7 +80,10 @@ fn differences(world: &World, block: &Block) -> Vec<String> {
         while let Some(line) = lines.next_if(|line| !line.starts_with("$ ")) {
             says.push(line);
         }
-        let printed = printed_together(world, command);
+        let printed = match block.language.as_str() {
+            "console terminal" => stable_lines(world.on_terminal(command).trim_end()).join("\n"),
+            _ => printed_together(world, command),
+        };
         let printed: Vec<&str> = printed.lines().collect();
         if !agrees(&says, &printed) {
             let printed = printed.join("\n");
@@ -100,11 +103,31 @@ fn the_specification_in_the_readme_gives_the_plan_that_it_shows() {
 
 #[test]
 fn the_examples_of_the_manual_print_what_it_says() {
-    check("docs/specification.md");
-    check("docs/plans.md");
-    check("docs/review.md");
-    check("docs/sealed.md");
-    check("docs/restore.md");
+    check("docs/reference/specification.md");
+    check("docs/guides/plans.md");
+    check("docs/guides/review.md");
+    check("docs/guides/sealed.md");
+    check("docs/guides/restore.md");
+}
+
+#[test]
+fn the_tutorial_can_be_followed() {
+    check("docs/start/tutorial.md");
+}
+
+#[test]
+fn the_lesson_on_cue_can_be_followed() {
+    check("docs/start/cue.md");
+}
+
+#[test]
+fn pravo_works_as_explained() {
+    check("docs/start/how-it-works.md");
+}
+
+#[test]
+fn the_troubles_have_the_messages_that_the_guide_shows() {
+    check("docs/guides/troubleshooting.md");
 }
 
 fn check(page: &str) {
@@ -120,7 +143,7 @@ fn check(page: &str) {
                 other.write("block.cue", &block.text);
                 other.ok(&["cue", "fmt", "--check", "block.cue"]);
             }
-            ("console", _) => {
+            ("console" | "console terminal", _) => {
                 ran += 1;
                 faults.extend(differences(&world, &block));
             }

@@ -149,7 +149,7 @@ fn the_index_links_every_page_of_the_manual() {
     let index = text(&manual.join("README.md"));
     let names = files("md").into_iter().filter_map(|page| {
         let name = page.strip_prefix(&manual).ok()?.to_str()?.to_owned();
-        (name != "README.md" && !name.contains('/')).then_some(name)
+        (name != "README.md" && !name.contains("/decisions/")).then_some(name)
     });
     none(Vec::from_iter(
         names.filter(|name| !index.contains(&format!("]({name})"))),
@@ -158,7 +158,7 @@ fn the_index_links_every_page_of_the_manual() {
 
 #[test]
 fn every_environment_variable_is_documented() {
-    let page = text(&root().join("docs/environment.md"));
+    let page = text(&root().join("docs/reference/environment.md"));
     let name = regex::Regex::new(r#""((?:PRAVO|TF|OPENTOFU|AWS|CUE|XDG)_[A-Z_]+)""#).unwrap();
     let mut faults = Vec::new();
     for path in files("rs") {
@@ -199,7 +199,7 @@ fn the_pages_name_only_paths_that_exist() {
 
 #[test]
 fn the_architecture_page_names_every_crate() {
-    let map = text(&root().join("docs/architecture.md"));
+    let map = text(&root().join("docs/internals/architecture.md"));
     let mut crates: Vec<String> = fs::read_dir(root().join("src"))
         .unwrap()
         .map(|entry| entry.unwrap().path())
@@ -212,7 +212,7 @@ fn the_architecture_page_names_every_crate() {
         .filter(|name| !map.contains(&format!("`{name}`")));
     none(
         missing
-            .map(|name| format!("docs/architecture.md does not name {name}"))
+            .map(|name| format!("docs/internals/architecture.md does not name {name}"))
             .collect(),
     );
 }
@@ -270,7 +270,8 @@ fn every_package_stays_in_its_home() {
 /// The path of a module below its crate.
 type Module = Vec<String>;
 
-/// Returns what a file names by `crate::`, `super::` or the name of a submodule, as paths below the crate.
+/// Returns what a file names by `crate::`, `super::` or the name of a submodule, as paths below the
+/// crate.
 fn imports(module: &Module, text: &str) -> Vec<Module> {
     static PATTERNS: LazyLock<[regex::Regex; 3]> = LazyLock::new(|| {
         let path = r"(?:\buse |\b(crate|super)::)((?:\w+::)*)(\w+|\{[^;]*\})";
@@ -397,4 +398,23 @@ fn building_and_testing_use_the_same_features() {
             format!("only one of the two builds has {package} with the features [{features}]")
         });
     none(differences.collect());
+}
+
+#[test]
+fn the_manual_lists_exactly_the_codes_of_diagnostics() {
+    let all_in = |pattern: &str, text: &str| {
+        let pattern = regex::Regex::new(pattern).unwrap();
+        BTreeSet::from_iter(pattern.captures_iter(text).map(|found| found[1].to_owned()))
+    };
+    let sources = files("rs")
+        .into_iter()
+        .filter(|path| path.ends_with("codes.rs"));
+    let sources = String::from_iter(sources.map(|path| text(&path)));
+    let page = text(&root().join("docs/reference/diagnostics.md"));
+    let (_, table) = page.split_once("## Codes").unwrap();
+
+    assert_eq!(
+        all_in(r"\n\| `(.+?)`", table),
+        all_in(r#"&str = "(.+)";"#, &sources)
+    );
 }

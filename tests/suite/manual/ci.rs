@@ -1,4 +1,4 @@
-//! Runs the commands of the workflows in `docs/ci.md` on a repository with two branches.
+//! Runs the commands of the workflows in `docs/guides/ci.md` on a repository with two branches.
 
 use super::blocks;
 use crate::world::{KEYS, World, has, text};
@@ -54,7 +54,7 @@ struct Project {
 impl Project {
     fn new(workflow: &str) -> Self {
         let (world, server) = (World::new("ci"), Server::start(&[]));
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/ci.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/ci.md");
         for block in blocks(&std::fs::read_to_string(page).unwrap()) {
             let name = block.text.lines().next().unwrap().strip_prefix("# ");
             world.write(&format!("repo/{}", name.unwrap()), &block.text);

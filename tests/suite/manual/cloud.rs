@@ -1,4 +1,5 @@
-//! A copy of an example in `docs/examples`, run with a released provider that `.ci/clouds` installed.
+//! A copy of an example in `docs/examples`, run with a released provider that `.ci/clouds`
+//! installed.
 
 use crate::world::{PRAVO, World, text};
 use std::fs;

@@ -1,4 +1,4 @@
-//! Generates `docs/commands.md` from the grammar. `PRAVO_UPDATE=1` rewrites the page.
+//! Generates `docs/reference/commands.md` from the grammar. `PRAVO_UPDATE=1` rewrites the page.
 
 use crate::args::whole_grammar;
 use clap::{Arg, Command};
@@ -112,12 +112,12 @@ fn escape(text: &str) -> String {
 #[test]
 #[expect(clippy::disallowed_methods, reason = "a test reads its own switch")]
 fn the_command_reference_is_up_to_date() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/commands.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/commands.md");
     if std::env::var_os("PRAVO_UPDATE").is_some() {
         fs::write(&path, reference()).unwrap();
     }
     assert!(
         fs::read_to_string(&path).unwrap() == reference(),
-        "docs/commands.md is out of date; run this test with PRAVO_UPDATE=1"
+        "docs/reference/commands.md is out of date; run this test with PRAVO_UPDATE=1"
     );
 }
