@@ -137,6 +137,7 @@ impl Scope<'_> {
             key,
             value,
             comments,
+            ..
         } in entries
         {
             let name = key.as_str();

@@ -100,6 +100,7 @@ fn read_file(path: &Path, shown: &str) -> Result<Vec<(String, Expr)>, ReadError>
 pub(crate) fn literal(value: &Value) -> Expr {
     let entry = |(key, value): (&String, &Value)| Entry {
         key: Expr::string(key, 0),
+        is_in_parentheses: false,
         value: literal(value),
         comments: Comments::default(),
     };

@@ -193,6 +193,9 @@ pub(crate) enum Command {
     /// Print the value of the specification, or of expressions in it
     #[command(after_help = "Example:\n  pravo eval -e web.name -e 'len(servers)'")]
     Eval(Eval),
+    /// Try expressions, one a line: of CUE in a CUE root, and else of Terraform
+    #[command(after_help = "Example:\n  pravo console")]
+    Console,
     /// Show what apply would do, or manage the plans that are stored in the state
     #[command(after_help = "Example:\n  pravo plan -t env=prod")]
     Plan(Plan),

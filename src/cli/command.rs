@@ -2,6 +2,7 @@
 
 mod adopt;
 mod apply;
+mod console;
 pub(crate) mod cue;
 mod drift;
 mod eval;
@@ -45,6 +46,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Validate(arguments) => validate::run(context, &arguments),
         Command::Schema(arguments) => schema::run(context, &arguments),
         Command::Mcp(arguments) => mcp::run(context, &arguments),
+        Command::Console => console::run(context),
         Command::Eval(arguments) => eval::run(context, &arguments),
         Command::Plan(arguments) => match arguments.stored {
             Some(command) => stored::run(context, command),

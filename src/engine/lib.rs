@@ -8,6 +8,7 @@ pub mod adopt;
 mod api;
 mod cancel;
 pub mod catalog;
+pub mod console;
 mod context;
 pub mod drift;
 mod error;
@@ -27,6 +28,7 @@ mod schemas;
 pub mod state;
 pub mod stored;
 pub mod surroundings;
+mod terraform;
 pub mod validate;
 
 pub use api::{Applied, Planned, Resource, SavedPlan, State, serve_bundled_provider};

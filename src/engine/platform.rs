@@ -21,7 +21,7 @@ pub(crate) const IDENTITY: &str = "PRAVO_IDENTITY";
 /// Environment variables, and the directory that relative paths in them start from.
 pub struct Platform {
     variables: BTreeMap<OsString, OsString>,
-    start: PathBuf,
+    pub(crate) start: PathBuf,
 }
 
 impl Platform {

@@ -196,6 +196,13 @@ impl Parser<'_> {
         let start = self.start();
         Ok(match self.digits() {
             digits if digits.is_empty() => Kind::Get(value, self.name("the name of an attribute")?),
+            _ if self
+                .rest()
+                .strip_prefix('.')
+                .is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit())) =>
+            {
+                return self.fail("two indexes in a row need brackets, as in a[0][1]");
+            }
             digits => Kind::Index(value, self.expr(Kind::Number(digits), start)?),
         })
     }
@@ -232,6 +239,7 @@ impl Parser<'_> {
             }
             let mut comments = self.comments_above()?;
             let word = self.peek_name();
+            let is_in_parentheses = self.peek() == Some('(');
             let mut key = self.expression()?;
             if !word.is_empty() && matches!(*key.kind, Kind::Name(_) | Kind::Null | Kind::Bool(_)) {
                 key = Expr {
@@ -248,6 +256,7 @@ impl Parser<'_> {
             }
             self.finish_comments(&mut comments)?;
             entries.push(Entry {
+                is_in_parentheses,
                 key,
                 value,
                 comments,

@@ -58,8 +58,12 @@ impl Parser<'_> {
         {
             remove_indentation(&mut pieces);
         }
+        let is_bare_interpolation = matches!(pieces[..], [Piece::Value(_)]);
         match self.parts(&mut pieces.into_iter(), start.offset)? {
-            (parts, None) => self.expr(Kind::Template(parts), start),
+            (parts, None) => Ok(Expr {
+                is_bare_interpolation,
+                ..self.expr(Kind::Template(parts), start)?
+            }),
             (_, Some((word, at))) => {
                 self.fail_at(at, &format!("this {word} belongs to no if or for"))
             }

@@ -96,11 +96,12 @@ const FILE: &str = "# one\n/* two */\nresource \"t\" n {\n  a = [\n    // three\
 
 #[test]
 fn comments_and_lines_are_kept_also_with_crlf_and_a_byte_order_mark() {
-    let body = parse(FILE).unwrap();
-    assert_eq!(
-        parse(&format!("\u{feff}{}", FILE.replace('\n', "\r\n"))).unwrap(),
-        body
-    );
+    check_comments(FILE);
+    check_comments(&format!("\u{feff}{}", FILE.replace('\n', "\r\n")));
+}
+
+fn check_comments(text: &str) {
+    let body = parse(text).unwrap();
     let block = body.blocks().next().unwrap();
     assert_eq!((block.line, block.labels.join(" ")), (3, "t n".to_owned()));
     assert_eq!(block.comments.above, ["one", "two"]);

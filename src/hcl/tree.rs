@@ -99,6 +99,8 @@ pub struct Expr {
     pub range: Range<usize>,
     /// True if it spans several lines.
     pub is_multiline: bool,
+    /// True for a template that is only `${value}`, and so gives that value whatever its type.
+    pub is_bare_interpolation: bool,
     pub(crate) height: usize,
 }
 
@@ -162,6 +164,8 @@ pub enum Kind {
 pub struct Entry {
     /// Its key.
     pub key: Expr,
+    /// True if the key begins with a parenthesis, which makes a name in it a reference.
+    pub is_in_parentheses: bool,
     /// Its value.
     pub value: Expr,
     /// Its comments.
@@ -202,6 +206,7 @@ impl Expr {
             line,
             range: 0..0,
             is_multiline: false,
+            is_bare_interpolation: false,
             height: height + 1,
         }
     }

@@ -399,7 +399,8 @@ impl Conversion<'_> {
                 if let Some(position) = position {
                     error.add_label(Label::new(position.clone(), None));
                 }
-                if !tag {
+                let is_own_attribute = on.starts_with(&format!("{}.", self.subject.name));
+                if !tag && !is_own_attribute {
                     error.add_help(format!(
                         "give {on} a value, or mark one as its default with *"
                     ));

@@ -19,6 +19,7 @@ fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("tests/mistakes")
         .join(name);
+    #[allow(clippy::disallowed_methods, reason = "a switch of the tests")]
     let is_update = std::env::var_os("PRAVO_UPDATE").is_some();
     let world = root();
 

@@ -325,7 +325,7 @@ impl History {
         for (address, record) in &now.records {
             let was = before.records.get(address);
             let is_written = was.is_none_or(|was| was.at() != record.at());
-            if is_written && !record.config_hash.is_empty() && record.refreshed_at.is_some() {
+            if is_written && !record.config_hash.is_empty() && record.extras.moved_from.is_empty() {
                 let id = record.attributes.id().unwrap();
                 self.applied_at.insert(id, address.to_string());
             }

@@ -140,6 +140,7 @@ impl Scope<'_> {
                          key,
                          value,
                          comments,
+                         ..
                      }| {
                         let field = format!(
                             "{}: {}",

@@ -72,9 +72,8 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
 ];
 
 /// Commands of terraform and tofu that pravo does not have, and what to do instead.
-const PEER_COMMANDS: [(&str, &str); 14] = [
+const PEER_COMMANDS: [(&str, &str); 13] = [
     ("fmt", "use \"pravo cue fmt\""),
-    ("console", "use \"pravo eval -e EXPR\""),
     ("graph", "use \"pravo state graph\""),
     (
         "refresh",

@@ -12,6 +12,8 @@ use crate::syntax::source::{FileId, Pos, Sources};
 use crate::syntax::tree::Tree;
 use build::Build;
 use node::Bad;
+#[doc(hidden)]
+pub use node::NodeKind;
 use reader::DocumentReader;
 
 /// Reads all documents of a text. An empty text is one document: null by default. The documents
@@ -50,6 +52,21 @@ pub fn read(
         trees.push(Build::new(&reader.nodes, &text, sources, names, file).empty());
     }
     (trees, failed.map(|e| error(&name, e)))
+}
+
+/// Reads a text for another language of pravo, without giving its scalars a meaning. Returns all
+/// nodes and the index of each document's root, or the line of the first error.
+#[doc(hidden)]
+pub fn read_nodes(text: &str) -> Result<(Vec<NodeKind>, Vec<usize>), usize> {
+    let mut reader = DocumentReader::new(text);
+    let mut roots = Vec::new();
+    while let Some(root) = reader.document().map_err(|bad| bad.line.max(1))? {
+        roots.push(root);
+    }
+    Ok((
+        reader.nodes.into_iter().map(|node| node.kind).collect(),
+        roots,
+    ))
 }
 
 /// Returns the tag of a scalar without quotes and tag.

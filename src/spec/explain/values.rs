@@ -67,7 +67,10 @@ pub(super) fn advice(reason: &Reason) -> Option<String> {
         Reason::OutOfRange => {
             "indexes start at 0; to fall back on a default, write *l[i] | default"
         }
-        Reason::Undefined(_) => "if the field may be absent, give it a default: *x.name | default",
+        Reason::Undefined(_) => {
+            "check the name; pravo schema TYPE lists the attributes of a resource. A field that may \
+             be absent needs a default: *x.name | default"
+        }
         Reason::StructuralCycle => {
             "the value contains itself; if a label hides the name that you mean, put the label in \
              quotes"

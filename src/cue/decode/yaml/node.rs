@@ -5,7 +5,8 @@ pub(super) type NodeId = usize;
 
 /// The kind of a node.
 #[derive(Clone, Debug)]
-pub(super) enum NodeKind {
+#[doc(hidden)]
+pub enum NodeKind {
     Scalar {
         text: String,
         /// Neither quoted nor a block.

@@ -14,6 +14,9 @@ fn reported(text: &str) -> Vec<(String, Option<String>)> {
 fn a_text_that_names_a_node_as_terraform_does_is_told_with_the_right_form() {
     for (text, reference) in [
         ("${web.id}", "web.id"),
+        ("${aws_instance.web.id}", "web.id"),
+        ("${var.env}", "env"),
+        ("${upper(web.id)}", "…"),
         ("http://${ web.id }/x", "web.id"),
         ("${HOME}/${users.ann.name}", "users.ann.name"),
         ("${web.list[0]}", "web.list[0]"),
@@ -37,7 +40,8 @@ fn what_a_shell_or_a_template_puts_in_braces_is_left_alone() {
         "$web.id",
         "{web.id}",
         "${users.bob}",
-        "${upper(web.id)}",
+        "${Date.now()}",
+        "${AWS::Region}",
         "${web:-x}",
     ] {
         assert_eq!(reported(text), [], "{text}");

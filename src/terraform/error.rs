@@ -1,0 +1,135 @@
+//! The error of an evaluation.
+//!
+//! Code that works on values says only what is wrong, and the expression around it adds the span.
+//! Lines and columns are counted last, because `try` drops most errors. No message may hold a
+//! value, except through [`Value::quoted`](crate::value::Value::quoted).
+
+use crate::codes;
+use crate::source::Span;
+use pravo_state::Diagnostic;
+
+/// The most spans of one error.
+const MAX_SPANS: usize = 10;
+
+pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Error {
+    code: &'static str,
+    message: String,
+    /// The place of the mistake, followed by the places that lead to it.
+    spans: Vec<Span>,
+    help: Option<String>,
+    /// The index of the argument that a function refuses, until the call turns it into a span.
+    argument: Option<usize>,
+}
+
+impl Error {
+    pub(crate) fn new(code: &'static str, message: impl Into<String>) -> Self {
+        Self {
+            code,
+            message: message.into(),
+            spans: Vec::new(),
+            help: None,
+            argument: None,
+        }
+    }
+
+    pub(crate) fn invalid(message: impl Into<String>) -> Self {
+        Self::new(codes::INVALID, message)
+    }
+
+    /// Creates the error for an argument of a function.
+    pub(crate) fn argument(index: usize, message: impl Into<String>) -> Self {
+        Self::invalid(message).in_argument(index)
+    }
+
+    pub(crate) fn limit(message: impl Into<String>) -> Self {
+        Self::new(codes::LIMIT, message)
+    }
+
+    /// Creates the error for something that OpenTofu has and pravo lacks.
+    pub(crate) fn unsupported(what: &str) -> Self {
+        Self::new(
+            codes::UNSUPPORTED,
+            format!("pravo does not support {what} yet"),
+        )
+    }
+
+    /// Sets the span, unless a part of the expression has already done so.
+    pub(crate) fn at(self, span: Span) -> Self {
+        if self.spans.is_empty() {
+            self.through(span)
+        } else {
+            self
+        }
+    }
+
+    /// Adds a further place that has a part in the error.
+    pub(crate) fn through(mut self, span: Span) -> Self {
+        if self.spans.len() < MAX_SPANS {
+            self.spans.push(span);
+        }
+        self
+    }
+
+    pub(crate) fn with_help(mut self, help: impl Into<String>) -> Self {
+        self.help = Some(help.into());
+        self
+    }
+
+    /// Puts the thing that it is about before the message.
+    pub(crate) fn about(mut self, subject: &str) -> Self {
+        self.message = format!("{subject}: {}", self.message);
+        self
+    }
+
+    /// Replaces all that it says, because that may quote a secret.
+    pub(crate) fn hidden(self, message: &str) -> Self {
+        Self::new(self.code, message)
+    }
+
+    pub(crate) fn in_argument(mut self, index: usize) -> Self {
+        self.argument = Some(index);
+        self
+    }
+
+    pub(crate) fn take_argument(&mut self) -> Option<usize> {
+        self.argument.take()
+    }
+
+    pub(crate) fn has_span(&self) -> bool {
+        !self.spans.is_empty()
+    }
+
+    pub(crate) fn is_cycle(&self) -> bool {
+        self.code == codes::CYCLE
+    }
+
+    /// Returns true if OpenTofu might have a value here. Then no `try` or condition may drop the
+    /// error, or the result would differ in silence.
+    pub(crate) fn is_fatal(&self) -> bool {
+        matches!(self.code, codes::LIMIT | codes::UNSUPPORTED)
+    }
+}
+
+/// Lets a fatal error through, and returns any other result for the caller to decide on.
+pub(crate) fn catch<T>(result: Result<T>) -> Result<Result<T>> {
+    match result {
+        Err(error) if error.is_fatal() => Err(error),
+        other => Ok(other),
+    }
+}
+
+impl From<Error> for Diagnostic {
+    fn from(error: Error) -> Self {
+        let mut diagnostic = Self::error(error.message).with_code(error.code);
+        for span in &error.spans {
+            diagnostic.add_span(span.label());
+        }
+        if let Some(help) = error.help {
+            diagnostic.add_help(help);
+        }
+        diagnostic
+    }
+}

@@ -1,0 +1,177 @@
+//! Evaluates operators and conditionals.
+
+use super::Evaluator;
+use crate::codes;
+use crate::convert::{convert, require};
+use crate::error::{Error, Result, catch};
+use crate::types;
+use crate::value::{Value, equals};
+use pravo_hcl::{Expr, Kind};
+use pravo_state::Type;
+
+impl<'a> Evaluator<'a> {
+    pub(super) fn unary(&mut self, sign: char, operand: &'a Expr) -> Result<Value> {
+        let operand = self.typed(operand, &unary_type(sign))?;
+        let result: Value = match (operand.as_bool(), operand.as_number()) {
+            (Some(flag), _) => (!flag).into(),
+            (_, Some(number)) => number.negate().into(),
+            _ => return Ok(operand),
+        };
+        Ok(result.marked(operand.marks()))
+    }
+
+    pub(super) fn binary(&mut self, sign: &str, left: &'a Expr, right: &'a Expr) -> Result<Value> {
+        match sign {
+            "&&" | "||" => self.logical(sign == "||", left, right),
+            "==" | "!=" => {
+                let left = self.value(left)?;
+                let right = self.value(right)?;
+                let result = equals(&left, &right).map(|is_equal| is_equal == (sign == "=="));
+                Ok(Value::maybe(result)
+                    .marked(left.all_marks())
+                    .marked(right.all_marks()))
+            }
+            _ => {
+                let left = self.typed(left, &Type::Number)?;
+                let right = self.typed(right, &Type::Number)?;
+                Ok(numeric(sign, &left, &right)?
+                    .marked(left.marks())
+                    .marked(right.marks()))
+            }
+        }
+    }
+
+    /// Evaluates `&&` or `||`. An operand that equals `decisive` is the result, whatever is wrong
+    /// with the other.
+    fn logical(&mut self, decisive: bool, left: &'a Expr, right: &'a Expr) -> Result<Value> {
+        let left = self.logical_operand(left, decisive)?;
+        let right = self.logical_operand(right, decisive)?;
+        let sound = || left.iter().chain(&right);
+        let marks = sound().map(Value::marks).collect();
+
+        if sound().any(|operand| operand.as_bool() == Some(decisive)) {
+            return Ok(Value::from(decisive).marked(marks));
+        }
+        let left = left?;
+        let result = if left.is_unknown() { left } else { right? };
+        Ok(result.marked(marks))
+    }
+
+    /// Returns an operand, or the error that the other one may still make irrelevant.
+    fn logical_operand(&mut self, expr: &'a Expr, decisive: bool) -> Result<Result<Value>> {
+        let operand = match catch(self.value(expr))? {
+            Ok(value) => convert(&value, &Type::Bool).map_err(|error| error.at(self.span(expr)))?,
+            Err(error) => return Ok(Err(error)),
+        };
+
+        // `&&` takes null for false, while `||` refuses it.
+        if operand.is_null() && !decisive {
+            return Ok(Ok(Value::from(false).marked(operand.marks())));
+        }
+        Ok(require(&operand, &Type::Bool).map_err(|error| error.at(self.span(expr))))
+    }
+
+    /// Evaluates `condition ? then : otherwise`. Both sides have a say in the type and the marks.
+    pub(super) fn conditional(
+        &mut self,
+        condition: &'a Expr,
+        then: &'a Expr,
+        otherwise: &'a Expr,
+    ) -> Result<Value> {
+        let condition = self.typed(condition, &Type::Bool)?;
+        let choice = condition.as_bool();
+        let then = if choice == Some(true) {
+            self.value(then)?
+        } else {
+            self.not_taken(then)?
+        };
+        let otherwise = if choice == Some(false) {
+            self.value(otherwise)?
+        } else {
+            self.not_taken(otherwise)?
+        };
+
+        let kind = result_type(&then, &otherwise)?;
+        let result = match choice {
+            Some(true) => convert(&then, &kind)?,
+            Some(false) => convert(&otherwise, &kind)?,
+            None if then.is_null() && otherwise.is_null() => Value::null(kind),
+            None => Value::unknown(kind),
+        };
+        Ok(result
+            .marked(condition.marks())
+            .marked(then.marks())
+            .marked(otherwise.marks()))
+    }
+
+    /// Evaluates a side of a conditional whose errors do not count. A part that fails is an unknown
+    /// of the type that its text shows.
+    fn not_taken(&mut self, expr: &'a Expr) -> Result<Value> {
+        let result = match &*expr.kind {
+            Kind::Tuple(items) => self.tuple(items.iter().map(|(item, _)| item), Self::not_taken),
+            Kind::Object(entries) => self.object(entries, Self::not_taken),
+            _ => self.value(expr),
+        };
+        let kind = match &*expr.kind {
+            Kind::Template(_) if !expr.is_bare_interpolation => Type::String,
+            Kind::Unary(sign, _) => unary_type(*sign),
+            Kind::Binary(sign, ..) => binary_type(sign),
+            _ => Type::Dynamic,
+        };
+        Ok(catch(result)?.unwrap_or_else(|_| Value::unknown(kind)))
+    }
+}
+
+fn unary_type(sign: char) -> Type {
+    if sign == '!' {
+        Type::Bool
+    } else {
+        Type::Number
+    }
+}
+
+fn binary_type(sign: &str) -> Type {
+    match sign {
+        "+" | "-" | "*" | "/" | "%" => Type::Number,
+        _ => Type::Bool,
+    }
+}
+
+fn numeric(sign: &str, left: &Value, right: &Value) -> Result<Value> {
+    let Some((left, right)) = left.as_number().zip(right.as_number()) else {
+        return Ok(Value::unknown(binary_type(sign)));
+    };
+    Ok(match sign {
+        "+" => left.add(right)?.into(),
+        "-" => left.add(&right.negate())?.into(),
+        "*" => left.multiply(right)?.into(),
+        "/" => left.divide(right)?.into(),
+        "%" => left.remainder(right)?.into(),
+        "<" => left.compare(right).is_lt().into(),
+        ">" => left.compare(right).is_gt().into(),
+        "<=" => (left.compare(right).is_lt() || left.equals(right)).into(),
+        ">=" => (left.compare(right).is_gt() || left.equals(right)).into(),
+        _ => return Err(Error::unsupported(&format!("the operator {sign}"))),
+    })
+}
+
+fn result_type(then: &Value, otherwise: &Value) -> Result<Type> {
+    for (side, other) in [(then, otherwise), (otherwise, then)] {
+        if side.is_untyped() {
+            return Ok(if side.is_null() {
+                other.kind()
+            } else {
+                Type::Dynamic
+            });
+        }
+    }
+
+    let kinds = [then.kind(), otherwise.kind()];
+    types::unify(&kinds).ok_or_else(|| {
+        let [then, otherwise] = kinds.each_ref().map(types::noun);
+        Error::new(
+            codes::WRONG_TYPE,
+            format!("the two results have no type in common: {then} and {otherwise}"),
+        )
+    })
+}

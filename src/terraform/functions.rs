@@ -1,0 +1,268 @@
+//! The table of Terraform's functions, and the one wrapper around all of them.
+//!
+//! The wrapper converts the arguments, refuses null, returns a typed unknown, and puts the marks of
+//! the arguments on the result. So a function sees only what its [`Parameter`]s say that it takes,
+//! and most are a few lines. Each module adds its functions to the table in its `define`.
+
+mod call;
+mod conversions;
+mod crypto;
+mod csv;
+mod encodings;
+mod files;
+mod format;
+mod glob;
+pub(crate) mod json;
+mod lists;
+mod maps;
+mod networks;
+mod numbers;
+mod patterns;
+mod sets;
+mod strings;
+mod times;
+mod yaml;
+
+use crate::codes;
+use crate::convert::{convert, require};
+use crate::error::{Error, Result};
+use crate::host::Host;
+use crate::types;
+use crate::value::{Marks, Value};
+use call::Call;
+use pravo_state::Type;
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+static TABLE: LazyLock<Table> = LazyLock::new(|| {
+    let mut table = Table::default();
+    conversions::define(&mut table);
+    crypto::define(&mut table);
+    csv::define(&mut table);
+    encodings::define(&mut table);
+    files::define(&mut table);
+    format::define(&mut table);
+    json::define(&mut table);
+    lists::define(&mut table);
+    maps::define(&mut table);
+    networks::define(&mut table);
+    numbers::define(&mut table);
+    patterns::define(&mut table);
+    sets::define(&mut table);
+    strings::define(&mut table);
+    times::define(&mut table);
+    yaml::define(&mut table);
+    table
+});
+
+/// Returns the function of a name.
+pub(crate) fn find(name: &str) -> Result<&'static Function> {
+    TABLE.0.get(name).ok_or_else(|| match name {
+        "list" | "map" => Error::invalid(format!("the function {name} was removed"))
+            .with_help(format!("use to{name}")),
+        _ if matches!(name, "base64gzip" | "plantimestamp") || name.starts_with("provider::") => {
+            Error::unsupported(&format!("the function {name}"))
+        }
+        _ => Error::new(codes::UNSUPPORTED, format!("there is no function {name}")),
+    })
+}
+
+/// Returns the names of all functions, each with the number of arguments that it needs.
+#[cfg(test)]
+pub(crate) fn arities() -> std::collections::BTreeMap<&'static str, usize> {
+    TABLE
+        .0
+        .iter()
+        .map(|(name, it)| (name.as_str(), it.parameters.len()))
+        .collect()
+}
+
+#[derive(Default)]
+struct Table(HashMap<String, Function>);
+
+type Body = dyn Fn(&Call<'_>) -> Result<Value> + Send + Sync;
+
+pub(crate) struct Function {
+    parameters: Vec<Parameter>,
+    /// The parameter of any further arguments, and the most that there may be.
+    further: Option<(Parameter, usize)>,
+    /// The type of an unknown result, unless `infer` knows better.
+    result: Type,
+    infer: fn(&Call<'_>) -> Option<Type>,
+    body: Box<Body>,
+}
+
+#[derive(Clone)]
+struct Parameter {
+    kind: Type,
+    takes_null: bool,
+    unknowns: Unknowns,
+    marks: Marking,
+}
+
+/// The unknowns that a function is called with. Any others make its result unknown.
+#[derive(Clone, Copy)]
+enum Unknowns {
+    None,
+    Elements,
+    Any,
+}
+
+/// The marks of an argument that the wrapper puts on the result. The function sees to the others.
+#[derive(Clone, Copy)]
+enum Marking {
+    All,
+    Outer,
+    None,
+}
+
+const ANY: Parameter = Parameter::of(Type::Dynamic);
+const NUMBER: Parameter = Parameter::of(Type::Number);
+const STRING: Parameter = Parameter::of(Type::String);
+
+/// A collection whose elements the function only moves, so that each stays as it is.
+const MOVED: Parameter = ANY.unknowns(Unknowns::Elements).marks(Marking::Outer);
+
+/// A value that the function is given whatever it is.
+const AS_IT_IS: Parameter = ANY.nullable().unknowns(Unknowns::Any).marks(Marking::None);
+
+impl Parameter {
+    const fn of(kind: Type) -> Self {
+        Self {
+            kind,
+            takes_null: false,
+            unknowns: Unknowns::None,
+            marks: Marking::All,
+        }
+    }
+
+    fn list(element: Type) -> Self {
+        Self::of(types::list(element))
+    }
+
+    const fn nullable(mut self) -> Self {
+        self.takes_null = true;
+        self
+    }
+
+    const fn unknowns(mut self, unknowns: Unknowns) -> Self {
+        self.unknowns = unknowns;
+        self
+    }
+
+    const fn marks(mut self, marks: Marking) -> Self {
+        self.marks = marks;
+        self
+    }
+
+    fn convert(&self, argument: &Value) -> Result<Value> {
+        if self.takes_null {
+            convert(argument, &self.kind)
+        } else {
+            require(argument, &self.kind)
+        }
+    }
+
+    fn waits_for(&self, argument: &Value) -> bool {
+        match self.unknowns {
+            Unknowns::None => argument.has_unknown(),
+            Unknowns::Elements => argument.has_unknown_shape(),
+            Unknowns::Any => false,
+        }
+    }
+
+    fn marks_of(&self, argument: &Value) -> Marks {
+        match self.marks {
+            Marking::All => argument.all_marks(),
+            Marking::Outer => argument.marks(),
+            Marking::None => Marks::default(),
+        }
+    }
+}
+
+impl Table {
+    fn add(
+        &mut self,
+        name: &str,
+        parameters: &[Parameter],
+        result: Type,
+        body: impl Fn(&Call<'_>) -> Result<Value> + Send + Sync + 'static,
+    ) -> &mut Function {
+        let function = Function {
+            parameters: parameters.to_vec(),
+            further: None,
+            result,
+            infer: |_| None,
+            body: Box::new(body),
+        };
+        self.0
+            .entry(name.to_owned())
+            .insert_entry(function)
+            .into_mut()
+    }
+}
+
+impl Function {
+    /// Lets it take any number of further arguments.
+    fn variadic(&mut self, parameter: Parameter) -> &mut Self {
+        self.optional(parameter, usize::MAX)
+    }
+
+    /// Lets it take up to so many further arguments.
+    fn optional(&mut self, parameter: Parameter, most: usize) -> &mut Self {
+        self.further = Some((parameter, most));
+        self
+    }
+
+    /// Makes the type of an unknown result depend on the arguments.
+    fn inferred(&mut self, infer: fn(&Call<'_>) -> Option<Type>) {
+        self.infer = infer;
+    }
+
+    /// Calls it. `depth` is the number of templates that the call is in.
+    pub(crate) fn call(&self, given: &[Value], host: &dyn Host, depth: usize) -> Result<Value> {
+        self.check_count(given.len())?;
+        let further = self.further.iter().map(|(parameter, _)| parameter).cycle();
+
+        let mut arguments = Vec::with_capacity(given.len());
+        let mut marks = Marks::default();
+        let mut waits = false;
+        for (argument, parameter) in given.iter().zip(self.parameters.iter().chain(further)) {
+            let argument = parameter
+                .convert(argument)
+                .map_err(|error| error.in_argument(arguments.len()))?;
+            marks = marks.union(parameter.marks_of(&argument));
+            waits |= parameter.waits_for(&argument);
+            arguments.push(argument);
+        }
+
+        let call = Call {
+            arguments,
+            host,
+            depth,
+        };
+        let result = if waits {
+            Value::unknown((self.infer)(&call).unwrap_or_else(|| self.result.clone()))
+        } else {
+            (self.body)(&call)?
+        };
+        Ok(result.marked(marks))
+    }
+
+    fn check_count(&self, count: usize) -> Result<()> {
+        let least = self.parameters.len();
+        let most = least.saturating_add(self.further.as_ref().map_or(0, |(_, most)| *most));
+        if count < least {
+            return Err(Error::invalid(format!(
+                "too few arguments; want {least}, found {count}"
+            )));
+        }
+        if count > most {
+            return Err(Error::argument(
+                most,
+                format!("too many arguments; want {most}, found {count}"),
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,158 @@
+//! The functions on paths, files and templates.
+
+use super::encodings::{to_base64, to_text};
+use super::{ANY, Call, STRING, Table, Unknowns, glob};
+use crate::error::{Error, Result};
+use crate::eval::{Names, evaluate};
+use crate::host::FileKind;
+use crate::limits::{MAX_TEMPLATES, check_bytes};
+use crate::source::Source;
+use crate::types;
+use crate::value::Value;
+use pravo_state::Type;
+use std::io;
+
+pub(super) fn define(table: &mut Table) {
+    table.add("abspath", &[STRING], Type::String, absolute);
+    table.add("basename", &[STRING], Type::String, base_name);
+    table.add("dirname", &[STRING], Type::String, |call| {
+        Ok(clean(call.string(0)?.trim_end_matches(|c| c != '/')).into())
+    });
+    table.add("pathexpand", &[STRING], Type::String, |call| {
+        Ok(expanded(call)?.into())
+    });
+
+    table.add("file", &[STRING], Type::String, |call| to_text(read(call)?));
+    table.add("filebase64", &[STRING], Type::String, |call| {
+        Ok(to_base64(&read(call)?))
+    });
+    table.add("fileexists", &[STRING], Type::Bool, exists);
+    table.add(
+        "fileset",
+        &[STRING, STRING],
+        types::set(Type::String),
+        glob::file_set,
+    );
+
+    let template = [STRING, ANY.unknowns(Unknowns::Elements)];
+    table.add("templatefile", &template, Type::Dynamic, |call| {
+        render(call, call.string(0)?, &to_text(read(call)?)?)
+    });
+    table.add("templatestring", &template, Type::Dynamic, |call| {
+        render(call, "<template>", &call[0])
+    });
+}
+
+/// Returns the shortest form of a path, by its text alone.
+pub(super) fn clean(path: &str) -> String {
+    let is_absolute = path.starts_with('/');
+    let mut steps = Vec::new();
+    for step in path.split('/') {
+        match step {
+            "" | "." => {}
+            ".." if is_absolute || steps.last().is_some_and(|last| *last != "..") => {
+                steps.truncate(steps.len().saturating_sub(1))
+            }
+            _ => steps.push(step),
+        }
+    }
+
+    match steps.join("/") {
+        joined if is_absolute => format!("/{joined}"),
+        joined if joined.is_empty() => ".".to_owned(),
+        joined => joined,
+    }
+}
+
+fn absolute(call: &Call<'_>) -> Result<Value> {
+    let path = call.string(0)?;
+    let start = if path.starts_with('/') {
+        String::new()
+    } else {
+        call.host.root()
+    };
+    Ok(clean(&format!("{start}/{path}")).into())
+}
+
+fn base_name(call: &Call<'_>) -> Result<Value> {
+    let path = call.string(0)?;
+    let without_name = if path.is_empty() { "." } else { "/" };
+    Ok(path
+        .rsplit('/')
+        .find(|step| !step.is_empty())
+        .unwrap_or(without_name)
+        .into())
+}
+
+/// Returns the path in the first argument, with the home directory in place of a `~`.
+fn expanded(call: &Call<'_>) -> Result<String> {
+    let path = call.string(0)?;
+    match (path.strip_prefix('~'), call.host.variable("HOME")) {
+        (None, _) => Ok(path.to_owned()),
+        (Some(rest), Some(home)) if rest.is_empty() || rest.starts_with('/') => {
+            Ok(clean(&(home + rest)))
+        }
+        _ => Err(Error::argument(
+            0,
+            "~ can only stand for the directory in HOME",
+        )),
+    }
+}
+
+pub(super) fn unreadable(call: &Call<'_>, error: &io::Error) -> Error {
+    Error::argument(0, format!("cannot read {}: {error}", call[0].quoted()))
+}
+
+/// Reads the file that the first argument names.
+pub(super) fn read(call: &Call<'_>) -> Result<Vec<u8>> {
+    let bytes = call
+        .host
+        .read(&clean(&expanded(call)?))
+        .map_err(|error| unreadable(call, &error))?;
+    check_bytes(bytes.len())?;
+    Ok(bytes)
+}
+
+fn exists(call: &Call<'_>) -> Result<Value> {
+    match call.host.kind(&clean(&expanded(call)?)) {
+        Ok(FileKind::File) => Ok(true.into()),
+        Ok(FileKind::Absent) => Ok(false.into()),
+        Ok(_) => Err(Error::argument(
+            0,
+            format!("{} is not a regular file", call[0].quoted()),
+        )),
+        Err(error) => Err(unreadable(call, &error)),
+    }
+}
+
+/// Evaluates a template with the variables in the second argument.
+fn render(call: &Call<'_>, name: &str, text: &Value) -> Result<Value> {
+    if call.depth == MAX_TEMPLATES {
+        return Err(Error::limit(format!(
+            "templates may call each other at most {MAX_TEMPLATES} deep"
+        )));
+    }
+
+    let variables = call.entries(1)?;
+    if !variables.keys().all(|name| is_identifier(name)) {
+        return Err(Error::argument(1, "each key has to be a valid name"));
+    }
+
+    let source = Source::new(name, text.as_str().unwrap_or_default());
+    let names = Names::Template(variables, call.depth + 1);
+    let result = source
+        .parse(pravo_hcl::parse_template)
+        .and_then(|it| evaluate(&it, &source, names, call.host));
+    if call.arguments.iter().all(|it| it.marks().is_empty()) {
+        return result;
+    }
+    result
+        .map_err(|error| error.hidden("the template fails, and it or its variables are sensitive"))
+}
+
+fn is_identifier(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_alphabetic() || c == '_')
+        && name
+            .chars()
+            .all(|c| c.is_alphanumeric() || c == '_' || c == '-')
+}

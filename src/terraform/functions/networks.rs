@@ -1,0 +1,180 @@
+//! The functions on IP networks.
+
+use super::{Call, NUMBER, STRING, Table};
+use crate::error::{Error, Result};
+use crate::types;
+use crate::value::Value;
+use num_bigint::BigInt;
+use pravo_state::Type;
+use std::net::{Ipv4Addr, Ipv6Addr};
+
+/// The most bits that `cidrsubnets` adds to a prefix.
+const MAX_NEW_BITS: usize = 32;
+
+pub(super) fn define(table: &mut Table) {
+    table.add("cidrcontains", &[STRING, STRING], Type::Bool, contains);
+    table.add("cidrhost", &[STRING, NUMBER], Type::String, host);
+    table.add("cidrnetmask", &[STRING], Type::String, netmask);
+    table.add(
+        "cidrsubnet",
+        &[STRING, NUMBER, NUMBER],
+        Type::String,
+        subnet,
+    );
+    table
+        .add("cidrsubnets", &[STRING], types::list(Type::String), subnets)
+        .variadic(NUMBER);
+}
+
+#[derive(Clone, Copy)]
+struct Network {
+    first: u128,
+    /// The bits of an address: 32 or 128.
+    bits: usize,
+    /// The bits after the prefix.
+    host_bits: usize,
+}
+
+impl Network {
+    fn of_argument(call: &Call<'_>, at: usize) -> Result<Self> {
+        Self::parse(call.string(at)?)
+            .ok_or_else(|| Error::argument(at, "want a network such as \"10.0.0.0/16\""))
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let (address, prefix) = text.split_once('/')?;
+        let mut network = Self::single(address)?;
+        network.host_bits = network.bits.checked_sub(decimal(prefix)?.into())?;
+        network.first &= !network.host_mask();
+        Some(network)
+    }
+
+    /// Reads one address. Unlike the standard library, Terraform allows zeros before a decimal
+    /// part.
+    fn single(text: &str) -> Option<Self> {
+        let (first, bits) = if text.contains(':') {
+            (text.parse::<Ipv6Addr>().ok()?.to_bits(), 128)
+        } else {
+            let bytes: Vec<u8> = text.split('.').map(decimal).collect::<Option<_>>()?;
+            (u32::from_be_bytes(bytes.try_into().ok()?).into(), 32)
+        };
+        Some(Self {
+            first,
+            bits,
+            host_bits: 0,
+        })
+    }
+
+    fn host_mask(self) -> u128 {
+        u128::MAX.unbounded_shr((128 - self.host_bits) as u32)
+    }
+
+    fn last(self) -> u128 {
+        self.first | self.host_mask()
+    }
+
+    /// Returns the subnet with a number, among those with so many more bits of prefix.
+    fn subnet(self, new_bits: usize, number: BigInt) -> Option<Self> {
+        let host_bits = self.host_bits.checked_sub(new_bits)?;
+        let offset = u128::try_from(number << host_bits).ok()?;
+        (offset <= self.host_mask()).then_some(Self {
+            first: self.first | offset,
+            host_bits,
+            ..self
+        })
+    }
+
+    fn address(self) -> String {
+        match self.bits {
+            32 => Ipv4Addr::from_bits(self.first as u32).to_string(),
+            _ => Ipv6Addr::from_bits(self.first).to_string(),
+        }
+    }
+
+    fn to_value(self) -> Value {
+        format!("{}/{}", self.address(), self.bits - self.host_bits).into()
+    }
+}
+
+fn decimal(text: &str) -> Option<u8> {
+    text.parse().ok().filter(|_| !text.starts_with('+'))
+}
+
+fn whole(call: &Call<'_>, at: usize) -> Result<BigInt> {
+    call.number(at)?
+        .to_integer()
+        .ok_or_else(|| Error::argument(at, "want a whole number"))
+}
+
+fn contains(call: &Call<'_>) -> Result<Value> {
+    let outer = Network::of_argument(call, 0)?;
+    let inner = match Network::single(call.string(1)?) {
+        Some(address) => address,
+        None => Network::of_argument(call, 1)?,
+    };
+    if outer.bits != inner.bits {
+        return Err(Error::argument(1, "one is IPv4 and the other IPv6"));
+    }
+    Ok((outer.first <= inner.first && inner.last() <= outer.last()).into())
+}
+
+/// A negative number counts from the end.
+fn host(call: &Call<'_>) -> Result<Value> {
+    let network = Network::of_argument(call, 0)?;
+    let mut number = whole(call, 1)?;
+    if number < BigInt::ZERO {
+        number += BigInt::from(1) << network.host_bits;
+    }
+
+    let host = network.subnet(network.host_bits, number);
+    Ok(host
+        .ok_or_else(|| Error::argument(1, "the network has no host of this number"))?
+        .address()
+        .into())
+}
+
+fn netmask(call: &Call<'_>) -> Result<Value> {
+    let network = Network::of_argument(call, 0)?;
+    if network.bits != 32 {
+        return Err(Error::argument(0, "only an IPv4 network has a netmask"));
+    }
+    Ok(Ipv4Addr::from_bits(!network.host_mask() as u32)
+        .to_string()
+        .into())
+}
+
+fn subnet(call: &Call<'_>) -> Result<Value> {
+    let subnet = Network::of_argument(call, 0)?.subnet(call.count(1)?, whole(call, 2)?);
+    Ok(subnet
+        .ok_or_else(|| Error::invalid("the network has no subnet of this size and number"))?
+        .to_value())
+}
+
+/// Lays out subnets one after the other, each at a multiple of its size.
+fn subnets(call: &Call<'_>) -> Result<Value> {
+    let network = Network::of_argument(call, 0)?;
+
+    let mut made: Vec<Network> = Vec::new();
+    for at in 1..call.arguments.len() {
+        let new_bits = call.count(at)?;
+        let most = MAX_NEW_BITS.min(network.host_bits);
+        if !(1..=most).contains(&new_bits) {
+            return Err(Error::argument(
+                at,
+                format!("want 1 to {MAX_NEW_BITS} bits that the network has left"),
+            ));
+        }
+
+        let after = |previous: &Network| {
+            ((previous.last() - network.first) >> (network.host_bits - new_bits)) + 1
+        };
+        let subnet = network.subnet(new_bits, made.last().map_or(0, after).into());
+        made.push(
+            subnet.ok_or_else(|| Error::argument(at, "the network has no room for this subnet"))?,
+        );
+    }
+    Ok(Value::list(
+        Type::String,
+        made.into_iter().map(Network::to_value),
+    ))
+}

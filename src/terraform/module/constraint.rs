@@ -1,0 +1,205 @@
+//! Reads the `type` of a variable, with the defaults of its optional attributes.
+
+use crate::convert::convert;
+use crate::error::{Error, Result};
+use crate::eval::{Names, evaluate};
+use crate::host::Host;
+use crate::source::Source;
+use crate::types;
+use crate::value::{Data, Entries, Value};
+use pravo_hcl::{Entry, Expr, Kind};
+use pravo_state::Type;
+use std::collections::BTreeMap;
+
+pub(super) struct Constraint {
+    pub(super) kind: Type,
+    inner: Inner,
+}
+
+/// The constraints inside a constraint.
+enum Inner {
+    Nothing,
+    Element(Box<Constraint>),
+    Items(Vec<Constraint>),
+    Attributes {
+        each: BTreeMap<String, Constraint>,
+        defaults: Entries,
+    },
+}
+
+impl From<Type> for Constraint {
+    fn from(kind: Type) -> Self {
+        Self {
+            kind,
+            inner: Inner::Nothing,
+        }
+    }
+}
+
+impl Constraint {
+    pub(super) fn read(expr: &Expr, source: &Source, host: &dyn Host) -> Result<Self> {
+        match &*expr.kind {
+            // These two short forms are allowed only at the top.
+            Kind::Name(name) if name == "list" => Ok(types::list(Type::Dynamic).into()),
+            Kind::Name(name) if name == "map" => Ok(types::map(Type::Dynamic).into()),
+            _ => Reader { source, host }.constraint(expr),
+        }
+    }
+
+    /// Fills in the defaults from the outside in, and then converts.
+    pub(super) fn apply(&self, value: &Value) -> Result<Value> {
+        convert(&self.with_defaults(value), &self.kind)
+    }
+
+    fn with_defaults(&self, value: &Value) -> Value {
+        let filled = match (&self.inner, value.data()) {
+            _ if value.has_unknown_shape() || !self.has_defaults() => value.clone(),
+            (Inner::Element(element), Data::Sequence(sequence)) => Value::tuple(
+                sequence
+                    .elements
+                    .iter()
+                    .map(|item| element.with_defaults(item)),
+            ),
+            (Inner::Element(element), Data::Mapping(mapping)) => Value::object(
+                mapping
+                    .elements
+                    .iter()
+                    .map(|(key, it)| (key.clone(), element.with_defaults(it))),
+            ),
+            (Inner::Items(each), Data::Sequence(tuple)) if each.len() == tuple.elements.len() => {
+                Value::tuple(
+                    each.iter()
+                        .zip(&tuple.elements)
+                        .map(|(it, item)| it.with_defaults(item)),
+                )
+            }
+            (Inner::Attributes { each, defaults }, Data::Mapping(object)) => {
+                Value::object(each.iter().filter_map(|(name, constraint)| {
+                    let given = object.elements.get(name);
+                    let value = given
+                        .filter(|it| !it.is_null())
+                        .or(defaults.get(name))
+                        .or(given)?;
+                    Some((name.clone(), constraint.with_defaults(value)))
+                }))
+            }
+            _ => value.clone(),
+        };
+        filled.marked(value.marks())
+    }
+
+    fn has_defaults(&self) -> bool {
+        match &self.inner {
+            Inner::Nothing => false,
+            Inner::Element(element) => element.has_defaults(),
+            Inner::Items(each) => each.iter().any(Self::has_defaults),
+            Inner::Attributes { each, defaults } => {
+                !defaults.is_empty() || each.values().any(Self::has_defaults)
+            }
+        }
+    }
+}
+
+struct Reader<'a> {
+    source: &'a Source,
+    host: &'a dyn Host,
+}
+
+impl Reader<'_> {
+    fn constraint(&self, expr: &Expr) -> Result<Constraint> {
+        if let Kind::Name(name) = &*expr.kind {
+            return match name.as_str() {
+                "string" => Ok(Type::String.into()),
+                "number" => Ok(Type::Number.into()),
+                "bool" => Ok(Type::Bool.into()),
+                "any" => Ok(Type::Dynamic.into()),
+                _ => Err(self.no_type(expr)),
+            };
+        }
+
+        let Some((name, [argument])) = as_call(expr) else {
+            return Err(self.no_type(expr));
+        };
+        match (name, &*argument.kind) {
+            ("list", _) => self.collection(types::list, argument),
+            ("set", _) => self.collection(types::set, argument),
+            ("map", _) => self.collection(types::map, argument),
+            ("object", Kind::Object(entries)) => self.object(entries),
+            ("tuple", Kind::Tuple(items)) => {
+                let each: Vec<_> = items
+                    .iter()
+                    .map(|(item, _)| self.constraint(item))
+                    .collect::<Result<_>>()?;
+                Ok(Constraint {
+                    kind: Type::Tuple(each.iter().map(|it| it.kind.clone()).collect()),
+                    inner: Inner::Items(each),
+                })
+            }
+            _ => Err(self.no_type(expr)),
+        }
+    }
+
+    fn collection(&self, make: fn(Type) -> Type, element: &Expr) -> Result<Constraint> {
+        let element = self.constraint(element)?;
+        Ok(Constraint {
+            kind: make(element.kind.clone()),
+            inner: Inner::Element(element.into()),
+        })
+    }
+
+    fn object(&self, entries: &[Entry]) -> Result<Constraint> {
+        let mut each = BTreeMap::new();
+        let mut defaults = Entries::new();
+        let mut optional = Vec::new();
+        for entry in entries {
+            let name = entry
+                .key
+                .as_str()
+                .ok_or_else(|| self.no_type(&entry.key))?
+                .to_owned();
+            let (kind, default) = match as_call(&entry.value) {
+                Some(("optional", [kind, rest @ ..])) if rest.len() <= 1 => {
+                    optional.push(name.clone());
+                    (kind, rest.first())
+                }
+                _ => (&entry.value, None),
+            };
+
+            let constraint = self.constraint(kind)?;
+            if let Some(default) = default {
+                let value = evaluate(default, self.source, Names::Constant, self.host)?;
+                let value = convert(&value, &constraint.kind)
+                    .map_err(|error| error.at(self.source.span(&default.range)))?;
+                defaults.insert(name.clone(), value);
+            }
+            each.insert(name, constraint);
+        }
+
+        let kinds = each
+            .iter()
+            .map(|(name, it)| (name.clone(), it.kind.clone()));
+        Ok(Constraint {
+            kind: Type::Object(kinds.collect(), optional),
+            inner: Inner::Attributes { each, defaults },
+        })
+    }
+
+    fn no_type(&self, expr: &Expr) -> Error {
+        let help =
+            "write string, number, bool, any, list(…), set(…), map(…), tuple([…]) or object({…})";
+        Error::invalid("this is not a type")
+            .at(self.source.span(&expr.range))
+            .with_help(help)
+    }
+}
+
+fn as_call(expr: &Expr) -> Option<(&str, &[Expr])> {
+    match &*expr.kind {
+        Kind::Call {
+            name,
+            arguments,
+            expands: false,
+        } => Some((name, arguments)),
+        _ => None,
+    }
+}
