@@ -14,6 +14,17 @@ pub(crate) fn convert(value: &Value, to: &Type) -> Result<Value> {
         return Ok(value.clone());
     }
 
+    match convert_data(value, to) {
+        Ok(converted) => Ok(converted.marked(value.marks())),
+        // The error may name an attribute, and the keys of a secret are secret too.
+        Err(error) if !value.marks().is_empty() && value.size().elements > 0 => Err(error.hidden(
+            &format!("a sensitive value does not convert to {}", types::noun(to)),
+        )),
+        Err(error) => Err(error),
+    }
+}
+
+fn convert_data(value: &Value, to: &Type) -> Result<Value> {
     let converted = match (value.data(), to) {
         (Data::Null(_), _) => Value::null(converted_type(value, to)?),
         (Data::Unknown(_), _) => Value::unknown(converted_type(value, to)?),
@@ -57,7 +68,7 @@ pub(crate) fn convert(value: &Value, to: &Type) -> Result<Value> {
 
         _ => return Err(value.instead_of(types::noun(to))),
     };
-    Ok(converted.marked(value.marks()))
+    Ok(converted)
 }
 
 /// Like [`convert`], but refuses null.
@@ -101,12 +112,14 @@ fn to_elements<'a>(
     let common = element_of(&converted_type(whole, to)?);
     let items = convert_each(items.iter(), &common)?;
 
-    let mut kinds = items.iter().filter(|it| !it.is_untyped()).map(Value::kind);
-    let element = kinds.next().unwrap_or(common);
-    if kinds.any(|kind| kind != element) {
+    // That type may have open parts too, which only some of the elements have filled.
+    let typed = items.iter().filter(|it| !it.is_untyped());
+    let element = types::unify(&Vec::from_iter(typed.map(Value::kind))).unwrap_or(common);
+    let items = convert_each(items.iter(), &element)?;
+
+    if items.iter().any(|item| item.kind() != element) {
         return Err(mixed());
     }
-    let items = convert_each(items.iter(), &element)?;
     Ok((element, items))
 }
 

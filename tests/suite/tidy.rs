@@ -233,7 +233,13 @@ fn every_package_stays_in_its_home() {
         ),
         (
             "pravo-cue",
-            &["src/load", "src/spec", "src/cli", "tests/fuzz"],
+            &[
+                "src/load",
+                "src/spec",
+                "src/terraform",
+                "src/cli",
+                "tests/fuzz",
+            ],
         ),
         ("tracing-subscriber", &["src/cli"]),
         ("pravo-actors", &["src/engine"]),

@@ -33,7 +33,7 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
         // One document holds both, with the fields that a failed command has.
         code = Code::of(error.error_kind.code());
         document["exit_code"] = error.error_kind.code().into();
-        document["diagnostics"] = exit::entries(&errors).into();
+        document["diagnostics"] = exit::entries(errors).into();
     }
     context.ui.result(&if context.global.json {
         json::pretty(&document)

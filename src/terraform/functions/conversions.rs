@@ -1,6 +1,6 @@
 //! The functions that change the type or the marks of a value.
 
-use super::{AS_IT_IS, MOVED, Table};
+use super::{AS_IT_IS, MOVED, Marking, Table};
 use crate::convert::convert;
 use crate::types::{list, map, set};
 use crate::value::{Marks, Value};
@@ -35,7 +35,7 @@ pub(super) fn define(table: &mut Table) {
 
     table.add(
         "issensitive",
-        &[MOVED.nullable().marks(super::Marking::None)],
+        &[MOVED.nullable().marks(Marking::None)],
         Type::Bool,
         |call| Ok(call[0].marks().sensitive.into()),
     );

@@ -3,7 +3,7 @@
 use super::{Call, MOVED, Parameter, Table, Unknowns};
 use crate::convert::{common_type, convert};
 use crate::error::Result;
-use crate::limits::Size;
+use crate::limits::{check_bytes, check_elements};
 use crate::types::{self, list, set};
 use crate::value::{Value, identity};
 use pravo_state::Type::{self, Dynamic};
@@ -111,20 +111,18 @@ fn product(call: &Call<'_>) -> Result<Value> {
         .iter()
         .map(|it| it.len())
         .fold(1, usize::saturating_mul);
-    crate::limits::check_elements(count.saturating_mul(columns.len() + 1))?;
+    check_elements(count.saturating_mul(columns.len() + 1))?;
 
-    let mut rows = Vec::with_capacity(count);
-    let mut size = Size::default();
-    for number in 0..count {
+    // The last column changes fastest.
+    let rows = (0..count).map(|number| {
         let mut period = count;
-        let row = Value::tuple(columns.iter().map(|column| {
+        Value::tuple(columns.iter().map(|column| {
             period /= column.len();
             column[number / period % column.len()].clone()
-        }));
-        size.add(row.size());
-        rows.push(row);
-    }
-    size.check()?;
+        }))
+    });
+    let rows = Vec::from_iter(rows);
+    check_bytes(rows.iter().map(|row| row.size().bytes).sum())?;
 
     let row = row_type(&factors);
     Ok(if call.arguments.iter().any(Value::is_set) {
