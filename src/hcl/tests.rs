@@ -47,7 +47,7 @@ const EXPRESSIONS: [(&str, &str); 23] = [
     ("a-b - 1.5e-3", "(- a-b 1.5e-3)"),
     ("a ? b : c ? d : e", "(? a b (? c d e))"),
     ("(a\n ? b\n : c)", "(? a b c)"),
-    ("a.b[0].c.1.2", "(index (index (index a.b 0).c 1) 2)"),
+    ("a.b[0].c.1[2]", "(index (index (index a.b 0).c 1) 2)"),
     ("a[*].b[0]", "(splat a (index *.b 0))"),
     ("a.*.b[0]", "(index (splat a *.b) 0)"),
     (

@@ -22,6 +22,8 @@ pub(crate) struct Error {
     help: Option<String>,
     /// The index of the argument that a function refuses, until the call turns it into a span.
     argument: Option<usize>,
+    /// True if it may go away once an unknown is known, so `try` and `can` have no answer yet.
+    pub(crate) is_provisional: bool,
 }
 
 impl Error {
@@ -32,6 +34,7 @@ impl Error {
             spans: Vec::new(),
             help: None,
             argument: None,
+            is_provisional: false,
         }
     }
 
@@ -86,7 +89,10 @@ impl Error {
 
     /// Replaces all that it says, because that may quote a secret.
     pub(crate) fn hidden(self, message: &str) -> Self {
-        Self::new(self.code, message)
+        Self {
+            is_provisional: self.is_provisional,
+            ..Self::new(self.code, message)
+        }
     }
 
     pub(crate) fn in_argument(mut self, index: usize) -> Self {

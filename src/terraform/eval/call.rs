@@ -66,6 +66,7 @@ impl<'a> Evaluator<'a> {
             match catch(self.value(argument))? {
                 Ok(value) if value.has_unknown() => return Ok(Value::unknown(Type::Dynamic)),
                 Ok(value) => return Ok(value),
+                Err(error) if error.is_provisional => return Ok(Value::unknown(Type::Dynamic)),
                 Err(error) => last = error.about("no argument of try succeeds"),
             }
         }
@@ -79,6 +80,7 @@ impl<'a> Evaluator<'a> {
         };
         Ok(match catch(self.value(argument))? {
             Ok(value) if value.has_unknown() => Value::unknown(Type::Bool),
+            Err(error) if error.is_provisional => Value::unknown(Type::Bool),
             result => result.is_ok().into(),
         })
     }

@@ -52,7 +52,14 @@ impl<'a> Evaluator<'a> {
         if sound().any(|operand| operand.as_bool() == Some(decisive)) {
             return Ok(Value::from(decisive).marked(marks));
         }
-        let left = left?;
+
+        let may_decide = right
+            .as_ref()
+            .map_or_else(|error| error.is_provisional, Value::is_unknown);
+        let left = left.map_err(|mut error| {
+            error.is_provisional |= may_decide;
+            error
+        })?;
         let result = if left.is_unknown() { left } else { right? };
         Ok(result.marked(marks))
     }

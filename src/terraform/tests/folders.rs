@@ -89,6 +89,14 @@ fn a_variable_is_validated_once_it_is_known() {
 }
 
 #[test]
+fn an_error_that_an_unknown_may_remove_leaves_try_and_can_unknown() {
+    let host = Memory::new(&[("main.tf", "variable \"a\" {}")]);
+    for expression in ["can([][0] || var.a)", "try([][0] && var.a, 1)"] {
+        assert_eq!(host.ask(expression), "(known after apply)");
+    }
+}
+
+#[test]
 fn functions_reach_the_world_through_the_host() {
     let host = Memory::new(&[
         ("web/a.txt", "Hi ${who}"),
