@@ -104,7 +104,7 @@ impl Moving {
         let leaving = self
             .renames
             .iter()
-            .filter_map(|(from, _)| records.remove(from));
+            .filter_map(|(from, to)| records.remove(from).filter(|_| !self.arrived.contains(to)));
         for old in Vec::from_iter(leaving).iter().chain(&self.readers) {
             let value = self.renames.apply(old);
             let version = old.version.clone();
