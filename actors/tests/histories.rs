@@ -170,12 +170,17 @@ fn announced(plan: &Plan) -> Vec<String> {
     calls.collect()
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: 24,
+/// Returns a configuration that tries the same cases on every run.
+fn seeded(cases: u32) -> ProptestConfig {
+    ProptestConfig {
+        cases,
         rng_seed: prop::test_runner::RngSeed::Fixed(1),
         ..ProptestConfig::default()
-    })]
+    }
+}
+
+proptest! {
+    #![proptest_config(seeded(24))]
 
     #[test]
     fn reach_finds_what_a_full_plan_finds(nodes in nodes(), order: u16, anew: Index) {

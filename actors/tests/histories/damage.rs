@@ -1,7 +1,7 @@
 //! Random histories in which calls fail or time out, edits are taken back, and a destroyed object
 //! takes its users along.
 
-use super::{Edit, Node, deeds, name, nodes, sketch, standing};
+use super::{Edit, Node, deeds, name, nodes, seeded, sketch, standing};
 use crate::testing::cloud::Mishap;
 use crate::tests::actions;
 use pravo_plan::Refresh;
@@ -28,11 +28,7 @@ fn things(nodes: &[Node]) -> impl Iterator<Item = usize> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: 24,
-        rng_seed: prop::test_runner::RngSeed::Fixed(1),
-        ..ProptestConfig::default()
-    })]
+    #![proptest_config(seeded(24))]
 
     #[test]
     fn an_object_stays_while_a_user_fails_to_let_go(mut nodes in nodes(), failing: u64, order: u16) {
