@@ -11,6 +11,7 @@ mod protection;
 pub use cache::Cache;
 pub use protection::UnreadProtection;
 
+use crate::explain::load::LOADING;
 use crate::fingerprint::Fingerprint;
 use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
 use crate::{
@@ -111,7 +112,7 @@ type Saved = (Seen, InputDigests, ConfigSummary);
 fn changed_in_use() -> SpecErrors {
     let detail =
         "an environment variable or remote output changed during the run; run the command again";
-    SpecErrors::under("loading .:", detail)
+    SpecErrors::under(LOADING, detail)
 }
 
 /// A specification that is evaluated only if the evaluation cache does not cover a request.

@@ -4,6 +4,7 @@
 //! which preserves lines and columns, and the result is loaded normally. This may keep too much,
 //! and then its errors count. Anything that is needed but unreadable is an error.
 
+use crate::explain::load::LOADING;
 use crate::{LoadOptions, SpecErrors, Specification};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, Parsed, parse_file};
@@ -61,7 +62,7 @@ impl Part {
                 let text = file.reduced();
                 if text.contains(char::REPLACEMENT_CHARACTER) {
                     let problem = format!("{} is not UTF-8", file.name);
-                    return Err(SpecErrors::under("loading .:", problem));
+                    return Err(SpecErrors::under(LOADING, problem));
                 }
                 kept.push_str(&text);
                 let names = given.entry(file.directory).or_default();
@@ -83,7 +84,7 @@ fn all_read(directory: &Path, found: &[Head]) -> Result<(), SpecErrors> {
         Some(name) => {
             let path = directory.join(name);
             let problem = format!("{} cannot be read", path.display());
-            Err(SpecErrors::under("loading .:", problem))
+            Err(SpecErrors::under(LOADING, problem))
         }
         None => Ok(()),
     }

@@ -3,7 +3,7 @@
 use super::Specification;
 use super::mask::PRINTED_MASK;
 use crate::SpecErrors;
-use crate::explain::evaluating;
+use crate::explain::{EVALUATING, evaluating};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::package::PackageId;
@@ -116,7 +116,7 @@ impl Shown {
                 Ok(write_json(&data, style) + "\n")
             }
             Err(DataError::Error(error)) => Err(evaluating(ev, ev.explain(error), &self.directory)),
-            Err(DataError::NotData(e)) => Err(SpecErrors::under("evaluating .:", e.text)),
+            Err(DataError::NotData(e)) => Err(SpecErrors::under(EVALUATING, e.text)),
         }
     }
 }
