@@ -1,9 +1,9 @@
-//! What an evaluation needs from the world around it.
+//! Gives an evaluation access to files, the environment, the clock and random numbers.
 
 use pravo_state::Time;
 use std::io;
 
-/// What a path leads to, after following links.
+/// The type of the file at a path, after following symbolic links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
     /// A regular file.

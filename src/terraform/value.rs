@@ -60,9 +60,9 @@ struct Summary {
 /// The marks on a value. Whatever is computed from it gets them too.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Marks {
-    /// It must not be shown.
+    /// True if the value must not be shown.
     pub(crate) sensitive: bool,
-    /// It must be neither shown nor recorded.
+    /// True if the value must be neither shown nor recorded.
     pub(crate) ephemeral: bool,
 }
 
@@ -336,6 +336,11 @@ impl Value {
     pub(crate) fn has_unknown_shape(&self) -> bool {
         let has_several = self.items().is_some_and(|items| items.len() > 1);
         self.is_unknown() || self.is_set() && has_several && self.has_unknown()
+    }
+
+    /// Returns true if its shape is unknown and it may be a list, a set or a tuple.
+    pub(crate) fn may_be_unknown_sequence(&self) -> bool {
+        self.has_unknown_shape() && (self.is_sequence() || self.is_untyped())
     }
 
     pub(crate) fn size(&self) -> Size {

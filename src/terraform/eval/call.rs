@@ -35,7 +35,7 @@ impl<'a> Evaluator<'a> {
             .map(|it| self.value(it))
             .collect::<Result<_>>()?;
         if let Some(last) = values.pop_if(|_| expands) {
-            if last.has_unknown_shape() && (last.is_sequence() || last.is_untyped()) {
+            if last.may_be_unknown_sequence() {
                 return Ok(Value::unknown(Type::Dynamic).marked(last.marks()));
             }
             let items = last

@@ -9,7 +9,7 @@ use pravo_hcl::{Expr, Loop};
 use pravo_state::Type;
 use std::collections::BTreeMap;
 
-/// What the values that steer a loop or a template mean for its whole result.
+/// Tracks how the values that control a loop or a template affect its whole result.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Influence {
     pub(super) marks: Marks,

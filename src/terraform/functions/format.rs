@@ -28,10 +28,7 @@ pub(super) fn define(table: &mut Table) {
 
 fn format_list(call: &Call<'_>) -> Result<Value> {
     let columns = &call.arguments[1..];
-    if columns
-        .iter()
-        .any(|it| it.has_unknown_shape() && (it.is_sequence() || it.is_untyped()))
-    {
+    if columns.iter().any(Value::may_be_unknown_sequence) {
         return Ok(Value::unknown(types::list(Type::String)));
     }
 

@@ -206,7 +206,7 @@ fn flatten(call: &Call<'_>) -> Result<Value> {
     let mut marks = Marks::default();
     let mut open = Vec::from_iter(call.items(0)?.iter().rev());
     while let Some(item) = open.pop() {
-        if item.has_unknown_shape() && (item.is_sequence() || item.is_untyped()) {
+        if item.may_be_unknown_sequence() {
             return Ok(Value::unknown(Dynamic).marked(marks).marked(item.marks()));
         }
         if let Some(inner) = item.items() {
