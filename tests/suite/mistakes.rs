@@ -1,4 +1,4 @@
-//! What `pravo validate` says on a terminal about the mistakes in `tests/mistakes`.
+//! Checks the terminal output of `pravo validate` for the mistakes in `tests/mistakes`.
 //!
 //! A case is a line `== NAME`, the text of `main.cue`, a line `--` and the output. `PRAVO_UPDATE=1`
 //! rewrites the output.

@@ -22,12 +22,12 @@ use std::sync::Arc;
 /// The number of records that are written at the same time.
 const AT_ONCE: usize = 32;
 
-/// What makes a record the neighbour of an object.
+/// Describes how the loss of an object may affect another record.
 #[derive(Clone, PartialEq, Eq, Hash)]
 enum Link {
-    /// It uses the object of this node.
+    /// The record uses the object at this address.
     Uses(Address),
-    /// It has this type and name.
+    /// The record has this resource type and object name, so it may hold the same object.
     Name(Name, String),
 }
 
@@ -134,7 +134,7 @@ impl ApplyRun<'_> {
     /// others have the same effect.
     pub(super) async fn doubt_before_steps(&mut self) {
         let records = std::mem::take(&mut self.neighbours.outside);
-        // What fails here is tried again after the steps, and reported then.
+        // If a write fails here, `doubt_after_steps` retries it and reports any failure.
         self.doubt_all(records).await;
     }
 

@@ -5,13 +5,13 @@ use super::is_true;
 use crate::scope::Scope;
 use pravo_hcl::{Block, Item};
 
-/// What becomes of a block or an argument.
+/// Describes how `adopt` handles a block or an argument.
 enum Fate {
-    /// It is translated with all that it holds, or it concerns only Terraform's own program.
+    /// The whole item is translated, or it only configures Terraform itself.
     Translated,
-    /// It is a block, and each of its items has its own fate.
+    /// The item is a block whose contents are checked one by one.
     ByItem,
-    /// It gets a remark with this code and text.
+    /// The item gets a remark with this code and text.
     Remarked(&'static str, String),
 }
 

@@ -85,7 +85,7 @@ impl Blanked {
     }
 }
 
-/// What is known of the statement that a token stands in.
+/// Describes the statement that contains a token.
 #[derive(Clone, Copy)]
 struct Statement {
     is_suspect: bool,

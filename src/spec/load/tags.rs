@@ -1,4 +1,4 @@
-//! Explaineds tag values that do not fit their fields. Everything that reads such a field fails
+//! Reports tag values that do not fit their fields. Everything that reads such a field fails
 //! too, so this error is reported alone.
 
 use crate::SpecErrors;

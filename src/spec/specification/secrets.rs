@@ -107,7 +107,7 @@ impl SecretPart {
     }
 }
 
-/// What a specification knows about its secrets.
+/// Tracks which values of a specification are secret.
 #[derive(Default)]
 pub(super) struct Secrets {
     /// By the path of a node: the parts of its answer that its schema declares sensitive.
