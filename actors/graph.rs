@@ -280,7 +280,7 @@ impl ResourceGraph {
             };
             let instance = Instance {
                 config: Typed::new(&plugin.schema.provider),
-                dependencies: spec.dependencies(&decl.address),
+                dependencies: spec.provider_dependencies(&decl.address),
                 decl,
             };
             instances.insert(instance.decl.key.clone(), instance);

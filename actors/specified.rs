@@ -3,9 +3,9 @@
 
 use pravo_spec::saved::{CachedConfig, Configured, InputDigest, Subject, UnreadProtection};
 use pravo_spec::{
-    Answer, AttributeReads, EphemeralDecl, FormerName, Needs, NodeDecl, OpenContainer, OutputDecl,
-    OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs, Settings,
-    SpecErrors,
+    Answer, AttributeReads, EphemeralDecl, FormerName, Language, Needs, NodeDecl, OpenContainer,
+    OutputDecl, OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs,
+    Settings, SpecErrors,
 };
 use pravo_state::policy::Rules;
 use pravo_state::{Address, AttributePath, Data, Schema, SecretOrigins};
@@ -50,7 +50,7 @@ pub trait Specified: Send + 'static {
     }
 
     /// Returns the addresses that a `$from` in an open container may name.
-    fn former_names(&self) -> Vec<FormerName> {
+    fn former_names(&mut self) -> Vec<FormerName> {
         Vec::new()
     }
 
@@ -60,7 +60,7 @@ pub trait Specified: Send + 'static {
     }
 
     /// Returns the ID of each `$import` in the text, or `None` for one that is computed.
-    fn import_ids(&self) -> Vec<Option<String>> {
+    fn import_ids(&mut self) -> Vec<Option<String>> {
         Vec::new()
     }
 
@@ -92,17 +92,11 @@ pub trait Specified: Send + 'static {
     /// Returns the fingerprint of the specification's files.
     fn fingerprint(&self) -> String;
 
-    /// Returns the nodes that a node, or a provider instance, depends on directly, sorted.
-    fn dependencies(&self, address: &Address) -> Vec<Address>;
+    /// Returns the nodes that a provider instance depends on directly, sorted.
+    fn provider_dependencies(&self, address: &Address) -> Vec<Address>;
 
     /// Returns the dependencies of each node, in the order of the specification.
-    fn all_dependencies(&self) -> Vec<Vec<Address>> {
-        self.nodes()
-            .iter()
-            .map(|node| self.dependencies(&node.address))
-            .collect()
-    }
-
+    fn all_dependencies(&self) -> Vec<Vec<Address>>;
     /// Returns the attributes that each edge reads.
     fn attribute_reads(&self) -> AttributeReads;
 
@@ -263,7 +257,7 @@ impl Specified for CachedConfig {
     }
 
     fn outputs(&self) -> Vec<OutputDecl> {
-        Self::outputs(self).to_vec()
+        self.declarations().outputs.clone()
     }
 
     fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
@@ -278,16 +272,18 @@ impl Specified for CachedConfig {
         Self::reload(self)
     }
 
-    fn former_names(&self) -> Vec<FormerName> {
-        Self::former_names(self)
+    fn former_names(&mut self) -> Vec<FormerName> {
+        self.evaluated_cue()
+            .map_or_else(Vec::new, |cue| cue.former_names())
     }
 
-    fn import_ids(&self) -> Vec<Option<String>> {
-        Self::import_ids(self)
+    fn import_ids(&mut self) -> Vec<Option<String>> {
+        self.evaluated_cue()
+            .map_or_else(Vec::new, |cue| cue.import_ids())
     }
 
     fn warnings(&self) -> Vec<String> {
-        Self::warnings(self)
+        self.declarations().warnings.clone()
     }
 
     fn unread_protection(&self) -> Option<UnreadProtection> {
@@ -306,53 +302,57 @@ impl Specified for CachedConfig {
     }
 
     fn rules(&self) -> Rules {
-        Self::rules(self).clone()
+        self.declarations().rules.clone()
     }
 
     fn fingerprint(&self) -> String {
-        Self::fingerprint(self).to_owned()
+        self.declarations().fingerprint().to_owned()
     }
 
-    fn dependencies(&self, address: &Address) -> Vec<Address> {
-        Self::dependencies(self, address)
+    fn provider_dependencies(&self, address: &Address) -> Vec<Address> {
+        self.declarations()
+            .dependencies_of_provider(address)
+            .to_vec()
     }
 
     fn all_dependencies(&self) -> Vec<Vec<Address>> {
         (0..Self::nodes(self).len())
-            .map(|index| self.dependencies_at(index))
+            .map(|index| self.declarations().dependencies_at(index))
             .collect()
     }
 
     fn attribute_reads(&self) -> AttributeReads {
-        Self::attribute_reads(self).clone()
+        self.declarations().reads.clone()
     }
 
     fn evaluate_config(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
-        self.specification()?.evaluate_config(address, schema)
+        self.language()?.evaluate_config(address, schema)
     }
 
     fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
-        self.specification()?.triggers(address)
+        self.language()?
+            .as_cue()
+            .map_or(Ok(Vec::new()), |cue| cue.triggers(address))
     }
 
     fn import(&mut self, address: &Address) -> Result<Data, SpecErrors> {
-        self.specification()?.import(address)
+        self.language()?.import(address)
     }
 
     fn provider_config(&mut self, key: &str, schema: &Schema) -> Result<Data, SpecErrors> {
-        self.specification()?.provider_config(key, schema)
+        self.language()?.provider_config(key, schema)
     }
 
     fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
-        self.specification()?.output(name)
+        self.language()?.output(name)
     }
 
     fn fill(&mut self, address: &Address, schema: &Schema, data: &Data) -> Result<(), SpecErrors> {
-        self.specification()?.fill(address, schema, data)
+        self.language()?.fill(address, schema, data)
     }
 
     fn has_open_constraints(&mut self, address: &Address) -> bool {
-        self.specification()
+        self.language()
             .is_ok_and(|spec| spec.has_open_constraints(address))
     }
 
@@ -362,39 +362,44 @@ impl Specified for CachedConfig {
 
     fn know(&mut self, address: &Address, schema: &Schema) {
         // If it can't be evaluated, the error is reported when it is used.
-        if let Ok(specification) = self.specification() {
+        if let Ok(Some(specification)) = self.language().map(Language::as_cue) {
             specification.know(address, schema);
         }
     }
 
     fn sensitive_inputs(&mut self, address: &Address) -> Result<SensitiveInputs, SpecErrors> {
-        Ok(self.specification()?.sensitive_inputs(address))
+        Ok(self.language()?.sensitive_inputs(address))
     }
 
     fn sensitive_provider_inputs(&mut self, key: &str) -> Result<SensitiveInputs, SpecErrors> {
-        Ok(self.specification()?.sensitive_provider_inputs(key))
+        Ok(self.language()?.sensitive_provider_inputs(key))
     }
 
     fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {
-        if let Ok(specification) = self.specification() {
-            specification.mark(address, paths);
+        if let Ok(language) = self.language() {
+            language.mark(address, paths);
         }
     }
 
     fn keep_plain_addresses(&mut self, addresses: &mut Vec<Address>) {
         if !addresses.is_empty()
-            && let Ok(specification) = self.specification()
+            && let Ok(Some(specification)) = self.language().map(Language::as_cue)
         {
             specification.keep_plain_addresses(addresses);
         }
     }
 
     fn check_labels(&mut self, nodes: &[Address]) -> Result<(), SpecErrors> {
-        self.specification()?.check_labels(nodes)
+        self.language()?
+            .as_cue()
+            .map_or(Ok(()), |cue| cue.check_labels(nodes))
     }
 
     fn ephemerals(&self) -> (Vec<EphemeralDecl>, Needs) {
-        (Self::ephemerals(self).to_vec(), Self::needs(self).clone())
+        (
+            self.declarations().ephemerals.clone(),
+            self.declarations().needs.clone(),
+        )
     }
 
     fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
@@ -402,11 +407,7 @@ impl Specified for CachedConfig {
     }
 
     fn provider_secrets(&mut self, key: &str) -> Result<Vec<AttributePath>, SpecErrors> {
-        if self.ephemerals().is_empty() {
-            Ok(Vec::new())
-        } else {
-            Ok(self.specification()?.provider_secrets(key))
-        }
+        Ok(self.language()?.provider_secrets(key))
     }
 
     fn secret_origins(
@@ -414,11 +415,11 @@ impl Specified for CachedConfig {
         key: &str,
         secrets: &[AttributePath],
     ) -> Result<SecretOrigins, SpecErrors> {
-        Ok(self.specification()?.secret_origins(key, secrets))
+        Ok(self.language()?.secret_origins(key, secrets))
     }
 
     fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
-        self.specification().ok()?.position_of(address, path)
+        self.language().ok()?.position_of(address, path)
     }
 
     fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {

@@ -100,7 +100,7 @@ pub(crate) fn decide_by_records(
 
 impl Open {
     pub(super) fn new(
-        spec: &dyn Specified,
+        spec: &mut dyn Specified,
         graph: &Graph,
         outputs: &[OutputDecl],
         records: &Records,

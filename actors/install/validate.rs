@@ -7,7 +7,7 @@ use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
 use pravo_plan::decide::value_at;
 use pravo_provider::{CallError, Client};
-use pravo_spec::{Ephemeral, Position, ResourceType, Specification};
+use pravo_spec::{Declarations, Ephemeral, Language, Position, ResourceType};
 use pravo_state::{
     Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity,
 };
@@ -42,14 +42,14 @@ impl Installer {
     pub fn validate(
         &self,
         root: &Path,
-        specification: &mut Specification,
+        specification: &mut dyn Language,
     ) -> Result<Vec<Diagnostic>, RunError> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
             .map_err(|error| RunError::failed(format!("failed to start a runtime: {error}")))?;
         let mut diagnostics = Vec::new();
-        for (source, users) in users_by_source(specification) {
+        for (source, users) in users_by_source(&specification.declarations()) {
             let found = self.one(root, &source)?;
             let checks = checks(specification, &found.installed.schema, users)?;
             let answers = runtime.block_on(self.ask(&found, &checks))?;
@@ -93,7 +93,7 @@ struct User {
     resource_type: ResourceType,
 }
 
-fn users_by_source(specification: &Specification) -> BTreeMap<String, Vec<User>> {
+fn users_by_source(declared: &Declarations) -> BTreeMap<String, Vec<User>> {
     let mut users = BTreeMap::<String, Vec<User>>::new();
     let mut add = |subject, address: &Address, resource_type: &ResourceType| {
         users
@@ -105,10 +105,10 @@ fn users_by_source(specification: &Specification) -> BTreeMap<String, Vec<User>>
                 resource_type: resource_type.clone(),
             });
     };
-    for node in specification.nodes() {
+    for node in &declared.nodes {
         add(Subject::Node(node.mode), &node.address, &node.resource_type);
     }
-    for ephemeral in specification.ephemerals() {
+    for ephemeral in &declared.ephemerals {
         if let Ephemeral::Ephemeral(resource_type) = &ephemeral.what {
             add(Subject::Ephemeral, &ephemeral.address, resource_type);
         }
@@ -118,7 +118,7 @@ fn users_by_source(specification: &Specification) -> BTreeMap<String, Vec<User>>
 
 /// Evaluates the configurations of the users of one plugin, after those of their providers.
 fn checks(
-    specification: &mut Specification,
+    specification: &mut dyn Language,
     schema: &ProviderSchema,
     users: Vec<User>,
 ) -> Result<Vec<Check>, RunError> {
@@ -127,7 +127,7 @@ fn checks(
         .iter()
         .map(|user| &*user.resource_type.provider_key)
         .collect();
-    for provider in specification.providers().to_vec() {
+    for provider in specification.declarations().providers {
         if !keys.contains(provider.key.as_str()) {
             continue;
         }
@@ -196,7 +196,7 @@ impl Check {
     }
 
     /// Like [`Self::masked`], and adds the position to an error.
-    fn explain(&self, diagnostic: Diagnostic, specification: &mut Specification) -> Diagnostic {
+    fn explain(&self, diagnostic: Diagnostic, specification: &mut dyn Language) -> Diagnostic {
         let path = diagnostic
             .attribute
             .as_deref()

@@ -395,24 +395,15 @@ impl Specified for Sketch {
         "f".repeat(64)
     }
 
-    fn dependencies(&self, of: &Address) -> Vec<Address> {
-        let node = self.nodes.iter().find(|node| node.name == of.as_str());
-        let key = node.map_or(&of.as_str()[1..], |node| node.instance);
-        let endpoint = nodes_of(self.endpoint_of(key));
-        let Some(node) = node else {
-            return endpoint.into_iter().collect();
-        };
-        let mut all = nodes_of(
-            node.attributes
-                .values()
-                .chain(&node.triggers)
-                .chain(&node.import)
-                .flatten(),
-        );
-        all.extend(node.depends_on.iter().map(|name| address(name)));
-        all.extend(endpoint);
-        all.remove(of);
-        all.into_iter().collect()
+    fn provider_dependencies(&self, address: &Address) -> Vec<Address> {
+        self.dependencies(address)
+    }
+
+    fn all_dependencies(&self) -> Vec<Vec<Address>> {
+        self.nodes()
+            .iter()
+            .map(|node| self.dependencies(&node.address))
+            .collect()
     }
 
     fn attribute_reads(&self) -> AttributeReads {
@@ -518,5 +509,27 @@ pub(crate) fn attribute(name: &str, flags: &str) -> pravo_state::Attribute {
         write_only: false,
         deprecated: false,
         description: String::new(),
+    }
+}
+
+impl Sketch {
+    fn dependencies(&self, of: &Address) -> Vec<Address> {
+        let node = self.nodes.iter().find(|node| node.name == of.as_str());
+        let key = node.map_or(&of.as_str()[1..], |node| node.instance);
+        let endpoint = nodes_of(self.endpoint_of(key));
+        let Some(node) = node else {
+            return endpoint.into_iter().collect();
+        };
+        let mut all = nodes_of(
+            node.attributes
+                .values()
+                .chain(&node.triggers)
+                .chain(&node.import)
+                .flatten(),
+        );
+        all.extend(node.depends_on.iter().map(|name| address(name)));
+        all.extend(endpoint);
+        all.remove(of);
+        all.into_iter().collect()
     }
 }

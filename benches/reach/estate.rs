@@ -49,6 +49,13 @@ pub struct Estate {
 }
 
 impl Estate {
+    fn dependencies(&self, address: &Address) -> Vec<Address> {
+        self.upstream(address)
+            .iter()
+            .map(|up| self.graph.address(*up).clone())
+            .collect()
+    }
+
     pub fn new(size: usize, shape: Shape) -> Self {
         let names = (0..size).map(|at| Address::parse(&format!("n{at:07}")).unwrap());
         let names: Vec<Address> = names.collect();
@@ -153,11 +160,8 @@ impl Specified for Estate {
         self.addresses().map(node).map(Arc::new).collect()
     }
 
-    fn dependencies(&self, address: &Address) -> Vec<Address> {
-        self.upstream(address)
-            .iter()
-            .map(|up| self.graph.address(*up).clone())
-            .collect()
+    fn provider_dependencies(&self, _: &Address) -> Vec<Address> {
+        Vec::new()
     }
 
     fn all_dependencies(&self) -> Vec<Vec<Address>> {

@@ -12,8 +12,8 @@ use crate::project::{Project, ProjectOptions};
 use pravo_plan::saved::{Inputs, Saved};
 use pravo_spec::settings::Part;
 use pravo_spec::{
-    Cache, CachedConfig, Environment, ExternalValues, LoadOptions, Settings, Specification,
-    root_package,
+    Cache, CachedConfig, Environment, ExternalValues, Language, LoadOptions, Settings,
+    Specification, root_package,
 };
 use pravo_state::transaction::Commit;
 use pravo_state::{ClockAndRng, Diagnostic, Event, Holder, Host, Time};
@@ -162,6 +162,13 @@ impl Context {
         let mut options = self.load_options();
         options.environment = options.environment.without_outputs();
         Ok(self.while_busy(EVALUATING, || Specification::load(&options))?)
+    }
+
+    /// Like [`Context::load`], for a root in any language.
+    pub(crate) fn load_any(&self) -> Result<Box<dyn Language>, Error> {
+        let mut options = self.load_options();
+        options.environment = options.environment.without_outputs();
+        Ok(self.while_busy(EVALUATING, || pravo_spec::load(&options))?)
     }
 
     /// Loads the specification through the evaluation cache.

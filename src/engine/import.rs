@@ -35,7 +35,10 @@ pub fn import(
             let mut options = context.load_options();
             options.unfinished = true;
             let mut specification = CachedConfig::load(options, None)?;
-            check_unwritten(specification.specification()?, address)?;
+            let cue = specification.evaluated_cue().ok_or_else(|| {
+                Error::failed("-generate writes CUE, so it is not for a Terraform folder")
+            })?;
+            check_unwritten(cue, address)?;
 
             Run::with(
                 context,

@@ -113,9 +113,11 @@ impl Run {
         if loaded.records.is_empty() {
             context.warn_of_state_left_behind(&specification.settings().state);
         }
-        if found.meta().is_none() && matches!(mode, StartMode::Whole) {
+        if found.meta().is_none()
+            && matches!(mode, StartMode::Whole)
+            && let Some(whole) = specification.language()?.as_cue()
+        {
             // A wrong specification must not create a state.
-            let whole = specification.specification()?;
             whole.expect_second_pass();
             validate::check(context, whole)?;
         }

@@ -6,8 +6,8 @@ use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use crate::run::policies::doubts;
 use crate::schemas::Schemas;
-use pravo_spec::{CachedConfig, Counts, SpecErrors, Specification};
-use pravo_state::{Data, Diagnostic, Event, Severity};
+use pravo_spec::{CachedConfig, Counts, Language, SpecErrors};
+use pravo_state::{Address, Data, Diagnostic, Event, Severity};
 use std::time::Instant;
 
 /// Evaluates the specification. Returns what it declares, and the warnings, which are also emitted.
@@ -21,19 +21,20 @@ pub fn validate(
 ) -> Result<(Counts, Vec<Diagnostic>), Error> {
     let context = &Context::begin(project);
     let start = Instant::now();
-    let mut specification = context.load()?;
-    let counts = specification.counts();
-    let mut warnings = check(context, &mut specification)?;
-    warnings.extend(unusable_imports(&mut specification));
-    warnings.extend(specification.warnings().cloned());
-    for (address, rule) in specification.rules() {
+    let specification = &mut *context.load_any()?;
+    let declared = specification.declarations();
+    let counts = declared.counts;
+    let mut warnings = check(context, specification)?;
+    warnings.extend(unusable_imports(specification));
+    warnings.extend(specification.warnings());
+    for (address, rule) in &declared.rules {
         warnings.extend(doubts(address, rule).into_iter().map(Diagnostic::warning));
     }
     let mut errors = Vec::new();
     if ask_providers {
         warn_of_missing_configuration(context);
-        let installer = installer_for(context, constraints(specification.providers()));
-        for diagnostic in installer.validate(&context.root, &mut specification)? {
+        let installer = installer_for(context, constraints(&declared.providers));
+        for diagnostic in installer.validate(&context.root, specification)? {
             match diagnostic.severity {
                 Severity::Error => errors.push(diagnostic),
                 Severity::Warning => warnings.push(diagnostic),
@@ -52,8 +53,12 @@ pub fn validate(
 
 /// Warns of each `$import` that a plan would refuse. It is not an error here, because `$import` has
 /// no effect once the resource has a record.
-fn unusable_imports(specification: &mut Specification) -> Vec<Diagnostic> {
-    let nodes = specification.nodes().iter().filter(|node| node.imports);
+fn unusable_imports(specification: &mut dyn Language) -> Vec<Diagnostic> {
+    let nodes = specification
+        .declarations()
+        .nodes
+        .into_iter()
+        .filter(|node| node.imports);
     let addresses: Vec<_> = nodes.map(|node| node.address.clone()).collect();
     let errors = addresses
         .iter()
@@ -91,7 +96,7 @@ fn loaded(counts: &Counts, start: Instant) -> Event {
 pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
     let start = Instant::now();
     let specification = context.cached_config()?;
-    context.emit(&loaded(&specification.counts(), start));
+    context.emit(&loaded(&specification.declarations().counts, start));
     Ok(specification)
 }
 
@@ -102,12 +107,14 @@ pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
 /// Fails if a value is wrong, missing or not concrete.
 pub(crate) fn check(
     context: &Context,
-    specification: &mut Specification,
+    specification: &mut dyn Language,
 ) -> Result<Vec<Diagnostic>, Error> {
     let mut schemas = Schemas::new(&context.root);
     let mut errors = SpecErrors::default();
     let mut warnings = Vec::new();
-    for node in specification.nodes().to_vec() {
+    let declared = specification.declarations();
+
+    for node in declared.nodes {
         let Some(schema) = schemas.of(
             &node.resource_type.source,
             node.mode,
@@ -117,29 +124,38 @@ pub(crate) fn check(
         };
         match specification.evaluate_config(&node.address, schema) {
             Ok(config) => {
-                warnings.extend(specification.foreign_references(&node.address, &config));
+                warnings.extend(foreign_references(specification, &node.address, &config));
             }
             Err(wrong) => errors.append(wrong),
         }
     }
-    for ephemeral in specification.ephemerals().to_vec() {
+    for ephemeral in declared.ephemerals {
         if let Some(schema) = schemas.of_ephemeral(&ephemeral.what)
             && let Err(wrong) = specification.evaluate_config(&ephemeral.address, &schema)
         {
             errors.append(wrong);
         }
     }
-    let outputs = specification.outputs().iter();
-    for address in Vec::from_iter(outputs.map(|output| output.address.clone())) {
+    for address in declared.outputs.into_iter().map(|output| output.address) {
         match specification.output(address.as_str()) {
             Ok(output) if output.sensitive => {}
             Ok(output) => {
                 let fields = Data::Map([("value", output.value)].into_iter().collect());
-                warnings.extend(specification.foreign_references(&address, &fields));
+                warnings.extend(foreign_references(specification, &address, &fields));
             }
             Err(wrong) => errors.append(wrong),
         }
     }
     errors.into_result()?;
     Ok(warnings)
+}
+
+/// Warns of Terraform's syntax in the strings of CUE.
+fn foreign_references(
+    root: &mut dyn Language,
+    address: &Address,
+    config: &Data,
+) -> Vec<Diagnostic> {
+    root.as_cue()
+        .map_or_else(Vec::new, |cue| cue.foreign_references(address, config))
 }

@@ -14,6 +14,7 @@
 mod body;
 pub mod codes;
 mod config;
+mod declarations;
 mod discover;
 pub mod error;
 mod explain;
@@ -23,10 +24,12 @@ mod fingerprint;
 pub mod functions;
 pub mod generate;
 mod graph;
+mod language;
 mod lifecycle;
 mod load;
 pub mod node;
 mod reason;
+mod rounds;
 pub mod saved;
 pub mod settings;
 pub mod specification;
@@ -35,7 +38,9 @@ mod testing;
 mod view;
 mod waits;
 
+pub use declarations::Declarations;
 pub use error::{Position, SpecErrors};
+pub use language::{Language, load};
 pub use lifecycle::{Ignored, Lifecycle};
 pub use load::{
     Answer, PlainEvaluation, Versions, formatted, module_directory, provider_imports,
@@ -47,10 +52,11 @@ pub use node::{
 };
 pub use pravo_load::{decode, misnamed};
 pub use pravo_state::Mode;
+pub use rounds::{NARROW_ROUNDS, fill_nodes, resolve_containers};
 pub use saved::{Cache, CachedConfig};
 pub use settings::{Age, Settings, StateLocation};
 pub use specification::{
-    Environment, ExternalValues, FormerName, Given, LoadOptions, NARROW_ROUNDS, Recorded,
-    Reference, RuleResult, SensitiveInputs, Showing, Specification, arguments, check_rule, export,
-    foreign_references, function_schema, load_rules, rule_mistakes,
+    Environment, ExternalValues, FormerName, Given, LoadOptions, Recorded, Reference, RuleResult,
+    SensitiveInputs, Showing, Specification, arguments, check_rule, export, foreign_references,
+    function_schema, load_rules, rule_mistakes,
 };

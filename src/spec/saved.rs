@@ -12,18 +12,14 @@ pub use cache::Cache;
 pub use protection::UnreadProtection;
 
 use crate::explain::load::LOADING;
-use crate::fingerprint::Fingerprint;
-use crate::specification::{Answers, LoadOptions, Recorded, Specification, secrets};
+use crate::specification::{LoadOptions, Recorded, Specification, secrets};
 use crate::{
-    Answer, AttributeReads, Counts, Ephemeral, EphemeralDecl, FormerName, Needs, NodeDecl,
-    OpenContainer, OutputDecl, PlainEvaluation, ProviderDecl, ResourceType, Settings, SpecErrors,
+    Answer, Declarations, Ephemeral, Language, NodeDecl, OpenContainer, PlainEvaluation,
+    ProviderDecl, Settings, SpecErrors,
 };
 use pravo_load::{Disk, Seen, Snapshot};
-use pravo_state::policy::Rules;
-use pravo_state::{Address, ProviderConfig};
-use rustc_hash::FxHashMap;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::borrow::Cow;
+use pravo_state::ProviderConfig;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -48,56 +44,6 @@ pub struct Configured {
     pub summary: ProviderConfig,
 }
 
-/// The declarations of a specification, without their values.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ConfigSummary {
-    pub(crate) settings: Settings,
-    pub(crate) providers: Vec<ProviderDecl>,
-    pub(crate) provider_dependencies: Vec<Vec<Address>>,
-    #[serde(serialize_with = "write_nodes", deserialize_with = "read_nodes")]
-    pub(crate) nodes: Vec<Arc<NodeDecl>>,
-    /// For each node, the indexes of its dependencies.
-    pub(crate) dependencies: Vec<Vec<u32>>,
-    pub(crate) ephemerals: Vec<EphemeralDecl>,
-    pub(crate) needs: Needs,
-    pub(crate) reads: AttributeReads,
-    /// The digests of the values from the environment.
-    pub(crate) answers: Answers,
-    pub(crate) open: Vec<OpenContainer>,
-    pub(crate) warnings: Vec<String>,
-    pub(crate) outputs: Vec<OutputDecl>,
-    pub(crate) counts: Counts,
-    pub(crate) rules: Rules,
-    pub(crate) fingerprint: Fingerprint,
-}
-
-/// Writes each distinct type once, then each node with the index of its type.
-fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
-    let (mut types, mut indexes) = (Vec::new(), FxHashMap::default());
-    let mut placed = Vec::with_capacity(nodes.len());
-    for node in nodes {
-        let index = indexes.entry(&node.resource_type).or_insert_with(|| {
-            types.push(&node.resource_type);
-            types.len() - 1
-        });
-        placed.push((*index, node));
-    }
-    (types, placed).serialize(to)
-}
-
-fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, D::Error> {
-    let (types, placed) = <(Vec<Arc<ResourceType>>, Vec<(usize, NodeDecl)>)>::deserialize(from)?;
-    let node = |(index, node): (usize, NodeDecl)| {
-        let resource_type = Arc::clone(types.get(index)?);
-        Some(Arc::new(NodeDecl {
-            resource_type,
-            ..node
-        }))
-    };
-    let nodes: Option<_> = placed.into_iter().map(node).collect();
-    nodes.ok_or_else(|| serde::de::Error::custom("a node has no type"))
-}
-
 /// The cached input digests of a specification.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct InputDigests {
@@ -107,7 +53,7 @@ struct InputDigests {
 }
 
 /// The content of a cache file.
-type Saved = (Seen, InputDigests, ConfigSummary);
+type Saved = (Seen, InputDigests, Declarations);
 
 fn changed_in_use() -> SpecErrors {
     let detail =
@@ -122,8 +68,9 @@ pub struct CachedConfig {
     seen: Option<Seen>,
     /// The files as they were when they were first read. Every later evaluation uses these.
     files: Option<Snapshot>,
-    summary: Option<ConfigSummary>,
-    specification: Option<Specification>,
+    declared: Declarations,
+    /// The evaluated root, once a request has needed it.
+    language: Option<Box<dyn Language>>,
     digests: InputDigests,
     /// True if there are digests that are not saved yet.
     news: bool,
@@ -145,17 +92,16 @@ impl CachedConfig {
             .as_ref()
             .and_then(|cache| cache.read::<Saved>(&options));
         let mut this = Self::empty(options, cache);
-        if let Some((seen, digests, summary)) = saved
+        if let Some((seen, digests, declared)) = saved
             && let Some(files) = Snapshot::take(&seen)
-            && this.options.environment.gives(&summary.answers)
+            && this.options.environment.gives(&declared.answers)
         {
             this.seen = Some(seen);
             this.files = Some(files);
-            this.summary = Some(summary);
+            this.declared = declared;
             this.digests = digests;
         } else {
-            this.evaluate()?;
-            this.digests.nodes.resize(this.nodes().len(), None);
+            this.reload()?;
         }
         if this.waits() {
             // The nodes depend on the values of each plan.
@@ -167,8 +113,7 @@ impl CachedConfig {
     /// Wraps the part of a broken specification that could be loaded. It is never cached.
     pub fn of(options: LoadOptions, specification: Specification) -> Self {
         let mut this = Self::empty(options, None);
-        this.digests.nodes.resize(specification.nodes().len(), None);
-        this.specification = Some(specification);
+        this.replace(Box::new(specification));
         this.is_part = true;
         this
     }
@@ -179,8 +124,8 @@ impl CachedConfig {
             cache,
             seen: None,
             files: None,
-            summary: None,
-            specification: None,
+            declared: Declarations::default(),
+            language: None,
             digests: InputDigests::default(),
             news: false,
             has_secrets: false,
@@ -189,106 +134,86 @@ impl CachedConfig {
     }
 
     /// Evaluates the whole specification. An edit since the files were first read has no effect.
-    fn evaluate(&mut self) -> Result<(), SpecErrors> {
+    fn evaluate(&mut self) -> Result<Box<dyn Language>, SpecErrors> {
         let disk = self.files.as_ref().map_or_else(Disk::watching, Disk::of);
         let mut specification = Specification::load_from(&disk, &self.options)?;
-        match &self.summary {
-            Some(summary) if summary.answers != *specification.answers() => {
-                return Err(changed_in_use());
-            }
-            _ if self.files.is_none() => (self.seen, self.files) = (disk.seen(), disk.snapshot()),
-            _ => {}
+        if self.files.is_none() {
+            self.seen = disk.seen();
+            self.files = disk.snapshot();
         }
+
         if self.has_secrets {
             specification.open_secrets()?;
         }
-        self.specification = Some(specification);
-        Ok(())
+        Ok(Box::new(specification))
     }
 
-    /// Returns the specification, and evaluates it if that has not happened yet.
+    /// Takes the evaluated root out, and evaluates it if that has not happened yet.
+    fn take_language(&mut self) -> Result<Box<dyn Language>, SpecErrors> {
+        if let Some(language) = self.language.take() {
+            return Ok(language);
+        }
+
+        let language = self.evaluate()?;
+        if language.declarations().answers != self.declared.answers {
+            return Err(changed_in_use());
+        }
+        Ok(language)
+    }
+
+    /// Goes on with a root that may have other nodes, and so drops all input digests.
+    fn replace(&mut self, language: Box<dyn Language>) {
+        self.declared = language.declarations();
+        self.language = Some(language);
+        self.digests = InputDigests::default();
+        self.digests.nodes.resize(self.nodes().len(), None);
+    }
+
+    /// Returns the evaluated root, and evaluates it if that has not happened yet.
     ///
     /// # Errors
-    /// Fails like [`Specification::load`], or if variables or remote outputs have changed since the
-    /// cache was checked.
-    pub fn specification(&mut self) -> Result<&mut Specification, SpecErrors> {
-        if self.specification.is_none() {
-            self.evaluate()?;
-        }
-        Ok(self.specification.as_mut().expect("it was just evaluated"))
+    /// Fails like [`crate::load`], or if variables or remote outputs have changed since the cache
+    /// was checked.
+    pub fn language(&mut self) -> Result<&mut dyn Language, SpecErrors> {
+        let language = self.take_language()?;
+        Ok(self.language.insert(language).as_mut())
     }
 
-    /// Like [`Specification::forget_values`]. It evaluates nothing.
+    /// Returns the root if it is in CUE and has been evaluated.
+    pub fn evaluated_cue(&mut self) -> Option<&mut Specification> {
+        self.language.as_mut()?.as_cue()
+    }
+
+    /// Like [`Language::forget_values`]. It evaluates nothing.
     pub fn forget_values(&mut self) {
-        if let Some(specification) = &mut self.specification {
-            specification.forget_values();
+        if let Some(language) = &mut self.language {
+            language.forget_values();
         }
     }
 
-    /// Like [`Specification::settings`].
+    /// Returns all that the root declares.
+    pub fn declarations(&self) -> &Declarations {
+        &self.declared
+    }
+
+    /// Returns the settings.
     pub fn settings(&self) -> &Settings {
-        self.either(|o| &o.settings, Specification::settings)
+        &self.declared.settings
     }
 
-    /// Like [`Specification::providers`].
+    /// Returns the provider instances.
     pub fn providers(&self) -> &[ProviderDecl] {
-        self.either(|o| &o.providers, Specification::providers)
+        &self.declared.providers
     }
 
-    /// Like [`Specification::nodes`].
+    /// Returns the resources and data sources.
     pub fn nodes(&self) -> &[Arc<NodeDecl>] {
-        self.either(|o| &o.nodes, Specification::nodes)
+        &self.declared.nodes
     }
 
-    /// Like [`Specification::ephemerals`].
-    pub fn ephemerals(&self) -> &[EphemeralDecl] {
-        self.either(|o| o.ephemerals.as_slice(), Specification::ephemerals)
-    }
-
-    /// Like [`Specification::attribute_reads`].
-    pub fn attribute_reads(&self) -> &AttributeReads {
-        self.either(|o| &o.reads, Specification::attribute_reads)
-    }
-
-    /// Returns the names of the environment variables that `#Env` read.
-    pub fn variables(&self) -> Vec<String> {
-        let answers = self.either(|o| &o.answers, Specification::answers);
-        let sensitive = self
-            .ephemerals()
-            .iter()
-            .filter_map(|decl| match &decl.what {
-                Ephemeral::Sensitive(name) => Some(name),
-                _ => None,
-            });
-        answers.variables.keys().chain(sensitive).cloned().collect()
-    }
-
-    /// Like [`Specification::needs`].
-    pub fn needs(&self) -> &Needs {
-        self.either(|o| &o.needs, Specification::needs)
-    }
-
-    /// Like [`Specification::open_secrets`].
-    ///
-    /// # Errors
-    /// See [`Specification::open_secrets`].
-    pub fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
-        self.has_secrets = true;
-        if let Some(specification) = &mut self.specification {
-            return specification.open_secrets();
-        }
-        let secrets = secrets(&self.options.environment, self.ephemerals())?;
-        Ok(secrets.into_iter().map(|(_, value)| value).collect())
-    }
-
-    /// Like [`Specification::open_containers`].
+    /// Returns the open containers, in which nodes may still appear.
     pub fn open_containers(&self) -> &[OpenContainer] {
-        self.either(|o| o.open.as_slice(), Specification::open_containers)
-    }
-
-    /// Like [`Specification::plan_warnings`].
-    pub fn warnings(&self) -> Vec<String> {
-        self.either(|it| it.warnings.clone(), Specification::plan_warnings)
+        &self.declared.open
     }
 
     /// Returns true if the values of nodes may still decide which nodes exist.
@@ -296,56 +221,75 @@ impl CachedConfig {
         self.open_containers().iter().any(OpenContainer::waits)
     }
 
-    /// Like [`Specification::resolve_containers`].
-    ///
-    /// # Errors
-    /// See [`Specification::resolve_containers`].
-    pub fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
-        if !self.waits() {
-            return Ok(());
-        }
-        self.replace(|specification| specification.resolve_containers(recorded))
+    /// Returns the SHA-256 of each file that the fingerprint covers, by its path in the module.
+    pub fn files(&self) -> &BTreeMap<String, String> {
+        &self.declared.fingerprint.files
     }
 
-    /// Like [`Specification::discover_again`].
+    /// Returns the names of the environment variables that `#Env` read.
+    pub fn variables(&self) -> Vec<String> {
+        let sensitive = self
+            .declared
+            .ephemerals
+            .iter()
+            .filter_map(|decl| match &decl.what {
+                Ephemeral::Sensitive(name) => Some(name),
+                _ => None,
+            });
+        self.declared
+            .answers
+            .variables
+            .keys()
+            .chain(sensitive)
+            .cloned()
+            .collect()
+    }
+
+    /// Like [`Language::open_secrets`]. It evaluates nothing.
     ///
     /// # Errors
-    /// See [`Specification::discover_again`].
+    /// Fails if a variable is not set.
+    pub fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
+        self.has_secrets = true;
+        if let Some(language) = &mut self.language {
+            return language.open_secrets();
+        }
+
+        let secrets = secrets(&self.options.environment, &self.declared.ephemerals)?;
+        Ok(secrets.into_iter().map(|(_, value)| value).collect())
+    }
+
+    /// Like [`crate::resolve_containers`].
+    ///
+    /// # Errors
+    /// Fails if the root is wrong with these values in place.
+    pub fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
+        if self.waits() {
+            let resolved = crate::resolve_containers(self.take_language()?, recorded)?;
+            self.replace(resolved);
+        }
+        Ok(())
+    }
+
+    /// Like [`Language::declare_again`].
+    ///
+    /// # Errors
+    /// Fails if the root is wrong with the values that are filled in.
     pub fn discover_again(&mut self) -> Result<(), SpecErrors> {
-        self.replace(Specification::discover_again)
+        let discovered = self.take_language()?.declare_again()?;
+        self.replace(discovered);
+        Ok(())
     }
 
     /// Evaluates the same files again, without any values of nodes.
     ///
     /// # Errors
-    /// See [`CachedConfig::specification`].
+    /// See [`crate::load`].
     pub fn reload(&mut self) -> Result<(), SpecErrors> {
-        self.specification = None;
-        self.replace(Ok)
-    }
-
-    /// Replaces the specification by one that may have other nodes, and so drops all input digests.
-    fn replace(
-        &mut self,
-        next: impl FnOnce(Specification) -> Result<Specification, SpecErrors>,
-    ) -> Result<(), SpecErrors> {
-        self.specification()?;
-        let specification = self.specification.take().expect("it was just evaluated");
-        self.specification = Some(next(specification)?);
-        self.digests = InputDigests::default();
-        self.digests.nodes.resize(self.nodes().len(), None);
+        self.language = None;
+        let evaluated = self.evaluate()?;
+        self.replace(evaluated);
         Ok(())
-    }
-
-    /// Like [`Specification::former_names`]. Empty if the specification is not evaluated, because
-    /// it has no open containers then.
-    pub fn former_names(&self) -> Vec<FormerName> {
-        self.either(|_| Vec::new(), Specification::former_names)
-    }
-
-    /// Like [`Specification::import_ids`]. Empty if the specification is not evaluated.
-    pub fn import_ids(&self) -> Vec<Option<String>> {
-        self.either(|_| Vec::new(), Specification::import_ids)
     }
 
     /// Starts a plain evaluation of the same files. Returns `None` for a specification that was
@@ -359,77 +303,6 @@ impl CachedConfig {
     ) -> Result<Option<PlainEvaluation>, SpecErrors> {
         let load = |files| PlainEvaluation::load(&Disk::of(files), &self.options, answers);
         self.files.as_ref().map(load).transpose()
-    }
-
-    /// Like [`Specification::outputs`].
-    pub fn outputs(&self) -> &[OutputDecl] {
-        self.either(|o| &o.outputs, Specification::outputs)
-    }
-
-    /// Like [`Specification::rules`].
-    pub fn rules(&self) -> &Rules {
-        self.either(|o| &o.rules, Specification::rules)
-    }
-
-    /// Like [`Specification::counts`].
-    pub fn counts(&self) -> Counts {
-        self.either(|o| o.counts, Specification::counts)
-    }
-
-    /// Like [`Specification::fingerprint`].
-    pub fn fingerprint(&self) -> &str {
-        self.either(|o| o.fingerprint.whole.as_str(), Specification::fingerprint)
-    }
-
-    /// Returns the SHA-256 of each file that the fingerprint covers, by its path in the module.
-    pub fn files(&self) -> &BTreeMap<String, String> {
-        &self
-            .either(|o| &o.fingerprint, |fresh| &fresh.fingerprint)
-            .files
-    }
-
-    /// Like [`Specification::dependencies`].
-    pub fn dependencies(&self, address: &Address) -> Vec<Address> {
-        if let Some(specification) = &self.specification {
-            return specification.dependencies(address).to_vec();
-        }
-        let Some(summary) = &self.summary else {
-            return Vec::new();
-        };
-        if let Some(at) = summary.providers.iter().position(|p| p.address == *address) {
-            return summary.provider_dependencies[at].clone();
-        }
-        let index = summary
-            .nodes
-            .iter()
-            .position(|node| node.address == *address);
-        index.map_or_else(Vec::new, |index| self.dependencies_at(index))
-    }
-
-    /// Like [`CachedConfig::dependencies`], for the node with this index in
-    /// [`CachedConfig::nodes`].
-    pub fn dependencies_at(&self, index: usize) -> Vec<Address> {
-        let saved = |summary: &ConfigSummary| {
-            let indexes = summary.dependencies[index].iter();
-            indexes
-                .map(|above| summary.nodes[*above as usize].address.clone())
-                .collect()
-        };
-        self.either(saved, |fresh| {
-            fresh.dependencies(&fresh.nodes()[index].address).to_vec()
-        })
-    }
-
-    fn either<'a, T>(
-        &'a self,
-        saved: impl FnOnce(&'a ConfigSummary) -> T,
-        fresh: impl FnOnce(&'a Specification) -> T,
-    ) -> T {
-        match (&self.specification, &self.summary) {
-            (Some(specification), _) => fresh(specification),
-            (None, Some(summary)) => saved(summary),
-            (None, None) => unreachable!("it is loaded one way or the other"),
-        }
     }
 
     /// Returns the cached input digest of a subject.
@@ -474,17 +347,12 @@ impl CachedConfig {
         let (Some(cache), Some(seen), true) = (&self.cache, &self.seen, self.news) else {
             return Ok(());
         };
-        let summary = match (&self.summary, &self.specification) {
-            (Some(summary), _) => Cow::Borrowed(summary),
-            (None, Some(specification)) => Cow::Owned(specification.summary()),
-            (None, None) => return Ok(()),
-        };
-        let mut remote = summary.answers.remote.iter();
-        if summary.settings.state.has_keys() || remote.any(|(location, _)| location.has_keys()) {
+        let mut remote = self.declared.answers.remote.iter();
+        if self.settings().state.has_keys() || remote.any(|(location, _)| location.has_keys()) {
             // Keys are never saved, so each command has to evaluate them.
             return Ok(());
         }
-        cache.write(&self.options, &(seen, &self.digests, &summary))?;
+        cache.write(&self.options, &(seen, &self.digests, &self.declared))?;
         self.news = false;
         Ok(())
     }

@@ -9,6 +9,7 @@ mod environment;
 mod ephemeral;
 mod foreign;
 mod former;
+mod language;
 mod mask;
 mod origins;
 mod policy;
@@ -33,15 +34,15 @@ pub use former::FormerName;
 pub use policy::{RuleResult, check_rule, load_rules, rule_mistakes};
 pub use query::{Given, export};
 pub use references::Reference;
-pub use resolve::NARROW_ROUNDS;
+
 pub use secrets::SensitiveInputs;
 pub(crate) use settings::state::read as state_location;
 pub use show::Showing;
 
+use crate::Declarations;
 use crate::body::Body;
 use crate::fingerprint::Fingerprint;
 use crate::graph::{Graph, Hit};
-use crate::saved::ConfigSummary;
 use crate::view::{Path, View};
 use crate::{
     AttributeReads, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl, Position,
@@ -174,11 +175,6 @@ impl Specification {
         &self.reads
     }
 
-    /// Returns the digests of the values that `#Env` read.
-    pub(crate) fn answers(&self) -> &Answers {
-        &self.answers
-    }
-
     /// Returns the number of declarations of each kind.
     pub fn counts(&self) -> Counts {
         self.counts
@@ -202,10 +198,10 @@ impl Specification {
     }
 
     /// Returns the declarations, without their values.
-    pub(crate) fn summary(&self) -> ConfigSummary {
+    pub(crate) fn summary(&self) -> Declarations {
         let index = |address: &Address| u32::try_from(*self.numbers.get(address)?).ok();
         let indexes = |links: &Links| links.dependencies.iter().filter_map(index).collect();
-        ConfigSummary {
+        Declarations {
             settings: self.settings.clone(),
             providers: self.providers.clone(),
             provider_dependencies: self.provider_dependencies.clone(),

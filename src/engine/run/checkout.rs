@@ -56,7 +56,7 @@ pub(super) fn why_stale(
         .iter()
         .map(|(source, plugin)| (source.as_str(), plugin.version.as_str()));
     let root = Root {
-        fingerprint: specification.fingerprint(),
+        fingerprint: specification.declarations().fingerprint(),
         lineage: state.lineage(),
         versions: versions.collect(),
     };

@@ -151,12 +151,9 @@ impl Import {
         specification: &CachedConfig,
         recorded: &Records,
     ) -> Result<Self, Error> {
-        let nodes = specification
-            .nodes()
-            .iter()
-            .filter(|node| node.mode == Mode::Managed);
-        let nodes: HashMap<&Address, &NodeDecl> =
-            nodes.map(|node| (&node.address, &**node)).collect();
+        let nodes = specification.nodes();
+        let indexes: HashMap<&Address, usize> =
+            nodes.iter().map(|node| &node.address).zip(0..).collect();
         let places = tfstate::places(file, loops::declared(specification), map)
             .map_err(|problem| format!("-map: {problem}"))?;
         let mut import = Self::default();
@@ -170,7 +167,7 @@ impl Import {
             .collect();
         for (name, location) in places {
             let found = location.and_then(|address| {
-                let node = nodes[&address];
+                let node = &nodes[indexes[&address]];
                 // A record under a former address is of this resource too.
                 match node
                     .extras
@@ -190,15 +187,20 @@ impl Import {
                 }
             });
             match found {
-                Ok((node, instance)) => import.add(name, &instance.record, node, specification),
+                Ok((node, instance)) => {
+                    let dependencies = specification
+                        .declarations()
+                        .dependencies_at(indexes[&node.address]);
+                    import.add(name, &instance.record, node, dependencies);
+                }
                 Err(why) => import.left_out.push((name.to_owned(), why)),
             }
         }
         Ok(import)
     }
 
-    fn add(&mut self, name: &str, found: &Record, node: &NodeDecl, specification: &CachedConfig) {
-        let record = record_of(node, found, specification.dependencies(&node.address));
+    fn add(&mut self, name: &str, found: &Record, node: &NodeDecl, dependencies: Vec<Address>) {
+        let record = record_of(node, found, dependencies);
         if found.origin.provider != node.resource_type.source {
             self.renamed.insert((
                 found.origin.provider.to_string(),

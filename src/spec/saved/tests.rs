@@ -56,7 +56,7 @@ impl Root {
         let known = loaded
             .cached_digest(Subject::Output("o"))
             .map(|digest| digest[0]);
-        assert_eq!(known.is_some(), loaded.specification.is_none());
+        assert_eq!(known.is_some(), loaded.language.is_none());
         loaded.cache_digest(Subject::Output("o"), [known.unwrap_or(0) + 1; 32]);
         loaded.save().unwrap();
         known
@@ -155,9 +155,9 @@ fn an_edit_during_the_run_does_not_reach_a_late_evaluation() {
     let root = Root::new();
     root.visit(&[]);
     let mut loaded = root.load(&[]);
-    let fingerprint = loaded.fingerprint().to_owned();
+    let fingerprint = loaded.declarations().fingerprint().to_owned();
     root.write("root/a.cue", "package root\n\n$settings: refresh: \"3h\"\n");
-    let specification = loaded.specification().unwrap();
+    let specification = loaded.language().unwrap().as_cue().unwrap();
     assert_eq!(specification.settings().refresh.as_str(), "1h");
     assert_eq!(specification.fingerprint(), fingerprint);
 }

@@ -104,7 +104,7 @@ fn data_source<'a>(
     only(&|record| record.addr == node.address)
         .or_else(|| only(&|record| record.addr.name() == node.address.name()))
         .or_else(|| {
-            let evaluated = specification.specification().ok()?;
+            let evaluated = specification.language().ok()?;
             let config = evaluated.evaluate_config(&node.address, schema).ok()?;
             let mut answers = candidates.clone();
             answers.find(|record| object(record, schema).is_some_and(|o| answers_to(&o, &config)))

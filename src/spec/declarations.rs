@@ -1,0 +1,124 @@
+//! Everything that a root declares, without any values. It has one form for every language, and
+//! the evaluation cache stores it.
+
+use crate::fingerprint::Fingerprint;
+use crate::specification::Answers;
+use crate::{
+    AttributeReads, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl,
+    ProviderDecl, ResourceType, Settings,
+};
+use pravo_state::Address;
+use pravo_state::policy::Rules;
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::sync::Arc;
+
+/// The declarations of a root. Each list is in the order of the specification.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Declarations {
+    /// The settings.
+    pub settings: Settings,
+    /// The provider instances.
+    pub providers: Vec<ProviderDecl>,
+    /// For each provider instance, the nodes that its configuration reads, sorted.
+    pub(crate) provider_dependencies: Vec<Vec<Address>>,
+    /// The resources and data sources.
+    #[serde(serialize_with = "write_nodes", deserialize_with = "read_nodes")]
+    pub nodes: Vec<Arc<NodeDecl>>,
+    /// For each node, the indexes of its dependencies, sorted by their addresses.
+    pub(crate) dependencies: Vec<Vec<u32>>,
+    /// The ephemeral values.
+    pub ephemerals: Vec<EphemeralDecl>,
+    /// The readers of the ephemeral values.
+    pub needs: Needs,
+    /// The attributes that each edge reads.
+    pub reads: AttributeReads,
+    /// The digests of the values from the environment.
+    pub(crate) answers: Answers,
+    /// The open containers, in which nodes may still appear.
+    pub open: Vec<OpenContainer>,
+    /// The warnings that a plan shows.
+    pub warnings: Vec<String>,
+    /// The outputs.
+    pub outputs: Vec<OutputDecl>,
+    /// The number of declarations of each kind.
+    pub counts: Counts,
+    /// The rules of the policies.
+    pub rules: Rules,
+    pub(crate) fingerprint: Fingerprint,
+}
+
+impl Declarations {
+    /// Returns the fingerprint of the root's files, as 64 hexadecimal digits.
+    pub fn fingerprint(&self) -> &str {
+        &self.fingerprint.whole
+    }
+
+    /// Returns the direct dependencies of the node with this index, sorted.
+    pub fn dependencies_at(&self, index: usize) -> Vec<Address> {
+        let address = |above: &u32| self.nodes[*above as usize].address.clone();
+        self.dependencies[index].iter().map(address).collect()
+    }
+
+    /// Returns the nodes that the configuration of a provider instance reads, sorted.
+    pub fn dependencies_of_provider(&self, address: &Address) -> &[Address] {
+        let index = self.providers.iter().position(|it| it.address == *address);
+        index.map_or(&[], |index| &self.provider_dependencies[index])
+    }
+
+    /// Returns these nodes and their transitive dependencies, each after those that it depends on.
+    pub(crate) fn with_dependencies(&self, nodes: impl Iterator<Item = usize>) -> Vec<usize> {
+        let dependencies = |index: usize| self.dependencies[index].iter().map(|it| *it as usize);
+        in_dependency_order(self.nodes.len(), nodes, dependencies)
+    }
+}
+
+/// Like [`Declarations::with_dependencies`], for any graph of `count` nodes.
+pub(crate) fn in_dependency_order<I: Iterator<Item = usize>>(
+    count: usize,
+    nodes: impl Iterator<Item = usize>,
+    dependencies: impl Fn(usize) -> I,
+) -> Vec<usize> {
+    let mut order = Vec::new();
+    let mut seen = vec![false; count];
+
+    for first in nodes {
+        let mut stack = vec![(first, false)];
+        while let Some((index, is_done)) = stack.pop() {
+            if is_done {
+                order.push(index);
+            } else if !std::mem::replace(&mut seen[index], true) {
+                stack.push((index, true));
+                stack.extend(dependencies(index).map(|above| (above, false)));
+            }
+        }
+    }
+    order
+}
+
+/// Writes each distinct type once, then each node with the index of its type.
+fn write_nodes<S: Serializer>(nodes: &[Arc<NodeDecl>], to: S) -> Result<S::Ok, S::Error> {
+    let (mut types, mut indexes) = (Vec::new(), FxHashMap::default());
+    let mut placed = Vec::with_capacity(nodes.len());
+    for node in nodes {
+        let index = indexes.entry(&node.resource_type).or_insert_with(|| {
+            types.push(&node.resource_type);
+            types.len() - 1
+        });
+        placed.push((*index, node));
+    }
+    (types, placed).serialize(to)
+}
+
+fn read_nodes<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Arc<NodeDecl>>, D::Error> {
+    let (types, placed) = <(Vec<Arc<ResourceType>>, Vec<(usize, NodeDecl)>)>::deserialize(from)?;
+    let node = |(index, node): (usize, NodeDecl)| {
+        let resource_type = Arc::clone(types.get(index)?);
+        Some(Arc::new(NodeDecl {
+            resource_type,
+            ..node
+        }))
+    };
+    let nodes: Option<_> = placed.into_iter().map(node).collect();
+    nodes.ok_or_else(|| serde::de::Error::custom("a node has no type"))
+}

@@ -1,0 +1,95 @@
+//! Makes CUE a [`Language`].
+
+use super::{Reference, SensitiveInputs, Specification};
+use crate::{Declarations, Language, OutputValue, Position, SpecErrors};
+use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
+
+impl Language for Specification {
+    fn declarations(&self) -> Declarations {
+        self.summary()
+    }
+
+    fn warnings(&self) -> Vec<Diagnostic> {
+        Self::warnings(self).cloned().collect()
+    }
+
+    fn evaluate_config(&mut self, address: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
+        Self::evaluate_config(self, address, schema)
+    }
+
+    fn provider_config(&mut self, key: &str, schema: &Schema) -> Result<Data, SpecErrors> {
+        Self::provider_config(self, key, schema)
+    }
+
+    fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
+        Self::output(self, name)
+    }
+
+    fn import(&mut self, address: &Address) -> Result<Data, SpecErrors> {
+        Self::import(self, address)
+    }
+
+    fn fill(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+        object: &Data,
+    ) -> Result<(), SpecErrors> {
+        Self::fill(self, address, schema, object)
+    }
+
+    fn forget(&mut self, address: &Address) {
+        self.empty(address);
+    }
+
+    fn forget_values(&mut self) {
+        Self::forget_values(self);
+    }
+
+    fn has_open_constraints(&self, address: &Address) -> bool {
+        Self::has_open_constraints(self, address)
+    }
+
+    fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {
+        Self::mark(self, address, paths);
+    }
+
+    fn sensitive_inputs(&mut self, address: &Address) -> SensitiveInputs {
+        Self::sensitive_inputs(self, address)
+    }
+
+    fn sensitive_provider_inputs(&mut self, key: &str) -> SensitiveInputs {
+        Self::sensitive_provider_inputs(self, key)
+    }
+
+    fn provider_secrets(&mut self, key: &str) -> Vec<AttributePath> {
+        if self.ephemerals.is_empty() {
+            return Vec::new();
+        }
+        Self::provider_secrets(self, key)
+    }
+
+    fn secret_origins(&mut self, key: &str, secrets: &[AttributePath]) -> SecretOrigins {
+        Self::secret_origins(self, key, secrets)
+    }
+
+    fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
+        Self::open_secrets(self)
+    }
+
+    fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
+        Self::position_of(self, address, path)
+    }
+
+    fn references(&mut self, address: &Address) -> Vec<Reference> {
+        Self::references(self, address)
+    }
+
+    fn declare_again(self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors> {
+        Ok(Box::new(self.discover_again()?))
+    }
+
+    fn as_cue(&mut self) -> Option<&mut Specification> {
+        Some(self)
+    }
+}
