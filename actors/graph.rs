@@ -20,6 +20,7 @@ pub(crate) mod current;
 pub(crate) mod ephemerals;
 pub(crate) mod open;
 pub(crate) mod policy;
+mod terraform;
 
 use crate::specified::Specified;
 use ephemerals::Ephemerals;
@@ -161,6 +162,8 @@ pub(crate) struct ResourceGraph {
     /// The indexes of the nodes whose types have sensitive attributes.
     pub(crate) with_secrets: Vec<usize>,
     pub(crate) ephemerals: Ephemerals,
+    /// The declarations that only a Terraform folder has.
+    terraform: Option<Arc<pravo_spec::terraform::Extras>>,
 }
 
 /// The schemas of types by source, each prepared when it is first needed.
@@ -272,6 +275,10 @@ impl ResourceGraph {
             let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
             RunError::specification(format!("dependency cycle between {}", names.join(", ")))
         })?;
+        let terraform = spec.terraform();
+        let moved_elsewhere = terraform.as_ref().map_or_else(Vec::new, |folder| {
+            terraform::add_former_addresses(folder, records, &graph, &mut nodes)
+        });
         let renewed = graph.needed(created_first(&nodes, records));
         let mut instances = BTreeMap::new();
         for decl in spec.providers() {
@@ -287,9 +294,15 @@ impl ResourceGraph {
         }
         let outputs = spec.outputs();
         let mut warnings = spec.warnings();
-        warnings.extend(unwatched_rotations(&nodes));
+        if terraform.is_none() {
+            warnings.extend(unwatched_rotations(&nodes));
+        }
+        let mut open = Open::new(spec, &graph, &outputs, records, &types);
+        open.keep_moving_in(moved_elsewhere);
+
         Ok(Self {
-            open: Open::new(spec, &graph, &outputs, records, &types),
+            open,
+            terraform,
             warnings,
             has_answers: false,
             unread_protection: None,
@@ -363,7 +376,9 @@ impl ResourceGraph {
                 .extras
                 .lifecycle
                 .recorded_lifecycle(Some(record)),
-            None => record.recorded_lifecycle(),
+            None => self
+                .lifecycle_of_block(record)
+                .unwrap_or_else(|| record.recorded_lifecycle()),
         }
     }
 

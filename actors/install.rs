@@ -1,13 +1,15 @@
 //! Finds the installed plugins of a root, and loads their schemas.
 
+mod functions;
 mod validate;
+
+pub use functions::Functions;
 
 use crate::graph::Installed;
 use crate::plugin::{Processes, schema_of};
 use crate::run::{ErrorKind, RunError};
 use pravo_provider::{LaunchOptions, Located, Options, find};
 use pravo_spec::generate::{read_schema, read_schema_of, schema_path};
-use pravo_spec::module_directory;
 use pravo_state::Diagnostic;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -87,11 +89,15 @@ impl Installer {
         Ok((all, Processes::new(indexes, self.launch.clone())))
     }
 
-    fn one(&self, root: &Path, source: &str) -> Result<Found, RunError> {
+    /// Finds the plugin of one source, with its schema.
+    ///
+    /// # Errors
+    /// See [`Installer::ask_schema`].
+    pub fn one(&self, root: &Path, source: &str) -> Result<Found, RunError> {
         let mut located = self.locate(source)?;
-        let kept = schema_path(source)
+        let kept = schema_path(root, source)
             .ok()
-            .and_then(|path| std::fs::read(module_directory(root).join(path)).ok());
+            .and_then(|path| std::fs::read(path).ok());
         let read = |bytes: Vec<u8>| match &self.types {
             Some(types) => read_schema_of(&bytes, types).ok(),
             None => read_schema(&bytes).ok(),

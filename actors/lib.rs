@@ -40,7 +40,7 @@ mod writes;
 
 pub use graph::Installed;
 pub use graph::policy::{PolicyChecker, PolicyResult};
-pub use install::{Found, Installer};
+pub use install::{Found, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs};
 pub use options::{ApplyOptions, Imported, Options};
 pub use plugin::{Processes, schema_of};
@@ -53,8 +53,10 @@ pub use writes::Writes;
 
 /// Re-exports the options for finding and starting plugins.
 pub mod plugins {
+    pub use pravo_provider::lock::{LOCK_FILE, Lock};
     pub use pravo_provider::{
-        Bundled, ConfigLocations, LaunchOptions, Located, Options, Origin, Source,
+        Bundled, ConfigLocations, Constraint, LaunchOptions, Located, Options, Origin, Source,
+        Version,
     };
 }
 

@@ -39,6 +39,8 @@ pub struct Options {
     /// The same command is going to apply the plan. A read that finds nothing new is then recorded
     /// only if its time is of use to later plans.
     pub apply_follows: bool,
+    /// True if the plan is kept or applied, so that it can't be made on a temporary state.
+    pub must_last: bool,
     /// The plan writes no move or import; see [`crate::Session::trial_plan`].
     pub trial: bool,
     /// Selects which changes a plan may write to the state.
@@ -99,6 +101,7 @@ impl Default for Options {
             explain: false,
             save: false,
             apply_follows: false,
+            must_last: true,
             trial: false,
             writes: Writes::All,
             deciding_values: None,

@@ -52,6 +52,12 @@ impl Progress {
         }
     }
 
+    /// Emits the errors of the data source in a `check` block as a warning.
+    pub(crate) fn warn_of_failed_check(&self, address: &Address, error: &crate::run::RunError) {
+        let warning = Diagnostic::warning("its check is skipped, because it can't be read");
+        self.warn(address, vec![warning.with_causes(&error.diagnostics)]);
+    }
+
     /// Awaits a call, counting it as running, and emits progress events if it takes long.
     pub(crate) async fn with_heartbeat<T>(
         &self,

@@ -2,13 +2,14 @@
 //! small fake.
 
 use pravo_spec::saved::{CachedConfig, Configured, InputDigest, Subject, UnreadProtection};
+use pravo_spec::terraform::Extras;
 use pravo_spec::{
     Answer, AttributeReads, EphemeralDecl, FormerName, Language, Needs, NodeDecl, OpenContainer,
-    OutputDecl, OutputValue, PlainEvaluation, Position, ProviderDecl, Recorded, SensitiveInputs,
+    OutputDecl, OutputValue, Position, ProviderDecl, Recorded, SecondOpinion, SensitiveInputs,
     Settings, SpecErrors,
 };
 use pravo_state::policy::Rules;
-use pravo_state::{Address, AttributePath, Data, Schema, SecretOrigins};
+use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
 use std::io;
 use std::sync::Arc;
 
@@ -75,9 +76,9 @@ pub trait Specified: Send + 'static {
     /// # Errors
     /// Fails if it does not load.
     fn plain_evaluation(
-        &self,
+        &mut self,
         _answers: Vec<Answer>,
-    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
+    ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
         Ok(None)
     }
 
@@ -140,6 +141,35 @@ pub trait Specified: Send + 'static {
     /// Returns true if a node constrains a value that it leaves to the provider.
     fn has_open_constraints(&mut self, _address: &Address) -> bool {
         false
+    }
+
+    /// Fills in the values of a node, and checks those constraints.
+    ///
+    /// # Errors
+    /// Fails if the values do not meet one.
+    fn check_answer(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+        data: &Data,
+    ) -> Result<(), SpecErrors> {
+        self.fill(address, schema, data)
+    }
+
+    /// Returns the declarations that only a Terraform folder has, if it is one.
+    fn terraform(&self) -> Option<Arc<Extras>> {
+        None
+    }
+
+    /// Gives the functions that are unknown in a plan their values.
+    fn begin_apply(&mut self) {}
+
+    /// Checks the conditions that no changed node reads. Returns those that only warn.
+    ///
+    /// # Errors
+    /// Returns the others that are false.
+    fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors> {
+        Ok(Vec::new())
     }
 
     /// Removes the values that were filled in, except those that decided which nodes exist.
@@ -244,6 +274,31 @@ pub trait Specified: Send + 'static {
 }
 
 impl Specified for CachedConfig {
+    fn check_answer(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+        data: &Data,
+    ) -> Result<(), SpecErrors> {
+        self.language()?.check_answer(address, schema, data)
+    }
+
+    fn terraform(&self) -> Option<Arc<Extras>> {
+        self.declarations().terraform.clone()
+    }
+
+    fn begin_apply(&mut self) {
+        if let Some(folder) = self.folder() {
+            folder.evaluation().begin_apply();
+        }
+    }
+
+    fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors> {
+        Ok(self
+            .folder()
+            .map_or(Ok(Vec::new()), |folder| folder.evaluation().check())?)
+    }
+
     fn settings(&self) -> Settings {
         Self::settings(self).clone()
     }
@@ -278,6 +333,9 @@ impl Specified for CachedConfig {
     }
 
     fn import_ids(&mut self) -> Vec<Option<String>> {
+        if let Some(terraform) = &self.declarations().terraform {
+            return terraform.waiting_imports.clone();
+        }
         self.evaluated_cue()
             .map_or_else(Vec::new, |cue| cue.import_ids())
     }
@@ -291,9 +349,9 @@ impl Specified for CachedConfig {
     }
 
     fn plain_evaluation(
-        &self,
+        &mut self,
         answers: Vec<Answer>,
-    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
+    ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
         Self::plain_evaluation(self, answers)
     }
 

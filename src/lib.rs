@@ -42,8 +42,8 @@
 
 #[doc(inline)]
 pub use pravo_engine::{
-    Address, Applied, ApplyOptions, CancelToken, Diagnostic, Error, Event, Help, InitOptions,
-    Label, Listener, LogMask, Operation, PlanOptions, Planned, Position, Project, ProjectOptions,
-    Refresh, Resource, SavedPlan, Selection, Severity, State, TransactionId,
+    Address, Applied, ApplyOptions, Assignment, CancelToken, Diagnostic, Error, Event, Help,
+    InitOptions, Label, Listener, LogMask, Operation, PlanOptions, Planned, Position, Project,
+    ProjectOptions, Refresh, Resource, SavedPlan, Selection, Severity, State, TransactionId,
     serve_bundled_provider,
 };

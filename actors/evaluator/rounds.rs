@@ -5,6 +5,8 @@ use super::state::{Claims, Discovered, Opinion};
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use actix::{AtomicResponse, Handler, Message};
+use pravo_spec::SpecErrors;
+use pravo_state::Diagnostic;
 use std::sync::Arc;
 
 /// Finds the nodes again, with the values of those that are marked here as planned.
@@ -26,6 +28,33 @@ pub(crate) struct Hold(pub(crate) Vec<usize>);
 #[derive(Message)]
 #[rtype(result = "Result<Opinion, RunError>")]
 pub(crate) struct AskSecondOpinion(pub(crate) Claims);
+
+/// Checks the conditions of a Terraform folder with the values of these nodes. Returns the
+/// warnings.
+#[derive(Message)]
+#[rtype(result = "Result<Vec<Diagnostic>, SpecErrors>")]
+pub(crate) struct CheckConditions(pub(crate) Vec<usize>);
+
+/// Gives the functions that are unknown in a plan their values.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct BeginApply;
+
+impl Handler<CheckConditions> for Evaluator {
+    type Result = AtomicResponse<Self, Result<Vec<Diagnostic>, SpecErrors>>;
+
+    fn handle(&mut self, asked: CheckConditions, _: &mut Self::Context) -> Self::Result {
+        self.lend(move |state| state.check_conditions(&asked.0))
+    }
+}
+
+impl Handler<BeginApply> for Evaluator {
+    type Result = ();
+
+    fn handle(&mut self, _: BeginApply, _: &mut Self::Context) {
+        self.state().begin_apply();
+    }
+}
 
 impl Handler<Discover> for Evaluator {
     type Result = AtomicResponse<Self, Result<Discovered, RunError>>;

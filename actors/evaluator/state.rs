@@ -10,6 +10,7 @@ mod outcome;
 mod providers;
 mod rounds;
 mod secrets;
+mod triggers;
 
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
@@ -18,12 +19,11 @@ use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
 use crate::specified::Specified;
 use pravo_plan::reach::ReadCause;
-use pravo_plan::triggers::{LastChange, Trigger, TriggerNode};
-use pravo_plan::{OutputValue, Reason, Refresh, Triggers};
+use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
 use pravo_spec::{OutputDecl, Position, SpecErrors};
-use pravo_state::{Address, AttributePath, Data, Lock, Mode, Record, Time};
+use pravo_state::{Address, AttributePath, Data, Lock, Record, Time};
 
 use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, Next};
@@ -195,6 +195,8 @@ pub(crate) struct EvalState {
     ephemerals: Vec<EphemeralStatus>,
     /// True once an applied value has replaced a planned one.
     is_applying: bool,
+    /// In a Terraform folder, the nodes that have got their values since the last were filled in.
+    settled: Vec<usize>,
 }
 
 impl EvalState {
@@ -209,6 +211,7 @@ impl EvalState {
             flow: SecretFlow::default(),
             ephemerals: Vec::new(),
             is_applying: false,
+            settled: Vec::new(),
             spec,
             input: PlanInput::of(Known::new(&graph, Records::new()), Time::EPOCH),
             graph: Arc::clone(&graph),
@@ -234,6 +237,7 @@ impl EvalState {
         self.ephemerals = vec![EphemeralStatus::NotRequested; graph.ephemerals.list.len()];
         self.providers.clear();
         self.secrets = None;
+        self.settled.clear();
         self.flow.add_sources(&graph);
         self.graph = graph;
     }
@@ -256,13 +260,23 @@ impl EvalState {
 
     /// Restores the node values of a saved plan.
     pub(crate) fn restore(&mut self, nodes: Vec<(usize, PublishedValue)>) {
+        let graph = Arc::clone(&self.graph);
         for (index, published) in nodes {
             self.enter(index, published);
+            for dependency in graph.graph.upstream(index) {
+                self.settle(*dependency);
+            }
         }
+    }
+
+    pub(crate) fn begin_apply(&mut self) {
+        self.spec.begin_apply();
+        self.providers.retain(|_, provider| provider.is_known());
     }
 
     fn take_input(&mut self, input: PlanInput) {
         self.input = input;
+        self.settled.clear();
         self.reset_secrets();
         self.providers.clear();
         self.forget_ephemerals();
@@ -273,7 +287,10 @@ impl EvalState {
         let Some(index) = self.graph.index(address) else {
             return;
         };
-        if self.nodes[index].filled && !std::mem::replace(&mut self.is_applying, true) {
+        if self.nodes[index].filled
+            && !self.graph.is_terraform()
+            && !std::mem::replace(&mut self.is_applying, true)
+        {
             self.forget_planned_values();
         }
         self.enter(
@@ -305,6 +322,7 @@ impl EvalState {
             self.learn(index, object);
         }
         self.nodes[index].published = published;
+        self.settle(index);
         if !std::mem::take(&mut self.nodes[index].filled) {
             return;
         }
@@ -348,8 +366,27 @@ impl EvalState {
             .map_err(|problem| SpecErrors::one(format!("the record of {}: {problem}", record.addr)))
     }
 
+    /// Has a node filled in together with the next ones. A local of Terraform that reads all
+    /// instances of a block would otherwise be computed again for each of them.
+    fn settle(&mut self, index: usize) {
+        if self.graph.is_terraform()
+            && !self.nodes[index].is_held()
+            && !self.graph.graph.downstream(index).is_empty()
+        {
+            self.settled.push(index);
+        }
+    }
+
     /// Fills the values of these nodes and their dependencies into the specification.
     fn fill(&mut self, indexes: &[usize]) -> Result<(), SpecErrors> {
+        if indexes.iter().any(|index| !self.nodes[*index].filled) {
+            let settled = std::mem::take(&mut self.settled);
+            self.fill_exactly(&settled)?;
+        }
+        self.fill_exactly(indexes)
+    }
+
+    fn fill_exactly(&mut self, indexes: &[usize]) -> Result<(), SpecErrors> {
         for index in self.unfilled_dependencies(indexes) {
             self.fill_one(index)?;
         }
@@ -381,7 +418,11 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         let node = &graph.nodes[index];
         self.nodes[index].waits = false;
-        if node.ignored.is_empty() || self.pending_upstream(index).is_empty() {
+        // In Terraform, readers see the object and never the text.
+        if graph.is_terraform()
+            || node.ignored.is_empty()
+            || self.pending_upstream(index).is_empty()
+        {
             return Ok(object);
         }
         let config = self
@@ -443,30 +484,6 @@ impl EvalState {
         ))
     }
 
-    /// Evaluates the `replace_triggered_by` of a node.
-    pub(crate) fn triggers(&mut self, address: &Address) -> Result<Triggers, SpecErrors> {
-        self.triggers_at(self.index(address)?)
-    }
-
-    fn triggers_at(&mut self, index: usize) -> Result<Triggers, SpecErrors> {
-        let graph = Arc::clone(&self.graph);
-        let names = &graph.nodes[index].decl.extras.lifecycle.triggers;
-        if names.is_empty() {
-            return Ok(Triggers::default());
-        }
-        self.fill(graph.graph.upstream(index))?;
-        let mut values = Vec::new();
-        let triggers = self.spec.triggers(graph.graph.address(index));
-        for (name, value) in names.iter().zip(self.discreet(triggers)?) {
-            let trigger = match value {
-                Some(value) => Trigger::Value(value),
-                None => Trigger::Nodes(self.nodes_in(name)?),
-            };
-            values.push((name, trigger));
-        }
-        Ok(Triggers::new(values))
-    }
-
     /// Returns the `$import` of a node that has no record.
     ///
     /// # Errors
@@ -482,7 +499,14 @@ impl EvalState {
         }
         let address = &decl.address;
         let wrong = |what: String| {
-            let text = format!("{address}.$import: {what}");
+            let text = format!(
+                "{address}{}: {what}",
+                if graph.is_terraform() {
+                    ": import"
+                } else {
+                    ".$import"
+                }
+            );
             Err(SpecErrors::at(text, decl.position.as_ref()))
         };
         let id = self.spec.import(address);
@@ -505,31 +529,6 @@ impl EvalState {
         }
     }
 
-    /// Returns the nodes at and below a path. Their values are unknown where there are none yet.
-    fn nodes_in(&self, path: &str) -> Result<Vec<TriggerNode>, SpecErrors> {
-        let nodes = self.graph.nodes.iter().enumerate();
-        let nodes = nodes.filter(|(_, node)| node.decl.address.is_in(path));
-        let node = |(index, _)| {
-            let object = self.value(index)?;
-            Ok(TriggerNode {
-                object: object.map_or(Data::Unknown, |object| Data::clone(&object)),
-                last_change: self.last_change(index),
-            })
-        };
-        nodes.map(node).collect()
-    }
-
-    fn last_change(&self, index: usize) -> LastChange {
-        let node = &self.nodes[index];
-        let recorded = self.record(index).and_then(|record| record.applied_at);
-        match node.applied_at.or(recorded) {
-            _ if self.graph.nodes[index].decl.mode == Mode::Data => LastChange::NotRecorded,
-            _ if node.is_pending() => LastChange::Pending,
-            Some(time) => LastChange::At(time),
-            None => LastChange::Never,
-        }
-    }
-
     /// Evaluates all outputs, and saves the evaluation cache. Outputs whose inputs are unchanged
     /// keep their recorded values.
     pub(crate) fn outputs(
@@ -546,7 +545,10 @@ impl EvalState {
                 Some(old) => Ok(old.clone()),
                 None => self.output(decl, &name),
             };
-            values.insert(name, value);
+            // Terraform records no output that is null.
+            if !(self.graph.is_terraform() && value.as_ref().is_ok_and(|it| it.value.is_null())) {
+                values.insert(name, value);
+            }
         }
         if let Err(error) = self.spec.save() {
             tracing::debug!(%error, "the evaluation could not be saved");

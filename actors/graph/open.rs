@@ -29,8 +29,8 @@ pub(crate) struct Open {
     pub(crate) outputs: BTreeSet<String>,
     /// The addresses that a `$from` in an open container may name.
     former: Vec<FormerName>,
-    /// The records whose objects a `$import` in an open container may name.
-    imported: BTreeSet<Address>,
+    /// The records whose objects an open container may import, or that move into one.
+    claimed: BTreeSet<Address>,
 }
 
 /// The nodes that decide each container, by its path. The package has the empty path.
@@ -128,10 +128,19 @@ impl Open {
             stuck_paths,
             held: Vec::new(),
             former: spec.former_names(),
-            imported: imports::named_records(&spec.import_ids(), records, types),
+            claimed: imports::named_records(&spec.import_ids(), records, types),
         };
         open.hold(readers, graph, outputs);
         open
+    }
+
+    /// Keeps each record whose new address lies in an open container.
+    pub(super) fn keep_moving_in(&mut self, moves: Vec<(Address, Address)>) {
+        for (from, to) in moves {
+            if self.contains(to.as_str()) {
+                self.claimed.insert(from);
+            }
+        }
     }
 
     /// Sets the held nodes to these and their dependents, and holds the outputs that read one.
@@ -167,7 +176,7 @@ impl Open {
         let key = &record.origin.provider_key;
         let may_be_named = |address: &Address| {
             self.contains(address.as_str())
-                || self.imported.contains(address)
+                || self.claimed.contains(address)
                 || self.former.iter().any(|name| name.may_be(address))
         };
         let is_stuck = self.stuck_paths.around(record.addr.as_str()).next();

@@ -262,7 +262,8 @@ impl Run<'_> {
             return Err(Stopped::NotStarted);
         }
         if let Some(node) = declared
-            && !(change.removed || node.decl.extras.lifecycle.triggers.is_empty())
+            && !change.removed
+            && node.decl.extras.lifecycle.has_triggers()
         {
             self.triggers = self.evaluate_triggers(node).await?;
         }
@@ -281,7 +282,15 @@ impl Run<'_> {
             (Action::NoOp, _) if change.removed => self.drop_record().await,
             (Action::Delete, _) => self.delete(None).await,
             (Action::NoOp, Some(node)) => self.rewrite(node).await,
-            (Action::Read, Some(node)) => self.read(node).await,
+            (Action::Read, Some(node)) => match self.read(node).await {
+                Err(Stopped::Failed(error)) if node.decl.extras.may_fail => {
+                    self.context
+                        .progress
+                        .warn_of_failed_check(self.address, &error);
+                    self.publish(&pravo_state::Data::Unknown).await
+                }
+                result => result,
+            },
             (Action::Replace, Some(node)) if self.part == Part::End => {
                 self.delete(Some(node)).await
             }

@@ -8,6 +8,7 @@ use crate::graph::ephemerals::Reader;
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use pravo_plan::propagation::Outcome;
+use pravo_state::Data;
 use std::sync::Arc;
 
 /// The result of visiting a node.
@@ -50,7 +51,19 @@ pub(super) async fn declared(context: &NodeContext, input: NodeInput, reached: b
     let finding = match diff(context, index).await {
         Ok(NodeDecision::Reach(task)) => {
             let work = input.work(context, Aim::Declared(task));
-            let finding = Finding::Asked(Box::new(plan::run(context, work).await));
+            let mut report = plan::run(context, work).await;
+            if let Err(error) = &report.result
+                && context.graph.nodes[index].decl.extras.may_fail
+            {
+                context
+                    .progress
+                    .warn_of_failed_check(&report.address, error);
+                report.result = Ok(Planned::Same {
+                    reasons: Vec::new(),
+                    news: Some(Data::Unknown.into()),
+                });
+            }
+            let finding = Finding::Asked(Box::new(report));
             check_answer(context, index, finding).await
         }
         Ok(decision) => Finding::Decided(decision),

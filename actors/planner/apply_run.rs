@@ -10,6 +10,7 @@ mod policies;
 mod review;
 
 use super::{ApplyPlan, Inbox, PhaseMessage};
+use crate::evaluator::rounds::BeginApply;
 use crate::evaluator::state::{PlanInput, PublishedValue};
 use crate::evaluator::{Load, Restore};
 use crate::graph::policy::PolicyChecker;
@@ -69,6 +70,7 @@ pub(super) async fn apply_plan(
     if later.is_some() {
         restore(context, &plan).await?;
     }
+    context.evaluator.ask(BeginApply).await?;
     let (id, txn) = stored.unzip();
     let txn = txn.unwrap_or_else(|| TransactionId::make(context.nodes.clock.as_ref()));
     let kind = if plan.is_destroy() {
@@ -235,6 +237,12 @@ impl ApplyRun<'_> {
         self.run_steps(&order).await;
         self.doubt_after_steps().await;
         let mut applied = self.count();
+        if applied.error.is_none()
+            && !self.plan.is_destroy()
+            && let Err(error) = self.check_conditions().await
+        {
+            fail(&mut applied, error);
+        }
         let has_outputs = !self.plan.outputs.is_empty();
         if has_outputs {
             take_outputs(&mut applied, self.outputs().await);

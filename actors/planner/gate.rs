@@ -68,7 +68,14 @@ impl Gate {
     fn ask(&self, record: &Record, cause: Cause) -> DestroyDecision {
         let graph = &self.graph;
         let indexes = self.nodes_naming(record);
-        let written = |index: &usize| graph.recorded_lifecycle(Some(*index), record);
+        let mut written = Vec::from_iter(
+            indexes
+                .iter()
+                .map(|index| graph.recorded_lifecycle(Some(*index), record)),
+        );
+        if written.is_empty() {
+            written.extend(graph.lifecycle_of_block(record));
+        }
         let mut named_by = indexes.iter().map(|index| graph.graph.address(*index));
         let unread = graph.unread_protection.as_ref().filter(|unread| {
             cause == Cause::Destroy && (unread.is_broken || graph.open.keeps(record))
@@ -80,7 +87,7 @@ impl Gate {
         decide(&Request {
             record,
             cause,
-            written: indexes.iter().map(written).collect(),
+            written,
             named_by: named_by.find(|address| **address != record.addr),
             unread_protection: unread.map(|unread| unread.place.as_str()),
             also_held_by: twin.or_else(importer),
@@ -193,6 +200,11 @@ impl Gate {
             _ => format!("{address}: would be destroyed, but {objection}"),
         });
         let advice = match objection {
+Objection::Protected if self.graph.is_terraform() => match self.graph.lifecycle_of_block(record) {
+Some(_) => "take prevent_destroy out of its block to allow that".to_owned(),
+None => "if it has a new name, add a moved block; to destroy it, add a removed block \
+                         with lifecycle { destroy = true }".to_owned(),
+},
             Objection::Protected if self.nodes_naming(record).is_empty() => {
                 "if it has a new name, give that to its record with \"pravo state mv\"\n  to destroy it, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
                  remove it"

@@ -235,6 +235,7 @@ fn header(context: &RunContext, findings: &Findings, input: &Options) -> Header 
             .to_owned(),
         tags: input.tags.clone(),
         inject_vars: input.inject_vars,
+        is_terraform: context.graph.is_terraform(),
         fingerprint: context.graph.fingerprint.clone(),
         mode: if input.destroy {
             PlanMode::Destroy
@@ -304,6 +305,9 @@ async fn outputs(
                 .provide(Reader::Output(index))
                 .await?;
             chosen.insert(output.address.as_str());
+            if !context.graph.open.outputs.contains(output.address.as_str()) {
+                wanted.remove(output.address.as_str());
+            }
         }
     }
     for (name, value) in context

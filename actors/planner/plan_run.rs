@@ -177,12 +177,13 @@ impl<'a> PlanRun<'a> {
         }
         self.removed().await?;
         let is_whole = !self.options.destroy && self.findings.left_out.is_empty();
-        if self.options.refresh == Refresh::All && is_whole {
+        if self.options.refresh == Refresh::All && is_whole && !self.context.graph.is_terraform() {
             self.start_all_providers().await?;
         }
         self.finish()?;
         self.refuse_held_replacements()?;
         if !self.options.destroy && !self.options.drift {
+            warnings.extend(self.check_conditions().await?);
             self.confirm_destruction().await?;
         }
         let deciding_values = self.deciding_values();

@@ -295,15 +295,16 @@ impl Specified for Sketch {
     }
 
     fn plain_evaluation(
-        &self,
+        &mut self,
         answers: Vec<Answer>,
-    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
+    ) -> Result<Option<Box<dyn pravo_spec::SecondOpinion>>, SpecErrors> {
         let load = |root| {
             let options = LoadOptions {
                 root,
                 ..LoadOptions::default()
             };
             PlainEvaluation::load(&Default::default(), &options, answers)
+                .map(|it| Box::new(it) as _)
         };
         self.text.clone().map(load).transpose()
     }
@@ -369,6 +370,8 @@ impl Specified for Sketch {
                 imports: node.import.is_some(),
                 position: None,
                 extras: NodeExtras {
+                    awaited: None,
+                    may_fail: false,
                     refresh: node.refresh.clone(),
                     lifecycle: node.lifecycle.clone(),
                     from: node.from.clone(),

@@ -1,5 +1,7 @@
 //! Finds the providers of each module: their sources, their versions and their instances.
 
+pub use pravo_state::record::tfstate::full_source;
+
 use crate::code::{identifier, import};
 use crate::folder::{Folder, Module, parse_file};
 use crate::moved::steps;
@@ -112,16 +114,6 @@ impl Module {
         self.all("provider")
             .map(|(_, block)| Instance::of(block))
             .collect()
-    }
-}
-
-/// Completes a source address. Both public registries stand for the same providers.
-pub fn full_source(source: &str) -> String {
-    let source = source.to_lowercase().replace("registry.terraform.io/", "");
-    match source.matches('/').count() {
-        0 => format!("registry.opentofu.org/hashicorp/{source}"),
-        1 => format!("registry.opentofu.org/{source}"),
-        _ => source,
     }
 }
 

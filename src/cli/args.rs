@@ -7,6 +7,7 @@ mod plans;
 mod refusal;
 mod spelling;
 mod state;
+mod terraform;
 
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use keys::{Id, Protect};
@@ -19,8 +20,9 @@ pub(crate) use refusal::EarlyExit;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};
 use std::path::PathBuf;
+pub(crate) use terraform::{FolderFlags, Workspace};
 
-/// Plans and applies infrastructure from a CUE specification, as a graph of resources.
+/// Plans and applies infrastructure from CUE or a Terraform folder, as a graph of resources.
 #[derive(Debug, Parser)]
 #[command(name = "pravo", version, args_override_self = true)]
 #[command(after_help = "Example:\n  pravo init && pravo plan && pravo apply")]
@@ -79,6 +81,9 @@ pub(crate) struct Global {
         hide_possible_values = true
     )]
     pub(crate) color: When,
+    /// The flags that only a Terraform folder has.
+    #[arg(skip)]
+    pub(crate) folder: FolderFlags,
 }
 
 /// Arguments of `import`.
@@ -233,6 +238,9 @@ pub(crate) enum Command {
     /// Inspect and edit the recorded resources, read the log, and release locks
     #[command(subcommand)]
     State(State),
+    /// List, create and select the workspaces of a Terraform folder
+    #[command(subcommand)]
+    Workspace(Workspace),
     /// Inspect the policies that the state records
     #[command(subcommand)]
     Policy(Policy),
@@ -352,14 +360,24 @@ pub(crate) fn whole_grammar() -> clap::Command {
 pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, EarlyExit> {
     let mut grammar = Cli::command();
     grammar.build();
-    let line = spelling::read(&grammar, arguments);
+    let translated = terraform::translate(&grammar, arguments).map_err(EarlyExit::Usage)?;
+    let (words, folder) = translated.unzip();
+    let arguments = words.as_deref().unwrap_or(arguments);
+
+    let mut line = spelling::read(&grammar, arguments);
+    line.is_terraform = folder.is_some();
+    if line.command.starts_with("workspace") && !line.is_terraform && !asks_for_help(arguments) {
+        return Err(refusal::no_workspaces());
+    }
+
     let words = std::iter::once("pravo").chain(line.words.iter().map(String::as_str));
     let matches = grammar.try_get_matches_from_mut(words);
     if let Ok(matches) = &matches {
         refusal::flags_before_subcommand(matches)?;
     }
     match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
-        Ok(cli) => {
+        Ok(mut cli) => {
+            cli.global.folder = folder.unwrap_or_default();
             refusal::unfit_for_json(&cli)?;
             Ok(Parsed {
                 cli,

@@ -23,6 +23,7 @@ mod untaint;
 mod validate;
 mod view;
 mod why;
+mod workspace;
 
 use crate::args::{Command, Plugin, Policy};
 use crate::context::Context;
@@ -65,6 +66,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Untaint { address } => untaint::run(context, &address),
         Command::Output(arguments) => output::run(context, &arguments),
         Command::State(command) => state::run(context, command),
+        Command::Workspace(command) => workspace::run(context, command),
         Command::Version => {
             let version = env!("CARGO_PKG_VERSION");
             context.ui.result(&if context.global.json {

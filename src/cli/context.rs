@@ -22,6 +22,8 @@ pub(crate) struct Context {
     pub(crate) global: Global,
     pub(crate) ui: Ui,
     pub(crate) project: Project,
+    /// True if the root is a Terraform folder.
+    pub(crate) is_terraform: bool,
     /// The first Ctrl-C cancels it.
     pub(crate) cancel: CancelToken,
     pub(crate) interrupts: Arc<Interrupts>,
@@ -66,6 +68,8 @@ impl Context {
         options.environment = system::variables();
         options.tags = global.tags.clone();
         options.inject_vars = global.inject_vars;
+        options.variables = global.folder.variables.clone();
+        options.workspace = global.folder.workspace.clone();
         options.actor = global.actor.clone();
         options.reason = global.reason.clone();
         options.command = recorded;
@@ -81,6 +85,7 @@ impl Context {
         std::env::set_current_dir(project.root())
             .map_err(|error| format!("cannot run in {}: {error}", global.root.display()))?;
         Ok(Self {
+            is_terraform: project.is_terraform(),
             global,
             ui,
             project,
@@ -93,6 +98,15 @@ impl Context {
     /// Ends the lines of progress with an empty one, if there were any.
     pub(crate) fn end_progress(&self) {
         self.printer.end_progress();
+    }
+
+    /// Returns the address of a record, spelt as in the language of the root.
+    pub(crate) fn address_of(&self, record: &pravo_state::Record) -> String {
+        if self.is_terraform {
+            record.terraform_address()
+        } else {
+            record.addr.to_string()
+        }
     }
 
     /// Prints a result: as text, or as a document where JSON is wanted.

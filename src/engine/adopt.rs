@@ -84,6 +84,7 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
     .map_err(wrong)?;
     if !only_looks {
         check_complete(&folder, &inputs)?;
+        refuse_outdated_file(context, options)?;
     }
     let mut recorded = match state_path(&context.root, &folder, options) {
         Err(_) if only_looks && options.state.is_none() => Recorded::default(),
@@ -136,6 +137,28 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
         (Err(error), _) => return Err(reject(context, draft, options, &adoption.remarks, &error)),
     }
     Ok(adoption)
+}
+
+/// Fails if pravo has applied in this folder, so that the state file lacks those changes. An export
+/// has them.
+fn refuse_outdated_file(context: &Context, options: &AdoptOptions) -> Result<(), Error> {
+    // A folder in which pravo has never been initialised needs no access to its backend.
+    if !context.is_terraform || pravo_spec::generate::generated_sources(&context.root).is_empty() {
+        return Ok(());
+    }
+    let Ok(state) = context.read_state() else {
+        return Ok(());
+    };
+
+    match crate::terraform::take_over::link(&state) {
+        Some(link) if link.has_changes && (link.exported.is_none() || options.state.is_none()) => {
+            Err(Error::failed(
+                "pravo has applied in this folder; run \"pravo state export-tfstate FILE\", and \
+                 adopt with -state FILE",
+            ))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Checks that all variables have values and all modules are installed.

@@ -3,7 +3,6 @@
 use crate::error::Error;
 use crate::project::Project;
 use pravo_spec::generate::{StoredTypes, generated_sources, schema_path};
-use pravo_spec::module_directory;
 use pravo_state::{Attribute, AttributeKind, Block, Type};
 use serde::Serialize;
 
@@ -113,11 +112,12 @@ fn entry(name: &str, category: Category, source: &str, types: &StoredTypes) -> E
 }
 
 fn read_schemas(project: &Project) -> Result<Vec<(String, StoredTypes)>, Error> {
-    let (module, mut providers) = (module_directory(project.root()), Vec::new());
-    for source in generated_sources(&module) {
-        let path = schema_path(&source)?;
-        let bytes = std::fs::read(module.join(&path)).map_err(|error| error.to_string());
+    let mut providers = Vec::new();
+    for source in generated_sources(project.root()) {
+        let path = schema_path(project.root(), &source)?;
+        let bytes = std::fs::read(&path).map_err(|error| error.to_string());
         let types = bytes.and_then(|bytes| StoredTypes::read(&bytes));
+        let path = path.strip_prefix(project.root()).unwrap_or(&path).display();
         providers.push((source, types.map_err(|error| format!("{path}: {error}"))?));
     }
     if providers.is_empty() {

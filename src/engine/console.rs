@@ -4,8 +4,9 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::eval::eval;
 use crate::project::Project;
+use crate::terraform::recorded;
+use crate::terraform::take_over::Access;
 use pravo_spec::Showing;
-use pravo_terraform::Console;
 
 /// Returns the value of an expression, as lines of text.
 pub type Answer<'a> = dyn Fn(&str) -> Result<String, Error> + 'a;
@@ -26,15 +27,20 @@ pub fn open<T>(project: &Project, session: impl FnOnce(&Answer<'_>) -> T) -> Res
         }));
     }
 
-    let context = Context::begin(project);
-    if !context.tags.is_empty() {
-        return Err(Error::failed(
-            "-t is for a CUE root; give a variable of Terraform its value with TF_VAR_NAME",
-        ));
-    }
-    let console = Console::load(&*context).map_err(Error::Specification)?;
-    Ok(session(&|line| match console.answer(line) {
-        Ok(text) => Ok(text + "\n"),
-        Err(error) => Err(Error::Specification(vec![error])),
+    let context = &Context::begin(project);
+    let mut root = if context.is_terraform {
+        let opened = context.open_root(&context.settings()?, Access::Look, None)?;
+        recorded::evaluate(context, &opened.state)?
+    } else {
+        recorded::with_records(context, &Default::default())?
+    };
+
+    let evaluation = root
+        .as_terraform()
+        .expect("it was loaded as a folder")
+        .evaluation();
+    evaluation.begin_apply();
+    Ok(session(&|line| {
+        Ok(evaluation.answer(line).map_err(Error::Specification)? + "\n")
     }))
 }

@@ -9,7 +9,8 @@ mod trust;
 use crate::error::Error;
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
-use pravo_plan::saved::{Inputs, Saved};
+use crate::terraform::Variables;
+use pravo_plan::saved::{Inputs, Saved, TerraformInputs};
 use pravo_spec::settings::Part;
 use pravo_spec::{
     Cache, CachedConfig, Environment, ExternalValues, Language, LoadOptions, Settings,
@@ -37,6 +38,12 @@ pub(crate) struct Context {
     /// The tags of the project, or of the saved plan that is applied.
     pub(crate) tags: Vec<String>,
     pub(crate) inject_vars: bool,
+    /// True if the root is a Terraform folder.
+    pub(crate) is_terraform: bool,
+    /// The inputs of a Terraform folder in the saved plan that is applied.
+    pub(crate) planned: Option<TerraformInputs>,
+    /// The time at which the operation began.
+    pub(crate) began: Time,
     /// The system variables of `-T`, the same for the whole operation.
     system: Option<Vec<(String, String)>>,
     /// The clock, which follows that of a bucket.
@@ -82,6 +89,9 @@ impl Context {
             platform,
         } = project.clone();
         ContextGuard(Self {
+            is_terraform: project.is_terraform(),
+            planned: None,
+            began: Machine::default().now(),
             machine: Arc::default(),
             pinned: Arc::default(),
             system: options
@@ -102,15 +112,19 @@ impl Context {
     }
 
     /// Returns the values that the specification read from this machine, for a saved plan.
-    pub(crate) fn inputs(&self, specification: &CachedConfig) -> Inputs {
+    pub(crate) fn inputs(&self, specification: &mut CachedConfig) -> Result<Inputs, Error> {
         let names = specification.variables().into_iter();
         let values = names.map(|name| (name.clone(), self.variable(&name).ok()));
-        Inputs {
+        Ok(Inputs {
             system: self.system.clone(),
             environment: values.collect(),
             remote: self.pinned.outputs().clone(),
             files: specification.files().clone(),
-        }
+            terraform: specification
+                .folder()
+                .map(|it| self.terraform_inputs(it))
+                .transpose()?,
+        })
     }
 
     /// Returns this context with the tags and variables of a saved plan.
@@ -118,6 +132,7 @@ impl Context {
         let mut context = self.clone();
         context.tags = saved.plan.header.tags.clone();
         context.inject_vars = saved.plan.header.inject_vars;
+        context.planned = saved.inputs.terraform.clone();
         context.system = saved.inputs.system.clone();
         context.pinned = Arc::new(self.pinned.with(&saved.inputs));
         context
@@ -141,7 +156,7 @@ impl Context {
         self.machine.now()
     }
 
-    /// Returns the options for loading the specification.
+    /// Returns the options for loading CUE.
     pub(crate) fn load_options(&self) -> LoadOptions {
         LoadOptions {
             root: self.root.clone(),
@@ -150,6 +165,7 @@ impl Context {
             modules: self.platform.module_cache_dir(),
             environment: Environment::new(Arc::new(self.clone())),
             unfinished: false,
+            terraform: None,
         }
     }
 
@@ -166,7 +182,7 @@ impl Context {
 
     /// Like [`Context::load`], for a root in any language.
     pub(crate) fn load_any(&self) -> Result<Box<dyn Language>, Error> {
-        let mut options = self.load_options();
+        let mut options = self.options_for_root(Variables::MayBeUnknown)?;
         options.environment = options.environment.without_outputs();
         Ok(self.while_busy(EVALUATING, || pravo_spec::load(&options))?)
     }
@@ -181,9 +197,8 @@ impl Context {
             let directory = dir.join("evaluations");
             Cache::new(directory, stamp)
         });
-        Ok(self.while_busy(EVALUATING, || {
-            CachedConfig::load(self.load_options(), cache)
-        })?)
+        let options = self.options_for_root(Variables::Required)?;
+        Ok(self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?)
     }
 
     /// Loads `$settings`, even if the rest of the specification is wrong.
@@ -196,6 +211,14 @@ impl Context {
 
     /// Like [`Context::settings`], and also returns the error of the rest of the specification.
     pub(crate) fn settings_and_error(&self) -> Result<(Settings, Option<Error>), Error> {
+        if self.is_terraform {
+            let own = self.folder_options(Variables::MayBeUnknown)?;
+            return Ok((
+                pravo_spec::terraform::settings(&self.load_options(), &own)?,
+                None,
+            ));
+        }
+
         match self.cached_config() {
             Ok(specification) => Ok((specification.settings().clone(), None)),
             Err(broken) => {
@@ -227,7 +250,7 @@ impl Context {
     }
 
     /// Emits a warning about the state, which one operation may open more than once.
-    fn warn_once(&self, text: String) {
+    pub(crate) fn warn_once(&self, text: String) {
         if self
             .warned
             .lock()

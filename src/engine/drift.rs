@@ -19,6 +19,7 @@ pub fn drift(project: &Project, due: Option<usize>, cancel: &CancelToken) -> Res
         drift: true,
         deciding_values: due.map(|_| Default::default()),
         save: true,
+        must_last: false,
         writes: Writes::Reads,
         ..Options::default()
     };

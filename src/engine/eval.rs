@@ -21,6 +21,12 @@ pub fn eval(
     showing: Showing,
 ) -> Result<Vec<String>, Error> {
     let context = &Context::begin(project);
+    if context.is_terraform {
+        return Err(Error::failed(
+            "eval is for CUE; in a Terraform folder, use \"pravo console\"",
+        ));
+    }
+
     // An expression can refer to types that the specification does not.
     let mut specification = if showing.all || !expressions.is_empty() {
         Specification::load_whole(&context.load_options())?
@@ -82,7 +88,7 @@ pub(crate) fn fill(
 }
 
 /// Returns the recorded attributes, or `None` if the record has another type or schema version.
-fn recorded(record: &Record, node: Option<&NodeDecl>, schema: &Schema) -> Option<Data> {
+pub(crate) fn recorded(record: &Record, node: Option<&NodeDecl>, schema: &Schema) -> Option<Data> {
     let is_its = |node: &NodeDecl| {
         record.origin.type_name == node.resource_type.type_name
             && record.mode == node.mode

@@ -31,15 +31,18 @@ pub fn import(
     let run = match file {
         None => Run::start(context, Options::default(), cancel)?,
         Some(file) => {
+            if context.is_terraform {
+                return Err(Error::failed(
+                    "-generate writes CUE, so it is not for a Terraform folder",
+                ));
+            }
             check(context, file, address)?;
             let mut options = context.load_options();
             options.unfinished = true;
             let mut specification = CachedConfig::load(options, None)?;
-            let cue = specification.evaluated_cue().ok_or_else(|| {
-                Error::failed("-generate writes CUE, so it is not for a Terraform folder")
-            })?;
-            check_unwritten(cue, address)?;
-
+            if let Some(cue) = specification.evaluated_cue() {
+                check_unwritten(cue, address)?;
+            }
             Run::with(
                 context,
                 specification,
@@ -49,6 +52,7 @@ pub fn import(
             )?
         }
     };
+    run.begin_changes()?;
     run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()))
 }
 

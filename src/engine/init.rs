@@ -10,6 +10,7 @@ use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use packages::Module;
 use pravo_actors::Found;
+use pravo_actors::plugins::LOCK_FILE;
 use pravo_install::{Installer, Options, Taken};
 use pravo_spec::generate::{built_in_files, generate};
 use pravo_spec::{Specification, provider_imports, provider_versions};
@@ -20,9 +21,7 @@ use std::fs;
 use std::path::Path;
 
 /// The lock file of Terraform and OpenTofu, which has the same format as pravo's.
-const TERRAFORM_LOCK: &str = ".terraform.lock.hcl";
-
-const LOCK_FILE: &str = "pravo.lock.hcl";
+pub(crate) const TERRAFORM_LOCK: &str = ".terraform.lock.hcl";
 
 /// The options of [`Project::init`]. Start from the default and set the fields that you need.
 #[derive(Clone, Debug, Default)]
@@ -30,6 +29,9 @@ const LOCK_FILE: &str = "pravo.lock.hcl";
 pub struct InitOptions {
     /// If true, chooses the newest allowed versions, whatever the lock file says.
     pub upgrade: bool,
+    /// For a Terraform folder, the values of `-backend-config`. They are kept for all later
+    /// operations. With `None`, those of an earlier `init` stay.
+    pub backend: Option<Vec<crate::Assignment>>,
 }
 
 /// The result of [`init`].
@@ -52,6 +54,10 @@ pub struct Report {
 /// Fails if a provider can't be installed or a file can't be written.
 pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error> {
     let context = &Context::begin(project);
+    if context.is_terraform {
+        return crate::terraform::init::init(context, arguments);
+    }
+
     look(context)?;
     warn_of_missing_configuration(context);
     let imports = provider_imports(&context.root);
@@ -113,9 +119,20 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
     })
 }
 
-fn emit(context: &Context, event: pravo_install::Event<'_>) {
+pub(crate) fn emit(context: &Context, event: pravo_install::Event<'_>) {
     match event {
         pravo_install::Event::Warning(text) => context.warn(text),
+        pravo_install::Event::Module {
+            source,
+            version,
+            done,
+            total,
+        } => context.emit(&Event::Downloading {
+            source: source.to_owned(),
+            version: version.to_owned(),
+            done,
+            total,
+        }),
         pravo_install::Event::Waiting { why, pause } => context.emit(&Event::Retrying {
             reason: why.to_owned(),
             pause,
@@ -134,13 +151,21 @@ fn emit(context: &Context, event: pravo_install::Event<'_>) {
     }
 }
 
-fn options(context: &Context, arguments: &InitOptions) -> Options {
+pub(crate) fn options(context: &Context, arguments: &InitOptions) -> Options {
     let plugins = installer_for(context, BTreeMap::new()).options;
     let mut options = Options::new(plugins, context.platform.public_variables());
     options.cache = context.platform.path("TF_PLUGIN_CACHE_DIR");
     options.upgrade = arguments.upgrade;
     options.offline = context.platform.variable("PRAVO_OFFLINE").is_some();
     options
+}
+
+/// Returns the word for the place that a plugin was taken from.
+pub(crate) fn origin(taken: Taken, found: &Found) -> String {
+    match taken {
+        Taken::Found => found.located.origin.to_string(),
+        taken => taken.to_string(),
+    }
 }
 
 /// Checks that the directory has readable CUE files.
@@ -196,10 +221,7 @@ impl Work<'_> {
                     self.wrote.push(directory);
                 }
             }
-            let origin = match taken {
-                Taken::Found => found.located.origin.to_string(),
-                taken => taken.to_string(),
-            };
+            let origin = origin(taken, &found);
             self.done.insert(source, (found, origin));
         }
         Ok(())

@@ -28,7 +28,7 @@ mod schemas;
 pub mod state;
 pub mod stored;
 pub mod surroundings;
-mod terraform;
+pub mod terraform;
 pub mod validate;
 
 pub use api::{Applied, Planned, Resource, SavedPlan, State, serve_bundled_provider};
@@ -42,5 +42,6 @@ pub use pravo_plan::saved::Selection;
 pub use pravo_state::{
     Address, Diagnostic, Event, Help, Label, Operation, Position, Severity, TransactionId,
 };
+pub use pravo_terraform::Assignment;
 pub use project::{Listener, Project, ProjectOptions};
 pub use saved::ApplyOptions;

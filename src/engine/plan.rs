@@ -83,6 +83,9 @@ pub enum Purpose {
     Save,
     /// The plan is applied at once.
     Apply,
+    /// The plan is applied if somebody confirms it. A Terraform folder is not taken over before
+    /// that.
+    Confirm,
     /// The plan may be saved, stored or applied.
     Any,
 }
@@ -128,6 +131,7 @@ pub fn explain(project: &Project, options: &PlanOptions) -> Result<Plan, Error> 
     while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
         let session = Options {
             explain: true,
+            must_last: false,
             writes: Writes::Reads,
             ..options.for_session(lock_timeout)
         };
@@ -139,6 +143,7 @@ pub fn explain(project: &Project, options: &PlanOptions) -> Result<Plan, Error> 
 pub struct Pending {
     saved: Saved,
     rules: Named,
+    options: PlanOptions,
     /// The purpose, or [`Purpose::Save`] for a read-only plan.
     purpose: Purpose,
     /// The approvals that the plan needs, once the policies have let it pass.
@@ -162,20 +167,33 @@ impl Pending {
         purpose: Purpose,
         explain: bool,
     ) -> Result<Self, Error> {
-        let context = Context::begin(project);
+        Self::in_context(Context::begin(project), options, purpose, explain)
+    }
+
+    fn in_context(
+        context: ContextGuard,
+        options: &PlanOptions,
+        purpose: Purpose,
+        explain: bool,
+    ) -> Result<Self, Error> {
         let rules = policies::given(&context, &options.policies)?;
         let (purpose, writes) = match purpose {
             Purpose::Show if options.read_only => (purpose, Writes::Nothing),
             _ if options.read_only => (Purpose::Save, Writes::Nothing),
             Purpose::Show | Purpose::Save => (purpose, Writes::AllIfAllowed),
-            Purpose::Apply | Purpose::Any => (purpose, Writes::All),
+            Purpose::Apply | Purpose::Confirm | Purpose::Any => (purpose, Writes::All),
         };
         let (run, plan) = while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
             let session = Options {
                 explain,
                 writes,
                 save: matches!(purpose, Purpose::Save | Purpose::Any),
-                apply_follows: purpose == Purpose::Apply,
+                apply_follows: matches!(purpose, Purpose::Apply | Purpose::Confirm),
+                must_last: match purpose {
+                    Purpose::Show => false,
+                    Purpose::Confirm => context.wants_seal(),
+                    _ => true,
+                },
                 ..options.for_session(lock_timeout)
             };
             let run = Run::start(&context, session, &options.cancel)?;
@@ -185,6 +203,7 @@ impl Pending {
         Ok(Self {
             saved: Saved::new(plan, run.inputs.clone()),
             rules,
+            options: options.clone(),
             purpose,
             checked: None,
             admitted: None,
@@ -273,7 +292,9 @@ impl Pending {
     ) -> Result<Option<String>, Error> {
         match self.purpose {
             Purpose::Save if keep.store => Err(Error::failed("a read-only plan cannot be stored")),
-            Purpose::Show | Purpose::Apply if keep.store || keep.file.is_some() => {
+            Purpose::Show | Purpose::Apply | Purpose::Confirm
+                if keep.store || keep.file.is_some() =>
+            {
                 Err(Error::failed("the plan was not made to be saved"))
             }
             _ => Ok(()),
@@ -321,11 +342,15 @@ impl Pending {
     /// # Errors
     /// Fails if nothing was changed. A later failure is returned in [`Outcome::error`].
     pub fn apply(mut self, starting: impl FnOnce(&Plan)) -> Result<Outcome, Error> {
-        if !matches!(self.purpose, Purpose::Apply | Purpose::Any) {
+        if matches!(self.purpose, Purpose::Show | Purpose::Save) {
             return Err(Error::failed(
                 "a read-only plan cannot be applied directly; save it, and apply the file",
             ));
         }
+        if self.run.is_temporary {
+            self = self.with_lasting_state()?;
+        }
+
         let has_new_policies = self.has_waited && self.run.have_policies_changed(&self.context)?;
         let options = match self.admitted.take() {
             Some(options) if !has_new_policies => options,
@@ -334,7 +359,30 @@ impl Pending {
                 .enforce(&self.context, self.plan(), &self.rules, Approved::Unstored)?,
         };
         starting(self.plan());
-        let plan = self.saved.plan;
-        self.run.call(|session| session.apply_under(options, plan))
+        self.run.apply(options, self.saved.plan)
+    }
+
+    /// Takes over the state of a Terraform folder, and makes the same plan there.
+    fn with_lasting_state(self) -> Result<Self, Error> {
+        drop(self.run);
+        let again = Self::in_context(self.context, &self.options, Purpose::Apply, false)?;
+
+        let effects = |plan: &Plan| {
+            let changes = plan.changes.iter().filter(|it| it.is_change());
+            Vec::from_iter(changes.map(|it| {
+                (
+                    it.address.clone(),
+                    it.action,
+                    it.before.clone(),
+                    it.after.clone(),
+                )
+            }))
+        };
+        if effects(again.plan()) != effects(&self.saved.plan) {
+            return Err(Error::stale(
+                "the plan has changed since it was shown; run \"pravo apply\" again",
+            ));
+        }
+        Ok(again)
     }
 }

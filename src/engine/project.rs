@@ -3,7 +3,9 @@
 use crate::error::Error;
 use crate::platform::{self, Platform};
 use pravo_actors::LogMask;
+use pravo_plan::Refresh;
 use pravo_state::Event;
+use pravo_terraform::Assignment;
 use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -24,6 +26,11 @@ pub struct ProjectOptions {
     pub tags: Vec<String>,
     /// If true, fields with `@tag(NAME,var=os)` and the like are set, as with `-T`.
     pub inject_vars: bool,
+    /// For a Terraform folder, the values of `-var` and `-var-file`. The later one wins.
+    pub variables: Vec<Assignment>,
+    /// For a Terraform folder, the workspace. The default is `TF_WORKSPACE`, or else the selected
+    /// one.
+    pub workspace: Option<String>,
     /// The actor that locks, plans and the log record. The default is `PRAVO_ACTOR`.
     pub actor: Option<String>,
     /// The reason that they record. The default is `PRAVO_REASON`.
@@ -53,6 +60,8 @@ impl Default for ProjectOptions {
             environment: Vec::new(),
             tags: Vec::new(),
             inject_vars: false,
+            variables: Vec::new(),
+            workspace: None,
             actor: None,
             reason: None,
             command: "pravo library".to_owned(),
@@ -119,6 +128,21 @@ impl Project {
         let mut project = self.clone();
         change(Arc::make_mut(&mut project.options));
         project
+    }
+
+    /// Returns true if the root is a Terraform folder, and not CUE.
+    pub fn is_terraform(&self) -> bool {
+        pravo_spec::terraform::is_folder(&self.root)
+    }
+
+    /// Returns the `-refresh` that the command line uses unless it is given one. In a Terraform
+    /// folder without a refresh age, that reads every resource.
+    pub fn default_refresh(&self) -> Refresh {
+        if self.is_terraform() {
+            Refresh::Expired
+        } else {
+            Refresh::default()
+        }
     }
 
     /// Returns the absolute path of the root.

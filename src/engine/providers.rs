@@ -45,6 +45,14 @@ pub(crate) fn used_types(
         .map(|node| &*node.resource_type.type_name);
     let recorded = records.values().map(|record| &*record.origin.type_name);
     let all: BTreeSet<&str> = declared.chain(recorded).collect();
+    if let Some(folder) = &specification.declarations().terraform {
+        return Some(
+            all.into_iter()
+                .map(str::to_owned)
+                .chain(folder.types.clone())
+                .collect(),
+        );
+    }
     (!specification.waits()).then(|| all.into_iter().map(str::to_owned).collect())
 }
 

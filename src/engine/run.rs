@@ -9,15 +9,19 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::providers::{installer, sources, used_types};
+use crate::terraform::take_over::{Access, Opened};
 use crate::validate;
 use checkout::why_stale;
 use crossbeam_channel::{Receiver, bounded, select};
-use pravo_actors::{Installer, Job, Loaded, Options, RunError, Session, Writes};
+use pravo_actors::{
+    Applied, ApplyOptions, Installer, Job, Loaded, Options, RunError, Session, Writes,
+};
 use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
 use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
 use pravo_spec::CachedConfig;
+use pravo_spec::terraform::Backend;
 use pravo_state::policy::{Policies, Role};
 use pravo_state::{Address, Event, Time};
 use pravo_store::{Locker, State, moves};
@@ -64,6 +68,10 @@ pub(crate) struct Run {
     pub(crate) inputs: Inputs,
     /// True if other plans have moved records of the saved plan.
     has_moved_records: bool,
+    /// The backend of a Terraform folder.
+    backend: Option<Backend>,
+    /// True if the state is only in memory, because it has not been taken over yet.
+    pub(crate) is_temporary: bool,
 }
 
 impl Run {
@@ -102,7 +110,25 @@ impl Run {
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         let clock = context.clock();
-        let (found, seal) = context.open_with_seal(&specification.settings().state)?;
+        let settings = specification.settings();
+        let backend = settings.backend.clone();
+        let may_take_over = options.must_last && options.writes != Writes::Nothing;
+        let access = if may_take_over {
+            Access::Write
+        } else {
+            Access::Plan
+        };
+        let Opened {
+            state: found,
+            seal,
+            is_temporary,
+        } = context.open_root(settings, access, Some(specification.declarations()))?;
+        if is_temporary && options.must_last {
+            return Err(Error::failed(
+                "a plan can be saved only once pravo has its own state here; leave out -read-only",
+            ));
+        }
+
         let will_plan = !matches!(mode, StartMode::Saved(_));
         let mut loaded = context.wait(Loaded::read(&found, will_plan))?;
         if moves::unfinished(&loaded.records).next().is_some() {
@@ -140,7 +166,8 @@ impl Run {
             options.deciding_values = Some(plan.deciding_values.clone());
         }
         let locker = locker(context, found, seal.as_deref(), &mut options.writes)?;
-        let (inputs, lock_timeout) = (context.inputs(&specification), options.lock_timeout);
+        let inputs = context.inputs(&mut specification)?;
+        let lock_timeout = options.lock_timeout;
         let (events, received) = crossbeam_channel::unbounded();
         let job = Job {
             specification: Box::new(specification),
@@ -174,6 +201,8 @@ impl Run {
             policies: RefCell::default(),
             inputs,
             has_moved_records,
+            backend,
+            is_temporary,
         })
     }
 
@@ -210,6 +239,28 @@ impl Run {
         });
         self.deliver_events();
         Ok(result?)
+    }
+
+    /// Applies a plan.
+    pub(crate) fn apply(&self, options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
+        if plan.has_changes()
+            || plan
+                .changes
+                .iter()
+                .any(|it| it.moved_from().is_some() || it.extras.imported.is_some())
+        {
+            self.begin_changes()?;
+        }
+        self.call(|session| session.apply_under(options, plan))
+    }
+
+    /// Like [`Context::begin_changes`].
+    pub(crate) fn begin_changes(&self) -> Result<(), Error> {
+        if self.is_temporary {
+            return Err(Error::failed("the state has not been taken over"));
+        }
+        self.context
+            .begin_changes(self.backend.as_ref(), self.locker.state())
     }
 
     fn deliver_events(&self) {

@@ -220,7 +220,7 @@ fn run(
     });
     let state = run.locker.state().clone();
     options.later = Some(part.later);
-    let outcome = run.call(|session| session.apply_under(options, part.plan))?;
+    let outcome = run.apply(options, part.plan)?;
     drop(run);
     let remaining = mark(context, source, &state, saved, &outcome);
     (request.report)(Stage::Finished {

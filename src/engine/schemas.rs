@@ -2,7 +2,6 @@
 
 use pravo_spec::Ephemeral;
 use pravo_spec::generate::{StoredTypes, schema_path};
-use pravo_spec::module_directory;
 use pravo_state::{Mode, Schema};
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -53,6 +52,6 @@ impl Schemas {
 }
 
 pub(crate) fn read(root: &Path, source: &str) -> Option<StoredTypes> {
-    let bytes = std::fs::read(module_directory(root).join(schema_path(source).ok()?)).ok()?;
+    let bytes = std::fs::read(schema_path(root, source).ok()?).ok()?;
     StoredTypes::read(&bytes).ok()
 }

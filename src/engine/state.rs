@@ -15,6 +15,8 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
+use crate::terraform::recorded;
+use crate::terraform::take_over::{Access, Opened};
 use attributes::{Public, plain_attributes};
 use pravo_seal::{Overview, Sealed};
 use pravo_state::policy::Policy;
@@ -54,7 +56,7 @@ impl Reader {
     pub fn open(project: &Project) -> Result<Self, Error> {
         let context = Context::begin(project);
         let (settings, specification_error) = context.settings_and_error()?;
-        let (state, seal) = context.open_with_seal(&settings.state)?;
+        let Opened { state, seal, .. } = context.open_root(&settings, Access::Look, None)?;
         Ok(Self {
             state,
             seal,
@@ -197,6 +199,18 @@ impl Reader {
     /// Fails if the state can't be read.
     pub fn outputs(&self) -> Result<Outputs, Error> {
         Ok(self.context.wait(self.state.outputs())?.unwrap_or_default())
+    }
+
+    /// Returns the outputs as `terraform output -json` prints them. If the folder can't be
+    /// evaluated, their types follow from their values.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read.
+    pub fn outputs_as_in_terraform(&self) -> Result<Value, Error> {
+        let outputs = self.outputs()?;
+        let folder = recorded::evaluate(&self.context, &self.state);
+        let types = folder.map(|mut it| recorded::output_types(it.as_mut(), &outputs));
+        Ok(outputs.in_terraform_form(&types.unwrap_or_default()))
     }
 
     /// Returns the transitive dependents of a record.

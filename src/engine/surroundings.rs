@@ -6,9 +6,11 @@ use crate::error::Error;
 use crate::eval::fill;
 use crate::project::Project;
 use crate::schemas::Schemas;
+use crate::terraform::recorded;
+use crate::terraform::take_over::{Access, Opened};
 use pravo_actors::marked_paths;
 use pravo_plan::Plan;
-use pravo_spec::Specification;
+use pravo_spec::{Language, Specification};
 use pravo_state::{Address, AttributePath, Data, Outputs, Record, json, sensitive};
 use pravo_store::State;
 use std::collections::{HashMap, HashSet};
@@ -58,8 +60,12 @@ pub fn surroundings(project: &Project, plan: &Plan) -> Surroundings {
 }
 
 fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Result<State, Error> {
-    let state = context.read_state()?;
-    let is_first_plan = state.meta().is_none() && plan.summary.skipped == 0;
+    let Opened {
+        state,
+        is_temporary,
+        ..
+    } = context.open_root(&context.settings()?, Access::Look, None)?;
+    let is_first_plan = is_temporary || state.meta().is_none() && plan.summary.skipped == 0;
     if state.lineage() != Some(&plan.header.lineage) && !is_first_plan {
         return Err(Error::stale(format!(
             "the plan was not made for {}",
@@ -120,6 +126,10 @@ fn references(
     if plan.is_destroy() {
         return Ok(HashMap::new());
     }
+    if context.is_terraform {
+        return Ok(all_references(recorded::evaluate(context, state)?.as_mut()));
+    }
+
     let specification = Specification::load(&context.load_options())?;
     if specification.fingerprint() != plan.header.fingerprint {
         return Err(Error::stale(
@@ -127,11 +137,15 @@ fn references(
         ));
     }
     let (mut specification, _) = fill(context, specification, state)?;
-    let nodes = specification.nodes().to_vec();
+    Ok(all_references(&mut specification))
+}
+
+fn all_references(specification: &mut dyn Language) -> HashMap<Address, Vec<Reference>> {
+    let nodes = specification.declarations().nodes;
     let of_node = |address: &Address| (address.clone(), specification.references(address));
-    Ok(nodes
+    nodes
         .iter()
         .map(|node| &node.address)
         .map(of_node)
-        .collect())
+        .collect()
 }

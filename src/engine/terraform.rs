@@ -1,53 +1,119 @@
-//! Gives the evaluator of Terraform's language the files and the environment of a root.
+//! Runs a plain Terraform folder: its options, its installed parts, and its link to Terraform's own
+//! state.
+
+mod host;
+pub(crate) mod init;
+mod installation;
+pub(crate) mod recorded;
+pub mod take_over;
+mod tfstate;
+pub mod workspace;
 
 use crate::context::Context;
-use pravo_state::Time;
-use pravo_terraform::{FileKind, Host, MAX_BYTES};
-use std::fs;
-use std::io::{self, ErrorKind, Read};
+use crate::error::Error;
+use installation::Installed;
+use pravo_actors::plugins::{Constraint, Version};
+use pravo_plan::saved::TerraformInputs;
+use pravo_spec::LoadOptions;
+use pravo_spec::terraform::{Folder, Options};
+use pravo_state::Diagnostic;
+use pravo_terraform::{Configuration, Inputs};
+use std::io::ErrorKind;
+use std::sync::Arc;
 
-impl Host for Context {
-    fn root(&self) -> String {
-        self.root.display().to_string()
+/// The release of OpenTofu whose language pravo evaluates.
+const LANGUAGE: &str = "1.11.5";
+
+/// Says if an operation needs a value for each variable.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Variables {
+    Required,
+    MayBeUnknown,
+}
+
+impl Context {
+    /// Returns the options for loading the root, in whichever language it is.
+    pub(crate) fn options_for_root(&self, variables: Variables) -> Result<LoadOptions, Error> {
+        if !self.is_terraform
+            && (!self.options.variables.is_empty() || self.options.workspace.is_some())
+        {
+            return Err(Error::failed(
+                "variables and workspaces are for a Terraform folder; CUE takes tags",
+            ));
+        }
+
+        let terraform = self.is_terraform.then(|| self.folder_options(variables));
+        Ok(LoadOptions {
+            terraform: terraform.transpose()?,
+            ..self.load_options()
+        })
     }
 
-    fn start_directory(&self) -> String {
-        self.platform.start.display().to_string()
+    pub(crate) fn folder_options(&self, variables: Variables) -> Result<Options, Error> {
+        Ok(Options {
+            host: Arc::new(self.clone()),
+            installation: Arc::new(Installed::new(self)),
+            inputs: self.folder_inputs()?,
+            initialised: init::backend_settings(self)?,
+            needs_values: variables == Variables::Required,
+        })
     }
 
-    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
-        let file = fs::File::open(self.root.join(path))?;
-        let mut bytes = Vec::new();
-        file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
-        Ok(bytes)
+    fn folder_inputs(&self) -> Result<Inputs, Error> {
+        Ok(Inputs {
+            assignments: self.options.variables.clone(),
+            planned_values: self.planned.as_ref().map(|it| it.variables.clone()),
+            workspace: workspace::of(self)?,
+            plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),
+        })
     }
 
-    fn kind(&self, path: &str) -> io::Result<FileKind> {
-        match fs::metadata(self.root.join(path)) {
-            Ok(found) if found.is_file() => Ok(FileKind::File),
-            Ok(found) if found.is_dir() => Ok(FileKind::Directory),
-            Ok(_) => Ok(FileKind::Other),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(FileKind::Absent),
-            Err(error) => Err(error),
+    /// Returns the inputs of a folder that a saved plan has to keep.
+    pub(crate) fn terraform_inputs(&self, folder: &mut Folder) -> Result<TerraformInputs, Error> {
+        let inputs = self.folder_inputs()?;
+        Ok(TerraformInputs {
+            variables: folder
+                .evaluation()
+                .configuration()
+                .given_values()
+                .map_err(Error::Specification)?,
+            workspace: inputs.workspace,
+            time: inputs.plan_time,
+        })
+    }
+
+    /// Returns the directory in which Terraform keeps its own files, from the root.
+    fn data_directory(&self) -> String {
+        self.platform
+            .variable("TF_DATA_DIR")
+            .unwrap_or_else(|| ".terraform".to_owned())
+    }
+
+    /// Reads a file of the root that need not exist.
+    fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, Error> {
+        match std::fs::read(self.root.join(path)) {
+            Ok(bytes) => Ok(Some(bytes)),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(Error::failed(format!("cannot read {path}: {error}"))),
         }
     }
+}
 
-    fn list(&self, directory: &str) -> io::Result<Vec<String>> {
-        let entries = fs::read_dir(self.root.join(directory))?;
-        entries
-            .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
-            .collect()
-    }
+/// Returns a warning for each `required_version` that the language of pravo does not meet.
+pub(crate) fn version_warnings(configuration: &Configuration) -> Vec<Diagnostic> {
+    let mut unmet = configuration.required_versions();
+    unmet.retain(|text, _| {
+        Constraint::parse(text)
+            .ok()
+            .zip(Version::parse(LANGUAGE))
+            .is_none_or(|(wanted, own)| !wanted.allows(&own))
+    });
 
-    fn variable(&self, name: &str) -> Option<String> {
-        self.platform.public_variable(name).ok()
-    }
-
-    fn now(&self) -> Time {
-        self.clock().now()
-    }
-
-    fn random(&self) -> [u8; 16] {
-        self.clock().random()
-    }
+    let warning = |(text, position)| {
+        Diagnostic::warning(format!(
+            "required_version is {text:?}, and pravo has the language of OpenTofu {LANGUAGE}"
+        ))
+        .at(Some(&position))
+    };
+    unmet.into_iter().map(warning).collect()
 }

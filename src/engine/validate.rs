@@ -6,6 +6,7 @@ use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use crate::run::policies::doubts;
 use crate::schemas::Schemas;
+use crate::terraform::version_warnings;
 use pravo_spec::{CachedConfig, Counts, Language, SpecErrors};
 use pravo_state::{Address, Data, Diagnostic, Event, Severity};
 use std::time::Instant;
@@ -30,6 +31,11 @@ pub fn validate(
     for (address, rule) in &declared.rules {
         warnings.extend(doubts(address, rule).into_iter().map(Diagnostic::warning));
     }
+    if let Some(folder) = specification.as_terraform() {
+        warnings.extend(folder.evaluation().check().map_err(Error::Specification)?);
+        warnings.extend(version_warnings(folder.evaluation().configuration()));
+    }
+
     let mut errors = Vec::new();
     if ask_providers {
         warn_of_missing_configuration(context);
@@ -95,7 +101,12 @@ fn loaded(counts: &Counts, start: Instant) -> Event {
 /// Fails if it is wrong.
 pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
     let start = Instant::now();
-    let specification = context.cached_config()?;
+    let mut specification = context.cached_config()?;
+    if let Some(folder) = specification.folder() {
+        for warning in version_warnings(folder.evaluation().configuration()) {
+            context.report(warning);
+        }
+    }
     context.emit(&loaded(&specification.declarations().counts, start));
     Ok(specification)
 }

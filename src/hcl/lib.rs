@@ -59,7 +59,18 @@ pub fn parse(text: &str) -> Result<Body, Error> {
 /// # Errors
 /// See [`parse`].
 pub fn parse_expression(text: &str) -> Result<Expr, Error> {
+    parse_expression_at(text, 0)
+}
+
+/// Parses an expression that begins at an offset of its file. Its ranges count from the file's
+/// start.
+///
+/// # Errors
+/// See [`parse`]. The position of an error counts from the start of `text`.
+pub fn parse_expression_at(text: &str, offset: usize) -> Result<Expr, Error> {
     let mut parser = Parser::new(text)?;
+    parser.base = offset;
+
     let value = parser.bracketed(Parser::expression)?;
     parser.skip_lines()?;
     if parser.peek().is_some() {
@@ -73,5 +84,15 @@ pub fn parse_expression(text: &str) -> Result<Expr, Error> {
 /// # Errors
 /// See [`parse`].
 pub fn parse_template(text: &str) -> Result<Expr, Error> {
-    Parser::new(text)?.template(template::Form::File)
+    parse_template_at(text, 0)
+}
+
+/// Like [`parse_expression_at`], for a template.
+///
+/// # Errors
+/// See [`parse_expression_at`].
+pub fn parse_template_at(text: &str, offset: usize) -> Result<Expr, Error> {
+    let mut parser = Parser::new(text)?;
+    parser.base = offset;
+    parser.template(template::Form::File)
 }

@@ -15,6 +15,8 @@ pub(crate) struct Start {
 pub(crate) struct Parser<'a> {
     text: &'a str,
     offset: usize,
+    /// The offset of the text in its file, which is added to every range.
+    pub(crate) base: usize,
     pub(crate) line: usize,
     /// The line on which the last token ended.
     token_line: usize,
@@ -34,6 +36,7 @@ impl<'a> Parser<'a> {
         let parser = Self {
             text,
             offset: 0,
+            base: 0,
             line: 1,
             token_line: 1,
             token_end: 0,
@@ -75,7 +78,7 @@ impl<'a> Parser<'a> {
 
     /// Returns the range from an offset to the end of the last token.
     pub(crate) fn range_from(&self, offset: usize) -> Range<usize> {
-        offset..self.token_end.max(offset)
+        self.base + offset..self.base + self.token_end.max(offset)
     }
 
     pub(crate) fn rest(&self) -> &'a str {

@@ -40,7 +40,7 @@ impl Parser<'_> {
             marker,
             is_indented,
         })?;
-        value.range.start = start;
+        value.range.start = self.base + start;
         Ok(value)
     }
 

@@ -30,6 +30,16 @@ pub(crate) struct Sums {
 /// # Errors
 /// Fails if the archive is invalid, escapes the directory, is too large, or has no executable.
 pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Sums, String> {
+    let sums = unzip(file, directory)?;
+    let program = executable(directory, kind)
+        .ok_or_else(|| format!("it holds no executable terraform-provider-{kind}"))?;
+    fs::set_permissions(&program, Permissions::from_mode(0o755))
+        .map_err(|error| format!("{}: {error}", program.display()))?;
+    Ok(sums)
+}
+
+/// Unpacks a zip archive into an empty directory.
+pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, String> {
     let broken = |error: zip::result::ZipError| format!("it is not a usable archive: {error}");
     let mut archive = ZipArchive::new(file).map_err(broken)?;
     if archive.len() > LIMITS.0 {
@@ -39,14 +49,7 @@ pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Su
     for index in 0..archive.len() {
         let mut entry = archive.by_index(index).map_err(broken)?;
         let name = entry.name().map_err(broken)?.into_owned();
-        let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
-        if !Path::new(&name).components().all(inside) || name.contains(['\\', '\0']) {
-            return Err(format!(
-                "its entry {name:?} leaves the directory of the package"
-            ));
-        }
-        let parts = name.split('/').filter(|part| !matches!(*part, "" | "."));
-        let plain = Vec::from_iter(parts).join("/");
+        let plain = plain_name(&name)?;
         let path = directory.join(&plain);
         if entry.is_dir() {
             fs::create_dir_all(&path).map_err(|error| format!("{name}: {error}"))?;
@@ -62,15 +65,69 @@ pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Su
             return Err(format!("its entry {name:?} is a link"));
         }
     }
-    let program = executable(directory, kind)
-        .ok_or_else(|| format!("it holds no executable terraform-provider-{kind}"))?;
-    fs::set_permissions(&program, Permissions::from_mode(0o755))
-        .map_err(|error| format!("{}: {error}", program.display()))?;
     let sum = |files| checksum_of(files).map_err(|error| error.to_string());
     Ok(Sums {
         unpacked: sum(files)?,
         packed: sum(entries)?,
     })
+}
+
+/// Unpacks a tar archive into an empty directory. Links are made last, so that nothing is written
+/// through one. The caller has to check where they lead.
+pub(crate) fn untar(from: impl Read, directory: &Path) -> Result<(), String> {
+    let broken = |error: io::Error| format!("it is not a usable archive: {error}");
+    let mut archive = tar::Archive::new(from.take(LIMITS.1));
+    let mut space = LIMITS.1;
+    let mut links = Vec::new();
+
+    for (count, entry) in archive.entries().map_err(broken)?.enumerate() {
+        if count == LIMITS.0 {
+            return Err(format!("it holds more than {} files", LIMITS.0));
+        }
+        let mut entry = entry.map_err(broken)?;
+        let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
+        let path = directory.join(plain_name(&name)?);
+        let mode = entry.header().mode().unwrap_or(0o644);
+
+        let made = match entry.header().entry_type() {
+            tar::EntryType::XGlobalHeader => Ok(()),
+            tar::EntryType::Directory => fs::create_dir_all(&path),
+            tar::EntryType::Regular => store(&mut entry, &path, mode, &mut space).map(drop),
+            tar::EntryType::Symlink => {
+                links.push((
+                    entry
+                        .link_name()
+                        .map_err(broken)?
+                        .unwrap_or_default()
+                        .into_owned(),
+                    path.clone(),
+                ));
+                fs::create_dir_all(path.parent().unwrap_or(directory))
+            }
+            _ => {
+                return Err(format!(
+                    "its entry {name:?} is neither a file nor a directory"
+                ));
+            }
+        };
+        made.map_err(|error| format!("{name}: {error}"))?;
+    }
+    links
+        .into_iter()
+        .try_for_each(|(target, path)| std::os::unix::fs::symlink(target, path))
+        .map_err(broken)
+}
+
+/// Returns the name of an entry without empty steps, if it stays inside its directory.
+pub(crate) fn plain_name(name: &str) -> Result<String, String> {
+    let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
+    if !Path::new(name).components().all(inside) || name.contains(['\\', '\0']) {
+        return Err(format!(
+            "its entry {name:?} leaves the directory of the package"
+        ));
+    }
+    let parts = name.split('/').filter(|part| !matches!(*part, "" | "."));
+    Ok(Vec::from_iter(parts).join("/"))
 }
 
 /// Writes one file and returns its SHA-256. It is an error if the name exists.

@@ -176,7 +176,9 @@ impl Installer<'_> {
         let known = self.services.borrow().get(&source.host).cloned();
         let base = match known {
             Some(base) => base,
-            None => registry::discover(web, &source.host, &self.config.services)?,
+            None => {
+                registry::discover(web, &source.host, registry::SERVICE, &self.config.services)?
+            }
         };
         let mut services = self.services.borrow_mut();
         services.insert(source.host.clone(), base.clone());

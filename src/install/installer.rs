@@ -81,7 +81,7 @@ impl fmt::Display for Taken {
 
 /// Installs the plugins of one root.
 pub struct Installer<'a> {
-    options: Options,
+    pub(crate) options: Options,
     pub(crate) config: Config,
     /// The lock file as it was found.
     before: Lock,

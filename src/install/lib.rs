@@ -2,6 +2,7 @@
 //! file. It knows neither the specification nor the state. Start with [`Installer`].
 //!
 //! - `registry`, `mirror` and `directory` list the available versions.
+//! - [`modules`] installs the modules that a Terraform folder calls.
 //! - `web` and `tokens` make the requests.
 //! - `fetch`, `archive`, `signature` and `plugin_dir` turn an archive into an installed package.
 
@@ -12,6 +13,7 @@ mod error;
 mod fetch;
 mod installer;
 mod mirror;
+pub mod modules;
 mod plugin_dir;
 mod registry;
 mod signature;
@@ -38,6 +40,17 @@ pub enum Event<'a> {
         /// The number of bytes so far.
         done: u64,
         /// The total size, if the server gave it.
+        total: Option<u64>,
+    },
+    /// A module is being downloaded.
+    Module {
+        /// Its source, without any password.
+        source: &'a str,
+        /// Its version, which is empty unless it comes from a registry.
+        version: &'a str,
+        /// The number of bytes so far.
+        done: u64,
+        /// The total size, once it is known.
         total: Option<u64>,
     },
     /// Something is tried again after a while.

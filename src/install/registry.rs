@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use url::Url;
 
 /// The service that hands out providers.
-const SERVICE: &str = "providers.v1";
+pub(crate) const SERVICE: &str = "providers.v1";
 
 /// The registry that has no signing key for many of its providers.
 const KEYLESS_HOST: &str = "registry.opentofu.org";
@@ -90,11 +90,12 @@ struct Key {
 pub(crate) fn discover(
     web: &Web<'_>,
     host: &str,
+    service: &str,
     services: &[(String, String, String)],
 ) -> Result<Url, Fault> {
     let address = format!("https://{host}/.well-known/terraform.json");
     let start = Url::parse(&address).map_err(|_| Fault::text(&address, "is not an address"))?;
-    let named = services.iter().find(|(h, s, _)| h == host && s == SERVICE);
+    let named = services.iter().find(|(h, s, _)| h == host && s == service);
     if let Some((_, _, base)) = named {
         return Url::parse(base).ok().filter(is_safe).ok_or_else(|| {
             let problem = "is replaced by a host block of the CLI configuration, whose address can't \
@@ -110,11 +111,14 @@ pub(crate) fn discover(
             fault
         }
     })?;
-    let named = services.get(SERVICE).and_then(serde_json::Value::as_str);
+    let named = services.get(service).and_then(serde_json::Value::as_str);
     let named = named.ok_or_else(|| {
         Fault::new(
             &from,
-            format!("names no {SERVICE}: {host} has no providers"),
+            format!(
+                "names no {service}: {host} has no {}",
+                service.trim_end_matches(".v1")
+            ),
         )
     })?;
     let base = address_in(&from, named)?;
@@ -123,7 +127,7 @@ pub(crate) fn discover(
     } else {
         Err(Fault::new(
             &from,
-            format!("names {named:?} for {SERVICE}, want https"),
+            format!("names {named:?} for {service}, want https"),
         ))
     }
 }

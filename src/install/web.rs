@@ -171,8 +171,19 @@ impl<'a> Web<'a> {
 
     /// Reads a document whole, with the token of its host or without any.
     pub(crate) fn bytes(&self, url: &Url, token: bool) -> Result<(Url, Vec<u8>), Fault> {
+        let (url, _, bytes) = self.document(url, token)?;
+        Ok((url, bytes))
+    }
+
+    /// Like [`Web::bytes`], with the headers of the response.
+    pub(crate) fn document(
+        &self,
+        url: &Url,
+        token: bool,
+    ) -> Result<(Url, HeaderMap, Vec<u8>), Fault> {
         let read = || {
             let (url, response) = self.open(url, token, HeaderMap::new())?;
+            let headers = response.headers().clone();
             let mut bytes = Vec::new();
             let read = response.take(DOCUMENT + 1).read_to_end(&mut bytes);
             read.map_err(|error| Fault::broken(&url, &error))?;
@@ -180,7 +191,7 @@ impl<'a> Web<'a> {
                 let limit = DOCUMENT >> 20;
                 return Err(Fault::new(&url, format!("returned more than {limit} MiB")));
             }
-            Ok((url, bytes))
+            Ok((url, headers, bytes))
         };
         let mut timeout = Patience::default();
         loop {

@@ -30,6 +30,36 @@ pub fn waiting(object: &Data, config: &Data, ignored: &[Path]) -> Data {
     seen
 }
 
+/// Returns the configuration with null for its ignored parts that are unknown, so that it has a
+/// hash.
+pub fn without_unknown(config: &Data, ignored: &[Path]) -> Data {
+    let mut known = config.clone();
+    for path in ignored {
+        if value_at(config, path).is_some_and(|part| !part.is_wholly_known()) {
+            clear(&mut known, &path.0);
+        }
+    }
+    known
+}
+
+fn clear(data: &mut Data, path: &[PathStep]) {
+    let Some((step, rest)) = path.split_first() else {
+        *data = Data::Null;
+        return;
+    };
+    let part = match (step, data) {
+        (_, Data::Dynamic(_, inner)) => return clear(inner, path),
+        (PathStep::Index(index), Data::List(items)) => items.get_mut(*index),
+        (PathStep::Attribute(name) | PathStep::Key(name), Data::Map(entries)) => {
+            entries.get_mut(name)
+        }
+        _ => None,
+    };
+    if let Some(part) = part {
+        clear(part, rest);
+    }
+}
+
 /// Returns the ignored paths that lead into a map, sorted. An ignored key and an absent one give
 /// the same configuration hash, so a record has to name them.
 pub fn map_keys(ignored: &[Path]) -> Vec<String> {

@@ -54,6 +54,9 @@ pub struct Header {
     pub tags: Vec<String>,
     /// True if system variables were injected with `-T`.
     pub inject_vars: bool,
+    /// True if the root is a Terraform folder.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_terraform: bool,
     /// The fingerprint of the specification's files.
     pub fingerprint: String,
     /// Apply or destroy.
@@ -239,6 +242,20 @@ impl Plan {
     /// `-detailed-exitcode` gives 2.
     pub fn has_work(&self) -> bool {
         self.has_changes() || !self.open.is_empty()
+    }
+
+    /// Returns the address of a change, spelt as in the language of the root.
+    pub fn address_of(&self, change: &Change) -> String {
+        self.spelling(&change.address, change.mode, &change.type_name)
+    }
+
+    /// Like [`Plan::address_of`], for any resource or data source.
+    pub fn spelling(&self, address: &Address, mode: pravo_state::Mode, type_name: &str) -> String {
+        if self.header.is_terraform {
+            pravo_state::record::tfstate::spelling(address, mode, type_name)
+        } else {
+            address.to_string()
+        }
     }
 
     /// Returns true if applying the plan would write nothing.

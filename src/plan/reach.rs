@@ -94,6 +94,7 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
     let was_is = |was: &str, is: &str| (Box::from(was), Box::from(is));
     match now.config_hash {
         None => causes.push(Reason::InputsUnknown(now.waits_for.to_vec())),
+        Some(_) if record.is_taken_over() => causes.push(Reason::Imported(String::new())),
         Some(_) if record.config_hash.is_empty() => causes.push(unfinished),
         Some(hash) if hash != record.config_hash => {
             let (was, is) = was_is(&record.config_hash, hash);
@@ -135,6 +136,10 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
         causes.push(Reason::DependenciesChanged);
     }
     causes.extend(lifecycle_causes(record, now));
+    if record.is_taken_over() {
+        // A state file has neither, so recording them is no change that anybody has made.
+        causes.retain(|it| !matches!(it, Reason::LifecycleChanged(..) | Reason::TriggersDiffer));
+    }
     causes.sort();
     causes
 }
@@ -228,7 +233,8 @@ pub fn lock_left(lock: &Lock) -> Option<Reason> {
 pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
     let left = lock.and_then(lock_left);
     left.or_else(|| {
-        let is_just_imported = record.is_from_tfstate() && record.revision == 1;
+        let is_just_imported =
+            record.is_from_tfstate() && record.revision == 1 || record.is_taken_over();
         let unknown = record.refreshed_at.is_none() && !is_just_imported;
         unknown.then_some(Reason::OutcomeUnknown)
     })

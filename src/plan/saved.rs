@@ -8,7 +8,7 @@ mod part;
 pub use part::{Part, Selection, Unselectable, closure, reversed};
 
 use crate::{Change, Plan};
-use pravo_state::{Address, Block, Published, Record, Revision, TransactionId};
+use pravo_state::{Address, Block, Data, Published, Record, Revision, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 
 use overview::Overview;
@@ -31,6 +31,20 @@ pub struct Inputs {
     /// The SHA-256 of each file of the specification; empty in plans of earlier releases.
     #[serde(default)]
     pub files: BTreeMap<String, String>,
+    /// The further inputs of a Terraform folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub terraform: Option<TerraformInputs>,
+}
+
+/// The inputs of a Terraform folder.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct TerraformInputs {
+    /// The values that variables were given, except for ephemeral ones.
+    pub variables: BTreeMap<String, Data>,
+    /// The name of the workspace.
+    pub workspace: String,
+    /// The result of `plantimestamp`.
+    pub time: Time,
 }
 
 impl Inputs {

@@ -19,6 +19,8 @@ pub enum Trigger {
     Value(Data),
     /// The resources and data sources at or below a path.
     Nodes(Vec<TriggerNode>),
+    /// Another trigger that this plan changes. That counts even if the record does not know it yet.
+    Changing(Box<Trigger>),
 }
 
 /// A resource or data source that a trigger names as a whole.
@@ -53,18 +55,13 @@ struct Digest {
     now: Option<String>,
     /// For whole resources: what earlier releases recorded instead, and their last changes.
     earlier: Option<(Option<String>, Vec<LastChange>)>,
+    is_changing: bool,
 }
 
 impl Triggers {
     /// Computes the digests of named triggers.
     pub fn new<'a>(triggers: impl IntoIterator<Item = (&'a String, Trigger)>) -> Self {
-        let entry = |(name, trigger): (&String, Trigger)| match trigger {
-            Trigger::Value(value) => {
-                let (now, earlier) = (digest(&value), None);
-                (name.clone(), Digest { now, earlier })
-            }
-            Trigger::Nodes(nodes) => (format!("{name}{APPLIED}"), Digest::of_nodes(nodes)),
-        };
+        let entry = |(name, trigger): (&String, Trigger)| Digest::of(name, trigger);
         Self(triggers.into_iter().map(entry).collect())
     }
 
@@ -82,7 +79,7 @@ impl Triggers {
                     let is_later = |change: &LastChange| change.is_after(record.applied_at);
                     values.as_ref() != Some(was) && changes.iter().any(is_later)
                 }
-                (None, ..) => false,
+                (None, ..) => digest.is_changing,
             };
             changed.extend(has_changed.then(|| name.to_owned()));
         }
@@ -125,6 +122,31 @@ impl Triggers {
 }
 
 impl Digest {
+    /// Returns the digest of a trigger, with the name that a record keeps it under.
+    fn of(name: &str, trigger: Trigger) -> (String, Self) {
+        match trigger {
+            Trigger::Value(value) => (
+                name.to_owned(),
+                Self {
+                    now: digest(&value),
+                    earlier: None,
+                    is_changing: false,
+                },
+            ),
+            Trigger::Nodes(nodes) => (format!("{name}{APPLIED}"), Self::of_nodes(nodes)),
+            Trigger::Changing(inner) => {
+                let (name, digest) = Self::of(name, *inner);
+                (
+                    name,
+                    Self {
+                        is_changing: true,
+                        ..digest
+                    },
+                )
+            }
+        }
+    }
+
     fn of_nodes(nodes: Vec<TriggerNode>) -> Self {
         let stamp = |node: &TriggerNode| match node.last_change {
             LastChange::Pending => None,
@@ -142,7 +164,11 @@ impl Digest {
             .map(|node| (node.object, node.last_change))
             .unzip();
         let earlier = Some((digest(&Data::List(objects)), changes));
-        Self { now, earlier }
+        Self {
+            now,
+            earlier,
+            is_changing: false,
+        }
     }
 }
 

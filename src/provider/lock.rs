@@ -72,6 +72,17 @@ impl Lock {
         self.0.get(source).or_else(|| Some(same()?.1))
     }
 
+    /// Returns a source with the host that its entry has.
+    pub fn spelling<'a>(&'a self, source: &'a Source) -> &'a Source {
+        if self.0.contains_key(source) {
+            return source;
+        }
+        self.0
+            .keys()
+            .find(|other| other.same(source))
+            .unwrap_or(source)
+    }
+
     /// Locks a provider. The same version keeps the checksums that it had.
     pub fn set(&mut self, source: &Source, mut locked: Locked) {
         let old = self.get(source).filter(|old| old.version == locked.version);

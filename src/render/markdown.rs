@@ -98,10 +98,10 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
     let diffs = all().map(|change| {
         let summary = format!(
             "<code>{}</code> {}",
-            html(change.address.as_str()),
+            html(&plan.address_of(change)),
             html(&outcome(plan, change))
         );
-        folded(&summary, &plan::change(change, plan.is_destroy(), style))
+        folded(&summary, &plan::change(change, plan.into(), style))
     });
     // The other changes are named in a list, if their diffs can't all be shown.
     let size = diffs.clone().try_fold(0, |sum, diff| {
@@ -199,7 +199,7 @@ fn push_destroys(page: &mut Page, plan: &Plan, destroys: &[&Change]) -> usize {
     }
     let names = destroys
         .iter()
-        .map(|change| format!("{}\n", one_line(change.address.as_str())));
+        .map(|change| format!("{}\n", one_line(&plan.address_of(change))));
     // No address begins with a backtick, so none can close the block.
     let unnamed = page.push_some(&(heading + "```text\n"), names, "```\n\n");
     if unnamed > 0 {
@@ -221,7 +221,7 @@ fn outcome(plan: &Plan, change: &Change) -> String {
 }
 
 fn item(plan: &Plan, change: &Change) -> String {
-    let (address, kind) = (code(change.address.as_str()), code(&change.type_name));
+    let (address, kind) = (code(&plan.address_of(change)), code(&change.type_name));
     let outcome = outcome(plan, change);
     // Remarks such as "moved from" quote the user's text.
     let is_plain = outcome

@@ -33,7 +33,7 @@ pub fn plan(plan: &Plan, style: Style) -> String {
     if plan.shows_anything() {
         out.push_str("pravo will perform the following actions:\n\n");
         for change in &plan.changes {
-            push_change(&mut out, change, plan.is_destroy(), style);
+            push_change(&mut out, change, plan.into(), style);
         }
         out.push_str(&other_changes(plan, style));
     }
@@ -132,29 +132,57 @@ fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
     out.push('\n');
 }
 
-/// Renders one change. `destroy` is true if its plan destroys everything.
-pub fn change(change: &Change, destroy: bool, style: Style) -> String {
+/// The facts about a plan that the text of each change depends on.
+#[derive(Clone, Copy, Debug)]
+pub struct PlanKind {
+    /// The plan destroys everything.
+    pub is_destroy: bool,
+    /// The root is a Terraform folder, so addresses are spelt as Terraform does.
+    pub is_terraform: bool,
+}
+
+impl From<&Plan> for PlanKind {
+    fn from(plan: &Plan) -> Self {
+        Self {
+            is_destroy: plan.is_destroy(),
+            is_terraform: plan.header.is_terraform,
+        }
+    }
+}
+
+/// Renders one change.
+pub fn change(change: &Change, kind: PlanKind, style: Style) -> String {
     let mut out = String::new();
-    push_change(&mut out, change, destroy, style);
+    push_change(&mut out, change, kind, style);
     out.truncate(out.trim_end().len());
     out.push('\n');
     out
 }
 
-fn push_change(out: &mut String, change: &Change, destroy: bool, style: Style) {
+fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) {
     let paint = style.paint;
-    push_deposed(out, change, paint);
-    let Some(heading) = change.heading(destroy) else {
+    let (subject, labels) = if kind.is_terraform {
+        let address =
+            pravo_state::record::tfstate::spelling(&change.address, change.mode, &change.type_name);
+        (address.clone(), address + ":")
+    } else {
+        (
+            format!("{} ({})", change.address, change.type_name),
+            labels(&change.address),
+        )
+    };
+
+    push_deposed(out, change, &subject, &labels, paint);
+    let Some(heading) = change.heading(kind.is_destroy) else {
         return;
     };
-    let heading = format!("# {} ({}) {heading}", change.address, change.type_name);
+    let heading = format!("# {subject} {heading}");
     out.push_str(&format!("  {}\n", paint.bold(&heading)));
     if let Some(author) = &change.extras.created {
         out.push_str(&format!("    // {} {author}\n", author.verb()));
     }
-    push_body(out, change, style);
+    push_body(out, change, &labels, style);
     for promise in change.lifecycle() {
-        let labels = labels(&change.address);
         let glyph = paint.glyph("  ~");
         out.push_str(&format!("{glyph} {labels} $lifecycle: {promise}\n"));
     }
@@ -162,25 +190,21 @@ fn push_change(out: &mut String, change: &Change, destroy: bool, style: Style) {
 }
 
 /// Lists the deposed objects that are destroyed.
-fn push_deposed(out: &mut String, change: &Change, paint: Paint) {
+fn push_deposed(out: &mut String, change: &Change, subject: &str, labels: &str, paint: Paint) {
     for id in &change.extras.deposed {
-        let heading = format!(
-            "# {} ({}) will be destroyed (deposed)",
-            change.address, change.type_name
-        );
+        let heading = format!("# {subject} will be destroyed (deposed)");
         out.push_str(&format!("  {}\n", paint.bold(&heading)));
         if let Some(id) = id {
-            let (glyph, labels) = (paint.glyph("  -"), labels(&change.address));
+            let glyph = paint.glyph("  -");
             out.push_str(&format!("{glyph} {labels} id: {}\n", text::quote(id)));
         }
         out.push('\n');
     }
 }
 
-fn push_body(out: &mut String, change: &Change, style: Style) {
+fn push_body(out: &mut String, change: &Change, labels: &str, style: Style) {
     let paint = style.paint;
     let glyph = paint.glyph(glyph(change));
-    let labels = labels(&change.address);
     if change.deferred() {
         out.push_str(&format!("{glyph} {labels} (known after apply)\n"));
         return;

@@ -352,6 +352,10 @@ fn outputs(plan: &Plan, surroundings: &Surroundings, redact: bool) -> (Value, Va
     all.sort_by_key(|(name, ..)| *name);
     let (mut planned, mut changes) = (Map::new(), Map::new());
     for (name, action, sides, is_sensitive) in all {
+        let name = match Address::parse(name) {
+            Ok(address) if plan.header.is_terraform => address.name(),
+            _ => name.clone(),
+        };
         let paths = Vec::from_iter(is_sensitive.then(AttributePath::default));
         let [before, after] = sides.map(|data| Side::new(data, paths.clone(), redact));
         let mut change = values::change(&[action], &before, &after);
@@ -365,7 +369,7 @@ fn outputs(plan: &Plan, surroundings: &Surroundings, redact: bool) -> (Value, Va
             }
             planned.insert(name.clone(), output);
         }
-        changes.insert(name.clone(), change);
+        changes.insert(name, change);
     }
     (planned.into(), changes.into())
 }

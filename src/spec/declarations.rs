@@ -46,6 +46,8 @@ pub struct Declarations {
     /// The rules of the policies.
     pub rules: Rules,
     pub(crate) fingerprint: Fingerprint,
+    /// The part that only a Terraform folder has.
+    pub terraform: Option<Arc<crate::terraform::Extras>>,
 }
 
 impl Declarations {

@@ -73,6 +73,12 @@ impl From<Diagnostic> for SpecErrors {
     }
 }
 
+impl From<Vec<Diagnostic>> for SpecErrors {
+    fn from(errors: Vec<Diagnostic>) -> Self {
+        Self(errors, false)
+    }
+}
+
 impl fmt::Display for SpecErrors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, error) in self.0.iter().enumerate() {

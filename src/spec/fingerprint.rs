@@ -15,9 +15,14 @@ pub(crate) struct Fingerprint {
 
 impl Fingerprint {
     pub(crate) fn of<'a>(files: impl Iterator<Item = (&'a str, &'a [u8])>) -> Self {
-        let files: BTreeMap<_, _> = files
-            .map(|(path, bytes)| (path.to_owned(), sha256_hex(bytes)))
-            .collect();
+        Self::of_digests(
+            files
+                .map(|(path, bytes)| (path.to_owned(), sha256_hex(bytes)))
+                .collect(),
+        )
+    }
+
+    pub(crate) fn of_digests(files: BTreeMap<String, String>) -> Self {
         let mut lines: Vec<String> = files
             .iter()
             .map(|(path, hash)| format!("{hash}  {path}\n"))

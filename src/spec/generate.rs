@@ -18,7 +18,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::HashMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 pub use names::{import_path, module_path, package_name, source_of_import};
 pub(crate) use package::member_of;
@@ -110,14 +110,7 @@ pub fn generate(
     schema: &ProviderSchema,
 ) -> Result<Vec<GeneratedFile>, String> {
     let directory = directory(source)?;
-    let stored = StoredSchema {
-        format: FORMAT,
-        source: source.to_owned(),
-        version: version.map(str::to_owned),
-        schema: schema.clone(),
-    };
-    let mut json = serde_json::to_vec(&stored).map_err(|e| format!("schema of {source}: {e}"))?;
-    json.push(b'\n');
+    let json = stored_schema(source, version, schema)?;
     let texts = package::texts(source, version, schema)?.into_iter();
     let texts = texts.map(|(name, text)| (name, text.into_bytes()));
     let files = texts.chain([(SCHEMA_FILE.to_owned(), json)]);
@@ -128,19 +121,50 @@ pub fn generate(
     Ok(files.map(file).collect())
 }
 
-/// Returns the path of a provider's stored schema, relative to the module.
+/// Returns the content of the file in which a provider's schema is stored.
+///
+/// # Errors
+/// Fails if it can't be written as JSON.
+pub fn stored_schema(
+    source: &str,
+    version: Option<&str>,
+    schema: &ProviderSchema,
+) -> Result<Vec<u8>, String> {
+    let stored = StoredSchema {
+        format: FORMAT,
+        source: source.to_owned(),
+        version: version.map(str::to_owned),
+        schema: schema.clone(),
+    };
+    let mut json = serde_json::to_vec(&stored).map_err(|e| format!("schema of {source}: {e}"))?;
+    json.push(b'\n');
+    Ok(json)
+}
+
+/// Returns the path of a provider's stored schema for a root.
 ///
 /// # Errors
 /// Fails if `source` is not a valid source address.
-pub fn schema_path(source: &str) -> Result<String, String> {
-    Ok(format!("{}/{SCHEMA_FILE}", directory(source)?))
+pub fn schema_path(root: &Path, source: &str) -> Result<PathBuf, String> {
+    Ok(generated_directory(root)
+        .join(import_path(source)?)
+        .join(SCHEMA_FILE))
 }
 
-/// Returns the source addresses of the providers whose schemas are in a module's directory, sorted.
-pub fn generated_sources(module: &Path) -> Vec<String> {
+fn generated_directory(root: &Path) -> PathBuf {
+    if crate::terraform::is_folder(root) {
+        root.join(".pravo/schemas")
+    } else {
+        crate::module_directory(root).join(DIRECTORY)
+    }
+}
+
+/// Returns the source addresses of the providers whose schemas a root has, sorted.
+pub fn generated_sources(root: &Path) -> Vec<String> {
+    let generated = generated_directory(root);
     let (mut sources, mut open) = (Vec::new(), vec![names::PREFIX.to_owned()]);
     while let Some(path) = open.pop() {
-        let directory = module.join(DIRECTORY).join(&path);
+        let directory = generated.join(&path);
         if directory.join(SCHEMA_FILE).is_file() {
             sources.extend(source_of_import(path.trim_end_matches('/')));
         } else if path.matches('/').count() < 5 {

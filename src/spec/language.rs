@@ -1,20 +1,24 @@
 //! The questions that a run asks about a root, whatever its language.
 //!
 //! [`CachedConfig`](crate::CachedConfig) and `rounds` are written once, above this trait. Methods
-//! that only CUE needs stay on [`Specification`].
+//! that only one language needs stay on [`Specification`] and [`Folder`].
 
+use crate::terraform::Folder;
 use crate::{
     Declarations, LoadOptions, OutputValue, Position, Reference, SensitiveInputs, SpecErrors,
     Specification,
 };
-use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
+use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, Schema, SecretOrigins};
 
 /// Loads and evaluates a root.
 ///
 /// # Errors
 /// Returns every error in it, ready to print.
 pub fn load(options: &LoadOptions) -> Result<Box<dyn Language>, SpecErrors> {
-    Ok(Box::new(Specification::load(options)?))
+    Ok(match &options.terraform {
+        Some(terraform) => Box::new(Folder::load(options, terraform)?),
+        None => Box::new(Specification::load(options)?),
+    })
 }
 
 /// An evaluated root. Every answer uses the values that are filled in at the time.
@@ -71,6 +75,17 @@ pub trait Language: Send {
     /// Returns true if the root constrains values of a node that its provider picks.
     fn has_open_constraints(&self, address: &Address) -> bool;
 
+    /// Fills in the object of a node, and checks those constraints.
+    ///
+    /// # Errors
+    /// Fails if the object does not meet one.
+    fn check_answer(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+        object: &Data,
+    ) -> Result<(), SpecErrors>;
+
     /// Sets the parts of a node's object that are sensitive although its schema does not say so.
     fn mark(&mut self, address: &Address, paths: Vec<AttributePath>);
 
@@ -98,8 +113,47 @@ pub trait Language: Send {
     /// Returns the references in a node's configuration to other nodes.
     fn references(&mut self, address: &Address) -> Vec<Reference>;
 
+    /// Returns the root as a Terraform folder, if it is one.
+    fn as_terraform(&mut self) -> Option<&mut Folder> {
+        None
+    }
+
     /// Returns the root as CUE, if that is its language.
     fn as_cue(&mut self) -> Option<&mut Specification> {
         None
+    }
+}
+
+/// An evaluation that is given all objects first, and shares no shortcut with the one that it
+/// checks.
+pub trait SecondOpinion {
+    /// Returns the resources and data sources that it finds.
+    fn nodes(&self) -> Vec<Address>;
+
+    /// Returns the outputs that it finds.
+    fn outputs(&self) -> Vec<Address>;
+
+    /// Returns true if something undecided may still declare a node at this address.
+    fn may_appear(&mut self, address: &Address) -> bool;
+
+    /// Returns true if it can't tell whether there is a node at this address.
+    fn is_uncertain(&mut self, address: &Address) -> bool {
+        self.may_appear(address)
+    }
+
+    /// Returns the configuration of a node, if it can be evaluated.
+    fn config(&mut self, address: &Address, block: &Block) -> Option<Data>;
+
+    /// Returns the value of an output, if that is known.
+    fn output(&mut self, address: &Address) -> Option<Data>;
+
+    /// Makes another pass. Returns false if that would change nothing.
+    fn refine(&mut self) -> bool {
+        false
+    }
+
+    /// Takes the undecided conditions to be true. Returns false if there are none.
+    fn assume_conditions(&mut self) -> bool {
+        false
     }
 }

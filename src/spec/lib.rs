@@ -1,10 +1,11 @@
-//! Turns the CUE files of a root into nodes, edges and configurations. Start with
+//! Turns the files of a root into nodes, edges and configurations. Start with
 //! [`Specification`].
 //!
 //! - [`Specification`] is a loaded and evaluated root. It finds nodes by `$kind`, computes their
 //!   dependencies and converts them to provider data. [`Specification::fill`] puts a provider's
 //!   result (its *answer*) back, so that whatever reads it becomes concrete.
-//! - [`CachedConfig`] wraps it with the evaluation cache.
+//! - [`terraform::Folder`] is a root in Terraform's language. Both are a [`Language`].
+//! - [`CachedConfig`] wraps either with the evaluation cache.
 //! - [`generate`] writes the CUE package of a provider from its schema.
 //! - [`SpecErrors`] holds errors that are ready to print.
 //!
@@ -33,6 +34,7 @@ mod rounds;
 pub mod saved;
 pub mod settings;
 pub mod specification;
+pub mod terraform;
 #[cfg(test)]
 mod testing;
 mod view;
@@ -40,7 +42,7 @@ mod waits;
 
 pub use declarations::Declarations;
 pub use error::{Position, SpecErrors};
-pub use language::{Language, load};
+pub use language::{Language, SecondOpinion, load};
 pub use lifecycle::{Ignored, Lifecycle};
 pub use load::{
     Answer, PlainEvaluation, Versions, formatted, module_directory, provider_imports,

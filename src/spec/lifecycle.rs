@@ -4,7 +4,7 @@ use crate::view::{Path, Shape, View};
 use crate::{NodeDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{AttributePath, Block, Record, RecordedLifecycle};
+use pravo_state::{Address, AttributePath, Block, Record, RecordedLifecycle};
 use serde::{Deserialize, Serialize};
 
 /// The fields of `$lifecycle` that pravo acts on.
@@ -37,6 +37,9 @@ pub struct Lifecycle {
     pub ignored: Ignored,
     /// A name for each value of `replace_triggered_by`, such as `net.id`.
     pub triggers: Vec<String>,
+    /// In Terraform, the nodes in `replace_triggered_by`, each with a path into it that may be
+    /// empty.
+    pub watched: Vec<(Address, AttributePath)>,
 }
 
 /// The parts of a resource that are left as they are (`ignore_changes`).
@@ -56,6 +59,7 @@ impl Lifecycle {
         create_before_destroy: None,
         ignored: Ignored::Parts(Vec::new()),
         triggers: Vec::new(),
+        watched: Vec::new(),
     };
 }
 
@@ -76,6 +80,11 @@ impl Lifecycle {
             create_before_destroy: (self.create_before_destroy)
                 .unwrap_or(kept.create_before_destroy),
         }
+    }
+
+    /// Returns true if it has `replace_triggered_by`.
+    pub fn has_triggers(&self) -> bool {
+        !self.triggers.is_empty() || !self.watched.is_empty()
     }
 
     /// Returns the ignored parts, as the schema has them.

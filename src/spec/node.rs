@@ -36,6 +36,11 @@ pub struct NodeExtras {
     pub lifecycle: Lifecycle,
     /// The addresses that it had before: `$from`.
     pub from: Vec<Address>,
+    /// For a data source of Terraform, the blocks whose changes defer its read, sorted. `None`
+    /// stands for all its dependencies.
+    pub awaited: Option<Vec<Address>>,
+    /// True for the data source of a `check` block, whose failure is only a warning.
+    pub may_fail: bool,
 }
 
 impl Usual for NodeExtras {
@@ -43,6 +48,8 @@ impl Usual for NodeExtras {
         refresh: None,
         lifecycle: Lifecycle::NONE,
         from: Vec::new(),
+        awaited: None,
+        may_fail: false,
     };
 }
 

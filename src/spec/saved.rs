@@ -13,9 +13,10 @@ pub use protection::UnreadProtection;
 
 use crate::explain::load::LOADING;
 use crate::specification::{LoadOptions, Recorded, Specification, secrets};
+use crate::terraform::Folder;
 use crate::{
     Answer, Declarations, Ephemeral, Language, NodeDecl, OpenContainer, PlainEvaluation,
-    ProviderDecl, Settings, SpecErrors,
+    ProviderDecl, SecondOpinion, Settings, SpecErrors,
 };
 use pravo_load::{Disk, Seen, Snapshot};
 use pravo_state::ProviderConfig;
@@ -88,6 +89,7 @@ impl CachedConfig {
     /// # Errors
     /// See [`Specification::load`].
     pub fn load(options: LoadOptions, cache: Option<Cache>) -> Result<Self, SpecErrors> {
+        let cache = cache.filter(|_| options.terraform.is_none());
         let saved = cache
             .as_ref()
             .and_then(|cache| cache.read::<Saved>(&options));
@@ -135,6 +137,10 @@ impl CachedConfig {
 
     /// Evaluates the whole specification. An edit since the files were first read has no effect.
     fn evaluate(&mut self) -> Result<Box<dyn Language>, SpecErrors> {
+        if self.options.terraform.is_some() {
+            return crate::load(&self.options);
+        }
+
         let disk = self.files.as_ref().map_or_else(Disk::watching, Disk::of);
         let mut specification = Specification::load_from(&disk, &self.options)?;
         if self.files.is_none() {
@@ -182,6 +188,11 @@ impl CachedConfig {
     /// Returns the root if it is in CUE and has been evaluated.
     pub fn evaluated_cue(&mut self) -> Option<&mut Specification> {
         self.language.as_mut()?.as_cue()
+    }
+
+    /// Returns the root if it is a Terraform folder.
+    pub fn folder(&mut self) -> Option<&mut Folder> {
+        self.language.as_mut()?.as_terraform()
     }
 
     /// Like [`Language::forget_values`]. It evaluates nothing.
@@ -286,6 +297,11 @@ impl CachedConfig {
     /// # Errors
     /// See [`crate::load`].
     pub fn reload(&mut self) -> Result<(), SpecErrors> {
+        if let Some(folder) = self.folder() {
+            folder.forget_values();
+            return self.discover_again();
+        }
+
         self.language = None;
         let evaluated = self.evaluate()?;
         self.replace(evaluated);
@@ -298,11 +314,20 @@ impl CachedConfig {
     /// # Errors
     /// See [`PlainEvaluation::load`].
     pub fn plain_evaluation(
-        &self,
+        &mut self,
         answers: Vec<Answer>,
-    ) -> Result<Option<PlainEvaluation>, SpecErrors> {
-        let load = |files| PlainEvaluation::load(&Disk::of(files), &self.options, answers);
-        self.files.as_ref().map(load).transpose()
+    ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
+        if let Some(folder) = self.folder() {
+            return folder.second_opinion(answers).map(Some);
+        }
+        let Some(files) = &self.files else {
+            return Ok(None);
+        };
+        Ok(Some(Box::new(PlainEvaluation::load(
+            &Disk::of(files),
+            &self.options,
+            answers,
+        )?)))
     }
 
     /// Returns the cached input digest of a subject.

@@ -72,6 +72,8 @@ pub struct Settings {
     pub refresh: Age,
     /// `$settings.state`, which defaults to the directory `pravo.state`.
     pub state: StateLocation,
+    /// For a Terraform folder, the place of Terraform's own state.
+    pub backend: Option<crate::terraform::Backend>,
 }
 
 impl Default for Settings {
@@ -79,6 +81,7 @@ impl Default for Settings {
         Self {
             refresh: Age::Always,
             state: StateLocation::Local("pravo.state".into()),
+            backend: None,
         }
     }
 }

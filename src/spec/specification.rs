@@ -31,12 +31,13 @@ pub(crate) use ephemeral::secrets;
 pub use ephemeral::{arguments, function_schema};
 pub use foreign::foreign_references;
 pub use former::FormerName;
+pub(crate) use policy::load_file;
 pub use policy::{RuleResult, check_rule, load_rules, rule_mistakes};
 pub use query::{Given, export};
 pub use references::Reference;
 
 pub use secrets::SensitiveInputs;
-pub(crate) use settings::state::read as state_location;
+pub(crate) use settings::state::{is_bucket_name, is_endpoint, is_prefix, read as state_location};
 pub use show::Showing;
 
 use crate::Declarations;
@@ -71,6 +72,8 @@ pub struct LoadOptions {
     pub modules: Option<PathBuf>,
     /// The source of environment variables and remote outputs.
     pub environment: Environment,
+    /// The further options of a Terraform folder, or `None` for a root in CUE.
+    pub terraform: Option<crate::terraform::Options>,
 }
 
 /// Returns the recorded values of a node with their schema, or `None` if it has no record.
@@ -132,6 +135,12 @@ impl Specification {
     /// Returns the settings.
     pub fn settings(&self) -> &Settings {
         &self.settings
+    }
+
+    /// Returns true if it has `$settings.state`.
+    pub(crate) fn sets_state(&mut self) -> bool {
+        let path = ["$settings", "state"].map(|name| self.view.ev.string_label(name));
+        self.view.vertex(&path).is_some()
     }
 
     /// Returns the provider instances, in the order of the specification.
@@ -217,6 +226,7 @@ impl Specification {
             counts: self.counts,
             rules: self.rules.clone(),
             fingerprint: self.fingerprint.clone(),
+            terraform: None,
         }
     }
 

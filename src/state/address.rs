@@ -4,7 +4,9 @@ use crate::Name;
 use std::fmt;
 
 /// One step of a path: a field's label or a list index.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(
+    Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
 pub enum Step {
     /// A field, by its label without quotes.
     Field(String),

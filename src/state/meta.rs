@@ -5,7 +5,9 @@ mod location;
 pub use location::{AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys};
 
 use crate::json::{Fields, Writer};
+use crate::record::tfstate::Stamp;
 use crate::{ClockAndRng, Time, holder};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 /// The state format that this release reads and writes. It is only raised if an older release would
@@ -27,8 +29,27 @@ pub struct Meta {
     pub created: Time,
     /// True if the state is sealed.
     pub sealed: bool,
+    /// The link to Terraform's state, if this is the state of a Terraform folder.
+    pub terraform: Option<TakeOver>,
     /// Fields written by a newer pravo.
     pub rest: Map<String, Value>,
+}
+
+/// The link between the state of a Terraform folder and Terraform's own.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TakeOver {
+    /// The workspace that the state belongs to.
+    pub workspace: String,
+    /// The version of the state file that was imported last. It has no digest while an import is
+    /// unfinished.
+    pub tfstate: Option<Stamp>,
+    /// True if pravo has begun an apply or an edit since then.
+    pub has_changes: bool,
+    /// The lineage and the serial number of an export that holds all these changes.
+    pub exported: Option<(String, u64)>,
+    /// The number of exports since the import.
+    pub exports: u64,
 }
 
 impl Meta {
@@ -39,6 +60,7 @@ impl Meta {
             lineage: holder::random_id(clock),
             created: clock.now(),
             sealed: false,
+            terraform: None,
             rest: Map::new(),
         }
     }
@@ -49,8 +71,11 @@ impl Meta {
         out.put("format", self.format)
             .put("lineage", self.lineage.as_str())
             .put_text("created", &self.created)
-            .put_if("sealed", self.sealed)
-            .put_rest(&self.rest);
+            .put_if("sealed", self.sealed);
+        if let Some(terraform) = &self.terraform {
+            out.put("terraform", serde_json::json!(terraform));
+        }
+        out.put_rest(&self.rest);
         out.text()
     }
 
@@ -83,6 +108,7 @@ impl Meta {
             lineage: fields.take("lineage")?,
             created: fields.take("created")?,
             sealed,
+            terraform: fields.optional("terraform")?,
             rest: fields.rest(),
         })
     }

@@ -409,6 +409,18 @@ impl Record {
     /// Returns true if it comes from a state file, and no apply has written it since.
     pub fn is_from_tfstate(&self) -> bool {
         self.extras.imported.is_some() && self.origin.provider_version.is_empty()
+            || self.is_taken_over()
+    }
+
+    /// Returns true if a Terraform folder has taken it over, and no apply has written it since.
+    /// Unlike an import, that needs no confirmation: the same files have managed the object before.
+    pub fn is_taken_over(&self) -> bool {
+        self.config_hash == tfstate::TAKEN_OVER
+    }
+
+    /// Returns its address in Terraform's spelling, if it has that form.
+    pub fn terraform_address(&self) -> String {
+        tfstate::spelling(&self.addr, self.mode, &self.origin.type_name)
     }
 
     /// Returns the canonical text of the record.

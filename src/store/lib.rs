@@ -1,7 +1,7 @@
 //! Stores a state, and manages its locks. Start with [`State`] and [`Locker`].
 //!
 //! - [`ObjectStore`] is the interface of a backend: objects by key, with conditional writes.
-//!   [`DirStore`] is a directory, and [`MemoryStore`] is for tests. Every backend must pass
+//!   [`DirStore`] is a directory, and [`MemoryStore`] keeps nothing. Every backend must pass
 //!   [`conformance`].
 //! - [`State`] reads and writes the metadata, records, outputs and transactions. [`State::verify`]
 //!   checks them against the log.

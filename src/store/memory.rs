@@ -1,4 +1,4 @@
-//! An in-memory backend with fault injection, for tests.
+//! An in-memory backend. It holds a state that is only looked at, and tests inject faults into it.
 
 use crate::{Answer, Durability, Error, Object, ObjectStore, Version, Written, mutex};
 use std::collections::BTreeMap;

@@ -9,3 +9,4 @@ pub(crate) const CYCLE: &str = "cycle";
 pub(crate) const INVALID: &str = "invalid";
 pub(crate) const LIMIT: &str = "limit";
 pub(crate) const UNSUPPORTED: &str = "unsupported";
+pub(crate) const CONDITION: &str = "condition";

@@ -1,54 +1,36 @@
 //! Evaluates single expressions in a folder, and prints their values as OpenTofu's console does.
 
-use crate::error::Result;
-use crate::eval::{Names, evaluate};
-use crate::host::Host;
-use crate::module::Module;
+use crate::evaluation::Evaluation;
 use crate::source::Source;
+use crate::syntax::Expression;
 use crate::types;
 use crate::value::{Data, Value};
 use pravo_cue::builtin::quote_go;
 use pravo_hcl::Kind;
 use pravo_state::{Diagnostic, Type};
 
-/// A loaded folder that answers expressions.
-pub struct Console<'h> {
-    module: Module<'h>,
-}
-
-impl<'h> Console<'h> {
-    /// Loads the root of a host. A variable without a value is unknown.
-    ///
-    /// # Errors
-    /// Returns each mistake in its files and in the values of its variables.
-    pub fn load(host: &'h dyn Host) -> Result<Self, Vec<Diagnostic>> {
-        match Module::load(host) {
-            Ok(module) => Ok(Self { module }),
-            Err(errors) => Err(errors.into_iter().map(Diagnostic::from).collect()),
-        }
-    }
-
+impl Evaluation {
     /// Returns the value of an expression as text, without secrets. `type(x)` gives the type of
     /// `x`.
     ///
     /// # Errors
     /// Fails if the expression is wrong, or a local that it reads.
-    pub fn answer(&self, expression: &str) -> Result<String, Diagnostic> {
-        let source = Source::new("<input>", expression);
-        let expr = source.parse(pravo_hcl::parse_expression)?;
-        let value_of =
-            |expr| evaluate(expr, &source, Names::Module(&self.module), self.module.host);
+    pub fn answer(&self, text: &str) -> Result<String, Vec<Diagnostic>> {
+        let expression = Expression::parse(&Source::new("<input>", text))?;
 
         if let Kind::Call {
             name,
             arguments,
             expands: false,
-        } = &*expr.kind
+        } = &*expression.expr.kind
             && let ("type", [only]) = (name.as_str(), &arguments[..])
         {
-            return Ok(type_text(&value_of(only)?.kind(), ""));
+            return Ok(type_text(
+                &self.evaluate(&expression.part(only))?.kind(),
+                "",
+            ));
         }
-        Ok(value_text(&value_of(&expr)?, ""))
+        Ok(value_text(&self.evaluate(&expression)?, ""))
     }
 }
 
@@ -57,7 +39,9 @@ fn value_text(value: &Value, indent: &str) -> String {
     let inner = format!("{indent}  ");
     let text = match value.data() {
         Data::Unknown(_) => return "(known after apply)".to_owned(),
-        _ if value.marks().sensitive => return "(sensitive value)".to_owned(),
+        _ if value.marks().sensitive || value.marks().suspected => {
+            return "(sensitive value)".to_owned();
+        }
         _ if value.marks().ephemeral => return "(ephemeral value)".to_owned(),
         Data::Null(kind) => return null_text(kind),
         Data::Bool(flag) => flag.to_string(),

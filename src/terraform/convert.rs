@@ -27,7 +27,7 @@ pub(crate) fn convert(value: &Value, to: &Type) -> Result<Value> {
 fn convert_data(value: &Value, to: &Type) -> Result<Value> {
     let converted = match (value.data(), to) {
         (Data::Null(_), _) => Value::null(converted_type(value, to)?),
-        (Data::Unknown(_), _) => Value::unknown(converted_type(value, to)?),
+        (Data::Unknown(_), _) => value.clone().retyped(converted_type(value, to)?),
 
         (Data::Bool(_), Type::Bool)
         | (Data::Number(_), Type::Number)
@@ -46,7 +46,7 @@ fn convert_data(value: &Value, to: &Type) -> Result<Value> {
         },
 
         (Data::Sequence(_), Type::List(_)) if value.has_unknown_shape() => {
-            Value::unknown(converted_type(value, to)?)
+            Value::unknown(converted_type(value, to)?).not_null()
         }
         (Data::Sequence(sequence), Type::List(_) | Type::Set(_)) => {
             let (element, items) = to_elements(value, sequence.elements.iter(), to)?;
@@ -106,7 +106,18 @@ fn to_elements<'a>(
     to: &Type,
 ) -> Result<(Type, Vec<Value>)> {
     let element_of = |kind: &Type| types::element(kind).cloned().unwrap_or(Type::Dynamic);
-    let items = convert_each(items, &element_of(to))?;
+    let mut items = convert_each(items, &element_of(to))?;
+    if !to.has_dynamic() {
+        return Ok((types::plain(&element_of(to)), items));
+    }
+
+    // An unknown without a type has a say in the type of all the others.
+    if items
+        .iter()
+        .any(|it| it.has_unknown() && it.kind().has_dynamic())
+    {
+        items = items.iter().map(Value::untraced).collect();
+    }
 
     // Where the constraint says `any`, the elements may still differ.
     let common = element_of(&converted_type(whole, to)?);

@@ -6,7 +6,7 @@
 
 use crate::codes;
 use crate::source::Span;
-use pravo_state::Diagnostic;
+use pravo_state::{Diagnostic, Severity};
 
 /// The most spans of one error.
 const MAX_SPANS: usize = 10;
@@ -24,6 +24,11 @@ pub(crate) struct Error {
     argument: Option<usize>,
     /// True if it may go away once an unknown is known, so `try` and `can` have no answer yet.
     pub(crate) is_provisional: bool,
+    /// True if no `try` or condition may drop it. OpenTofu might have a value here, or would fail
+    /// as a whole, so the result would differ in silence.
+    is_fatal: bool,
+    /// True if the message names the block that it arose in.
+    has_owner: bool,
 }
 
 impl Error {
@@ -35,6 +40,8 @@ impl Error {
             help: None,
             argument: None,
             is_provisional: false,
+            has_owner: false,
+            is_fatal: matches!(code, codes::LIMIT | codes::UNSUPPORTED),
         }
     }
 
@@ -87,10 +94,20 @@ impl Error {
         self
     }
 
+    /// Names the block or the instance that it arose in, unless it arose in another that this one
+    /// reads.
+    pub(crate) fn inside(mut self, subject: impl FnOnce() -> String) -> Self {
+        if std::mem::replace(&mut self.has_owner, true) {
+            return self;
+        }
+        self.about(&subject())
+    }
+
     /// Replaces all that it says, because that may quote a secret.
     pub(crate) fn hidden(self, message: &str) -> Self {
         Self {
             is_provisional: self.is_provisional,
+            is_fatal: self.is_fatal,
             ..Self::new(self.code, message)
         }
     }
@@ -108,21 +125,40 @@ impl Error {
         !self.spans.is_empty()
     }
 
-    pub(crate) fn is_cycle(&self) -> bool {
-        self.code == codes::CYCLE
+    /// Makes it an error that no `try` may drop, because it is not about the expression at hand.
+    pub(crate) fn fatal(mut self) -> Self {
+        self.is_fatal = true;
+        self
     }
 
-    /// Returns true if OpenTofu might have a value here. Then no `try` or condition may drop the
-    /// error, or the result would differ in silence.
-    pub(crate) fn is_fatal(&self) -> bool {
-        matches!(self.code, codes::LIMIT | codes::UNSUPPORTED)
+    /// Suggests the candidate that a misspelt name is closest to.
+    pub(crate) fn suggesting<'a>(
+        self,
+        name: &str,
+        candidates: impl IntoIterator<Item = &'a str>,
+    ) -> Self {
+        let distances = candidates
+            .into_iter()
+            .map(|it| (strsim::osa_distance(name, it), it));
+        match distances.min() {
+            Some((distance, nearest)) if distance <= (name.len() / 3).min(2) => {
+                self.with_help(format!("did you mean {nearest}?"))
+            }
+            _ => self,
+        }
+    }
+
+    pub(crate) fn into_warning(self) -> Diagnostic {
+        let mut warning = Diagnostic::from(self);
+        warning.severity = Severity::Warning;
+        warning
     }
 }
 
 /// Lets a fatal error through, and returns any other result for the caller to decide on.
 pub(crate) fn catch<T>(result: Result<T>) -> Result<Result<T>> {
     match result {
-        Err(error) if error.is_fatal() => Err(error),
+        Err(error) if error.is_fatal => Err(error),
         other => Ok(other),
     }
 }
@@ -137,5 +173,42 @@ impl From<Error> for Diagnostic {
             diagnostic.add_help(help);
         }
         diagnostic
+    }
+}
+
+/// Collects mistakes, so that one run reports many.
+#[derive(Debug, Default)]
+pub(crate) struct Errors(Vec<Diagnostic>);
+
+impl Errors {
+    /// The most mistakes that are reported at once.
+    const MAX: usize = 50;
+
+    /// Adds an error, unless it has been reported through another reader.
+    pub(crate) fn add(&mut self, error: Error) {
+        let diagnostic = error.into();
+        if self.0.len() < Self::MAX && !self.0.contains(&diagnostic) {
+            self.0.push(diagnostic);
+        }
+    }
+
+    /// Returns the value of a result, or adds its error.
+    pub(crate) fn keep<T>(&mut self, result: Result<T>) -> Option<T> {
+        result.map_err(|error| self.add(error)).ok()
+    }
+
+    /// Fails with the mistakes so far, if there are any.
+    pub(crate) fn check(&self) -> Result<(), Vec<Diagnostic>> {
+        if self.0.is_empty() {
+            Ok(())
+        } else {
+            Err(self.0.clone())
+        }
+    }
+}
+
+impl From<Error> for Vec<Diagnostic> {
+    fn from(error: Error) -> Self {
+        vec![error.into()]
     }
 }

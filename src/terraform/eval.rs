@@ -9,61 +9,96 @@ mod loops;
 mod operators;
 pub(crate) mod references;
 mod template;
+pub(crate) mod trace;
+
+pub(crate) use loops::pairs;
 
 use crate::codes;
 use crate::convert::require;
 use crate::error::{Error, Result};
 use crate::host::Host;
-use crate::limits::with_stack;
+use crate::limits::{MAX_TEMPLATES, with_stack};
 use crate::number::Number;
 use crate::source::{Source, Span};
-use crate::value::{Entries, Marks, Value};
+use crate::syntax::Expression;
+use crate::value::{Entries, Marks, Origin, Value};
 use pravo_hcl::{Entry, Expr, Kind};
-use pravo_state::Type;
-use references::Reference;
+use pravo_state::{Time, Type};
+use references::{Key, Reference};
+use trace::Trace;
 
-/// Gives the values of references such as `var.region`.
+/// The surroundings of an expression: the names that it may read, and all that functions need.
 pub(crate) trait Scope {
-    fn resolve(&self, root: &str, name: &str) -> Result<Value>;
+    fn host(&self) -> &dyn Host;
+
+    /// Returns the value that a path begins with, such as `var.rules` in `var.rules[0].port`, and
+    /// the number of keys that lead to it.
+    fn resolve(&self, root: &str, keys: &[Key<'_>]) -> Result<(Value, usize)>;
+
+    /// Calls `provider::PROVIDER::FUNCTION`.
+    fn call_provider(&self, provider: &str, function: &str, arguments: &[Value]) -> Result<Value>;
+
+    /// Returns the one result of a call such as `uuid()`, or `None` before the apply.
+    fn once(&self, site: &Site, call: &dyn Fn() -> Result<Value>) -> Result<Option<Value>>;
+
+    /// Returns the time of the plan.
+    fn plan_time(&self) -> Time;
+
+    /// Returns the trace, if the origins of unknowns are being followed.
+    fn trace(&self) -> Option<&Trace>;
 }
 
-/// The names that an expression may read.
-#[derive(Clone, Copy)]
-pub(crate) enum Names<'a> {
-    /// None, and no function either: a default, or a value in a `.tfvars` file.
-    Constant,
-    /// Those of a module.
-    Module(&'a dyn Scope),
-    /// The variables of a template, which is so many calls deep.
-    Template(&'a Entries, usize),
+/// Tells one call from all others in an instance of a block.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Site {
+    /// The turn of each loop around it, and the offsets of the call and of the calls of templates.
+    path: Vec<usize>,
+    /// The number of templates that it is in.
+    templates: usize,
 }
 
-/// Evaluates an expression of a source.
-pub(crate) fn evaluate(
-    expr: &Expr,
+/// Evaluates an expression in a scope.
+pub(crate) fn evaluate(expression: &Expression, scope: &dyn Scope) -> Result<Value> {
+    Evaluator::new(Some(scope)).evaluate(expression)
+}
+
+/// Evaluates an expression that may have neither references nor functions.
+pub(crate) fn constant(expression: &Expression) -> Result<Value> {
+    Evaluator::new(None).evaluate(expression)
+}
+
+/// Evaluates the text of a template, which may read only its variables.
+pub(crate) fn render(
     source: &Source,
-    names: Names<'_>,
-    host: &dyn Host,
+    variables: &Entries,
+    scope: &dyn Scope,
+    site: &Site,
 ) -> Result<Value> {
-    let mut evaluator = Evaluator {
-        source,
-        names,
-        host,
-        bindings: Vec::new(),
-    };
+    if site.templates == MAX_TEMPLATES {
+        return Err(Error::limit(format!(
+            "templates may call each other at most {MAX_TEMPLATES} deep"
+        )));
+    }
 
-    // A wrong reference is an error even where it is never evaluated, and inside `try`.
-    for reference in references::find(expr) {
-        if let Err(error) = evaluator.resolve(&reference) {
-            let span = evaluator.span(reference.expr);
-            return Err(if error.is_cycle() {
-                error.through(span)
-            } else {
-                error.at(span)
-            });
+    let template = Expression::new(source, source.parse(pravo_hcl::parse_template)?);
+    for reference in references::find(&template.expr) {
+        if !variables.contains_key(reference.root) {
+            let error = unknown_name(reference.root).at(source.span(&reference.expr.range));
+            return Err(error.with_help("pass it to the template in the second argument"));
         }
     }
-    evaluator.value(expr)
+
+    let mut evaluator = Evaluator::new(Some(scope));
+    evaluator.site = Site {
+        path: site.path.clone(),
+        templates: site.templates + 1,
+    };
+    evaluator.bindings.extend(
+        variables
+            .iter()
+            .map(|(name, value)| (name.as_str(), value.clone())),
+    );
+    evaluator.evaluate(&template)
 }
 
 /// The name under which the element of a splat is bound. No variable can have it.
@@ -72,22 +107,50 @@ const ELEMENT: &str = "*";
 /// A way to evaluate the parts of a tuple or an object.
 type Evaluate<'a> = fn(&mut Evaluator<'a>, &'a Expr) -> Result<Value>;
 
-struct Evaluator<'a> {
-    source: &'a Source,
-    names: Names<'a>,
-    host: &'a dyn Host,
+pub(crate) struct Evaluator<'a> {
+    /// The scope, or `None` for a constant.
+    scope: Option<&'a dyn Scope>,
+    /// The source of the current expression.
+    source: Option<&'a Source>,
     /// The variables of the loops around the current expression, the innermost last.
     bindings: Vec<(&'a str, Value)>,
+    site: Site,
+    /// The number of turns that its loops have taken.
+    turns: usize,
+    /// In a trace, the values with unknowns that the unfinished expressions have read.
+    operands: Vec<Value>,
 }
 
 impl<'a> Evaluator<'a> {
+    pub(crate) fn new(scope: Option<&'a dyn Scope>) -> Self {
+        Self {
+            scope,
+            source: None,
+            bindings: Vec::new(),
+            site: Site::default(),
+            turns: 0,
+            operands: Vec::new(),
+        }
+    }
+
+    pub(crate) fn evaluate(&mut self, expression: &'a Expression) -> Result<Value> {
+        self.source = Some(&expression.source);
+        self.value(&expression.expr)
+    }
+
     fn value(&mut self, expr: &'a Expr) -> Result<Value> {
-        let checked = with_stack(|| {
-            let value = self.compute(expr)?;
-            value.size().check()?;
-            Ok(value)
+        let first_operand = self.operands.len();
+        let result = with_stack(|| match Reference::of(expr) {
+            Some(reference) => self.read(&reference),
+            None => {
+                let value = self.compute(expr)?;
+                value.size().check()?;
+                Ok(value)
+            }
         });
-        checked.map_err(|error: Error| error.at(self.span(expr)))
+
+        let value = result.map_err(|error| error.at(self.span(expr)))?;
+        Ok(self.note_result(expr, value, first_operand))
     }
 
     /// Evaluates an expression that has to give a value of a type, and not null.
@@ -96,12 +159,6 @@ impl<'a> Evaluator<'a> {
     }
 
     fn compute(&mut self, expr: &'a Expr) -> Result<Value> {
-        if let Some(reference) = Reference::of(expr)
-            && self.variable(reference.root).is_none()
-        {
-            return self.resolve(&reference);
-        }
-
         match &*expr.kind {
             Kind::Null => Ok(Value::null(Type::Dynamic)),
             Kind::Bool(flag) => Ok((*flag).into()),
@@ -146,31 +203,47 @@ impl<'a> Evaluator<'a> {
 
     /// Returns a variable of a loop or of a template.
     fn variable(&self, name: &str) -> Option<Value> {
-        match (
-            self.bindings.iter().rfind(|(bound, _)| *bound == name),
-            self.names,
-        ) {
-            (Some((_, value)), _) => Some(value.clone()),
-            (None, Names::Template(variables, _)) => variables.get(name).cloned(),
-            (None, _) => None,
-        }
+        let (_, value) = self.bindings.iter().rfind(|(bound, _)| *bound == name)?;
+        Some(value.clone())
     }
 
-    fn resolve(&self, reference: &Reference<'_>) -> Result<Value> {
-        let root = reference.root;
-        match (self.names, reference.name) {
-            (Names::Module(scope), Some(name)) => with_stack(|| scope.resolve(root, name)),
-            (Names::Module(_), None) => Err(unknown_name(root)
-                .with_help("a reference has two parts, as in var.region; text needs quotes")),
-            (Names::Template(..), _) => self.variable(root).ok_or_else(|| {
-                unknown_name(root).with_help("pass it to the template in the second argument")
-            }),
-            // The word may be a secret that lacks its quotes.
-            (Names::Constant, _) => {
-                Err(Error::invalid("a reference is not allowed here")
-                    .with_help("put text in quotes"))
-            }
+    /// Evaluates a path. The scope gets all its keys, so that `a.b[k]` need not build all of `a.b`.
+    fn read(&mut self, reference: &Reference<'a>) -> Result<Value> {
+        let mut keys = Vec::with_capacity(reference.steps.len());
+        for step in &reference.steps {
+            keys.push(match step {
+                references::Step::Name(name) => Key::Name(name),
+                references::Step::Index(key) => Key::Value(self.value(key)?),
+            });
         }
+        self.follow(reference.root, &keys)
+    }
+
+    fn follow(&mut self, root: &str, keys: &[Key<'_>]) -> Result<Value> {
+        let (mut value, taken) = match (self.variable(root), self.scope) {
+            (Some(value), _) => (value, 0),
+            (None, Some(scope)) => scope.resolve(root, keys)?,
+            // The word may be a secret that lacks its quotes.
+            (None, None) => {
+                return Err(Error::invalid("a reference is not allowed here")
+                    .with_help("put text in quotes"));
+            }
+        };
+        if self.trace().is_some() {
+            value = value.traced_to(Origin::Anywhere);
+        }
+
+        for key in &keys[taken..] {
+            let element = match key {
+                Key::Name(name) => access::attribute(&value, name)?,
+                Key::Value(key) => access::index(&value, key)?,
+            };
+            if element.has_untraced() && !value.has_untraced() {
+                self.note_operand(&value);
+            }
+            value = element;
+        }
+        Ok(value)
     }
 
     fn tuple(
@@ -206,7 +279,9 @@ impl<'a> Evaluator<'a> {
     }
 
     fn span(&self, expr: &Expr) -> Span {
-        self.source.span(&expr.range)
+        self.source
+            .expect("an expression is being evaluated")
+            .span(&expr.range)
     }
 }
 

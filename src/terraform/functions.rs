@@ -9,7 +9,7 @@ mod conversions;
 mod crypto;
 mod csv;
 mod encodings;
-mod files;
+pub(crate) mod files;
 mod format;
 mod glob;
 pub(crate) mod json;
@@ -20,13 +20,14 @@ mod numbers;
 mod patterns;
 mod sets;
 mod strings;
+pub(crate) mod tfvars;
 mod times;
 mod yaml;
 
 use crate::codes;
 use crate::convert::{convert, require};
 use crate::error::{Error, Result};
-use crate::host::Host;
+use crate::eval::{Scope, Site};
 use crate::types;
 use crate::value::{Marks, Value};
 use call::Call;
@@ -60,10 +61,9 @@ pub(crate) fn find(name: &str) -> Result<&'static Function> {
     TABLE.0.get(name).ok_or_else(|| match name {
         "list" | "map" => Error::invalid(format!("the function {name} was removed"))
             .with_help(format!("use to{name}")),
-        _ if matches!(name, "base64gzip" | "plantimestamp") || name.starts_with("provider::") => {
-            Error::unsupported(&format!("the function {name}"))
-        }
-        _ => Error::new(codes::UNSUPPORTED, format!("there is no function {name}")),
+        "base64gzip" => Error::unsupported(&format!("the function {name}")),
+        _ => Error::new(codes::UNSUPPORTED, format!("there is no function {name}"))
+            .suggesting(name, TABLE.0.keys().map(String::as_str)),
     })
 }
 
@@ -89,6 +89,12 @@ pub(crate) struct Function {
     /// The type of an unknown result, unless `infer` knows better.
     result: Type,
     infer: fn(&Call<'_>) -> Option<Type>,
+    /// Returns more than a bare unknown for some arguments that it has to wait for.
+    refine: fn(&Call<'_>) -> Option<Value>,
+    /// True if its result may be null.
+    is_nullable: bool,
+    /// True if each call gives another result, which is therefore unknown in a plan.
+    is_impure: bool,
     body: Box<Body>,
 }
 
@@ -193,6 +199,9 @@ impl Table {
             further: None,
             result,
             infer: |_| None,
+            refine: |_| None,
+            is_nullable: false,
+            is_impure: false,
             body: Box::new(body),
         };
         self.0
@@ -219,33 +228,60 @@ impl Function {
         self.infer = infer;
     }
 
-    /// Calls it. `depth` is the number of templates that the call is in.
-    pub(crate) fn call(&self, given: &[Value], host: &dyn Host, depth: usize) -> Result<Value> {
+    fn refined(&mut self, refine: fn(&Call<'_>) -> Option<Value>) {
+        self.refine = refine;
+    }
+
+    fn nullable(&mut self) -> &mut Self {
+        self.is_nullable = true;
+        self
+    }
+
+    fn impure(&mut self) {
+        self.is_impure = true;
+    }
+
+    pub(crate) fn call(&self, given: &[Value], scope: &dyn Scope, site: &Site) -> Result<Value> {
         self.check_count(given.len())?;
         let further = self.further.iter().map(|(parameter, _)| parameter).cycle();
 
         let mut arguments = Vec::with_capacity(given.len());
         let mut marks = Marks::default();
         let mut waits = false;
+        let mut mixes_unknowns = false;
         for (argument, parameter) in given.iter().zip(self.parameters.iter().chain(further)) {
             let argument = parameter
                 .convert(argument)
                 .map_err(|error| error.in_argument(arguments.len()))?;
             marks = marks.union(parameter.marks_of(&argument));
             waits |= parameter.waits_for(&argument);
+            mixes_unknowns |= matches!(parameter.marks, Marking::All) && argument.has_unknown();
             arguments.push(argument);
         }
 
         let call = Call {
             arguments,
-            host,
-            depth,
+            host: scope.host(),
+            scope,
+            site,
         };
         let result = if waits {
-            Value::unknown((self.infer)(&call).unwrap_or_else(|| self.result.clone()))
+            (self.refine)(&call)
+        } else if self.is_impure {
+            scope.once(site, &|| (self.body)(&call))?
         } else {
-            (self.body)(&call)?
+            Some((self.body)(&call)?)
         };
+
+        let mut result = result.unwrap_or_else(|| {
+            Value::unknown((self.infer)(&call).unwrap_or_else(|| self.result.clone()))
+        });
+        if !self.is_nullable && (waits || self.result != Type::Dynamic) {
+            result = result.not_null();
+        }
+        if mixes_unknowns {
+            result = result.untraced();
+        }
         Ok(result.marked(marks))
     }
 

@@ -1,7 +1,9 @@
-//! Gives an evaluation access to files, the environment, the clock and random numbers.
+//! The traits through which an evaluation reaches the world.
 
-use pravo_state::Time;
+use pravo_state::{Data, ProviderSchema, Time};
+use std::collections::BTreeSet;
 use std::io;
+use std::sync::Arc;
 
 /// The type of the file at a path, after following symbolic links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,7 +20,7 @@ pub enum FileKind {
 
 /// Gives access to files, the environment, the clock and randomness. A relative path starts from
 /// the root.
-pub trait Host {
+pub trait Host: Send + Sync {
     /// Returns the absolute path of the root.
     fn root(&self) -> String;
 
@@ -43,6 +45,10 @@ pub trait Host {
     /// Fails if the directory can't be read.
     fn list(&self, directory: &str) -> io::Result<Vec<String>>;
 
+    /// Is told of each file that `fileexists` or `fileset` finds, since a result depends on its
+    /// name.
+    fn note_found(&self, _path: &str) {}
+
     /// Returns an environment variable, which may be empty.
     fn variable(&self, name: &str) -> Option<String>;
 
@@ -51,4 +57,65 @@ pub trait Host {
 
     /// Returns random bytes.
     fn random(&self) -> [u8; 16];
+}
+
+/// Gives access to the providers and modules that `pravo init` installs.
+pub trait Installation: Send + Sync {
+    /// Returns the directory of a module that is not local, relative to the root.
+    ///
+    /// # Errors
+    /// Returns a sentence if it is not installed.
+    fn module_directory(&self, module: &RemoteModule) -> Result<String, String>;
+
+    /// Returns the schema of a provider.
+    ///
+    /// # Errors
+    /// Returns a sentence if no version that meets the requirement is installed.
+    fn schema(
+        &self,
+        source: &str,
+        requirement: &Requirement,
+    ) -> Result<Arc<ProviderSchema>, String>;
+
+    /// Calls a function of a provider whose schema was asked for.
+    ///
+    /// # Errors
+    /// Fails if the function refuses its arguments, or can't be called.
+    fn call(&self, source: &str, function: &str, arguments: Vec<Data>) -> Result<Data, CallError>;
+}
+
+/// A call of a module whose source is not a local path.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoteModule {
+    /// The names of the calls that lead to it, joined by dots.
+    pub key: String,
+    /// Its `source`.
+    pub source: String,
+    /// Its constraint on the version.
+    pub version: Option<String>,
+}
+
+/// The needs that all modules together have of one provider.
+#[derive(Clone, Debug, Default)]
+pub struct Requirement {
+    /// The constraints on its version.
+    pub versions: BTreeSet<String>,
+    /// The types of resources and data sources that are used.
+    pub types: BTreeSet<String>,
+}
+
+impl Requirement {
+    /// Returns all constraints as one, which may be empty.
+    pub fn constraint(&self) -> String {
+        Vec::from_iter(self.versions.iter().map(String::as_str)).join(", ")
+    }
+}
+
+/// The failure of a provider's function.
+#[derive(Clone, Debug)]
+pub enum CallError {
+    /// The function refuses its arguments, which `try` may catch.
+    Refused(String),
+    /// The plugin gave no answer.
+    Broken(String),
 }

@@ -1,30 +1,47 @@
-//! Evaluates Terraform's language, with the results of OpenTofu 1.11. Start with [`Console`].
+//! Evaluates Terraform's language, with the results of OpenTofu 1.11.
+//!
+//! A folder goes through three stages: a [`Configuration`] has its text, `program` checks that
+//! against the schemas of its providers, and an [`Evaluation`] gives its instances and their
+//! values.
 //!
 //! Read the modules in this order. Each builds on those before it.
 //!
 //! 1. `number` and `value`: typed values, any part of which may be null, unknown or marked.
-//! 2. `types` and `convert`: the one way to find a common type, and to convert a value to it.
+//! 2. `types`, `convert` and `data`: conversions between types, and to the data of providers.
 //! 3. `eval`: expressions, which call the table in `functions`.
-//! 4. `module`: the variables and locals of a folder.
+//! 4. `syntax` and `module`: the blocks of one directory.
+//! 5. `configuration`: the tree of modules, and the values of the root's variables.
+//! 6. `program` and `moves`: references, providers, and the edges between blocks.
+//! 7. `evaluation`: instances, their edges, and their configurations.
 //!
-//! The crate reaches files, the environment, the clock and randomness only through [`Host`].
+//! The crate reaches the world only through [`Host`] and [`Installation`].
 
 mod codes;
+mod configuration;
 mod console;
 mod convert;
+mod data;
 mod error;
 mod eval;
+pub mod evaluation;
 mod functions;
 mod host;
 mod limits;
 mod module;
+mod moves;
 mod number;
+mod program;
 mod source;
+mod syntax;
 #[cfg(test)]
 mod tests;
 mod types;
 mod value;
 
-pub use console::Console;
-pub use host::{FileKind, Host};
+pub use configuration::{Assignment, Backend, Configuration, Inputs};
+pub use evaluation::Evaluation;
+pub use host::{CallError, FileKind, Host, Installation, RemoteModule, Requirement};
 pub use limits::MAX_BYTES;
+pub use module::files::is_configuration_file;
+pub use module::resource::Category;
+pub use moves::{Fate, Moves, parse_address};

@@ -14,6 +14,14 @@ pub(crate) const MAX_DEPTH: usize = 100;
 /// The most templates that call each other.
 pub(crate) const MAX_TEMPLATES: usize = 32;
 
+/// The most modules that call each other.
+pub(crate) const MAX_MODULE_DEPTH: usize = 32;
+/// The most calls of modules in the text, where a module counts each time it is called.
+pub(crate) const MAX_CALLS: usize = 20_000;
+/// The most instances of resources and modules.
+pub(crate) const MAX_INSTANCES: usize = 1_000_000;
+/// The most turns of the loops in one expression or body.
+pub(crate) const MAX_TURNS: usize = 20_000_000;
 /// The greatest decimal exponent of a number, in both directions.
 pub(crate) const MAX_EXPONENT: u64 = 5000;
 

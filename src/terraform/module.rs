@@ -1,202 +1,231 @@
-//! The variables and locals of a folder.
-//!
-//! Loading evaluates only constants. A local is computed when it is first read, and only once.
+//! Reads the blocks of one directory. Only constants are evaluated, and no schema is needed.
 
+pub(crate) mod call;
+pub(crate) mod condition;
 mod constraint;
-mod files;
-mod inputs;
-mod variable;
+pub(crate) mod files;
+pub(crate) mod names;
+mod overrides;
+pub(crate) mod provider;
+pub(crate) mod resource;
+pub(crate) mod statement;
+pub(crate) mod variable;
 
-use crate::codes;
-use crate::error::{Error, Result};
-use crate::eval::{Names, Scope, evaluate, unknown_name};
-use crate::host::{FileKind, Host};
-use crate::source::{Source, Span};
-use crate::value::Value;
-use pravo_hcl::{Attribute, Block, Item};
-use std::cell::{Cell, OnceCell};
-use std::collections::{BTreeMap, HashMap};
+use crate::error::{Errors, Result};
+use crate::host::Host;
+use crate::source::Span;
+use crate::syntax::{Block, Expression, is_identifier};
+use call::Call;
+use condition::Condition;
+use names::{Item, Names};
+use provider::{Provider, RequiredProvider};
+use resource::Resource;
+use statement::{Import, Moved, Removed};
+use std::collections::BTreeMap;
 use variable::Variable;
 
-/// The file in which Terraform keeps the name of the selected workspace.
-const WORKSPACE_FILE: &str = ".terraform/environment";
-
-pub(crate) struct Module<'h> {
-    pub(crate) host: &'h dyn Host,
-    variables: BTreeMap<String, Variable>,
-    locals: HashMap<String, Local>,
-    /// The place of each declaration, by the reference to it.
-    declared: HashMap<String, Span>,
+/// The declarations of a directory, however often it is called.
+#[derive(Default)]
+pub(crate) struct Module {
+    /// The path of the directory, from the root.
+    pub(crate) directory: String,
+    pub(crate) names: Names,
+    pub(crate) variables: Vec<Variable>,
+    pub(crate) locals: Vec<Expression>,
+    pub(crate) outputs: Vec<Output>,
+    pub(crate) resources: Vec<Resource>,
+    pub(crate) calls: Vec<Call>,
+    pub(crate) providers: Vec<Provider>,
+    pub(crate) required_providers: BTreeMap<String, RequiredProvider>,
+    /// The assertions of each `check` block.
+    pub(crate) checks: Vec<Vec<Condition>>,
+    pub(crate) imports: Vec<Import>,
+    pub(crate) moved: Vec<Moved>,
+    pub(crate) removed: Vec<Removed>,
+    /// The `backend` or `cloud` block.
+    pub(crate) backend: Option<Block>,
+    pub(crate) encryption: Option<Span>,
+    pub(crate) required_versions: Vec<(String, Span)>,
 }
 
-struct Local {
-    source: Source,
-    attribute: Attribute,
-    value: OnceCell<Result<Value>>,
-    has_begun: Cell<bool>,
+pub(crate) struct Output {
+    pub(crate) name: String,
+    pub(crate) span: Span,
+    pub(crate) value: Expression,
+    pub(crate) is_sensitive: bool,
+    pub(crate) is_ephemeral: bool,
+    pub(crate) deprecated: Option<String>,
+    pub(crate) depends_on: Vec<Expression>,
+    pub(crate) preconditions: Vec<Condition>,
 }
 
-impl<'h> Module<'h> {
-    /// Loads the root, and gives its variables their values. One that has none is unknown.
-    pub(crate) fn load(host: &'h dyn Host) -> Result<Self, Vec<Error>> {
+impl Module {
+    /// Reads these files of a directory. The result is incomplete if it adds errors.
+    pub(crate) fn read(
+        host: &dyn Host,
+        directory: &str,
+        files: &[String],
+        errors: &mut Errors,
+    ) -> Self {
         let mut module = Self {
-            host,
-            variables: BTreeMap::new(),
-            locals: HashMap::new(),
-            declared: HashMap::new(),
+            directory: directory.to_owned(),
+            ..Self::default()
         };
-        let names = files::names(host).map_err(|error| vec![error])?;
-
-        let mut errors = Vec::new();
-        for name in files::configuration(&names) {
-            match files::parse(host, name) {
-                Ok((source, body)) => errors.extend(
-                    body.items
-                        .iter()
-                        .filter_map(|item| module.add(&source, item).err()),
-                ),
-                Err(error) => errors.push(error),
-            }
+        for block in files::blocks(host, files, errors) {
+            errors.keep(module.add(block));
         }
-        if !errors.is_empty() {
-            return Err(errors);
-        }
-
-        inputs::assign(host, &names, &mut module.variables).map_err(|error| vec![error])?;
-        errors.extend(
-            module
-                .variables
-                .values()
-                .filter_map(|it| it.validate(&module).err()),
-        );
-        if errors.is_empty() {
-            Ok(module)
-        } else {
-            Err(errors)
-        }
+        module
     }
 
-    fn add(&mut self, source: &Source, item: &Item) -> Result<()> {
-        match item {
-            Item::Block(block) => self
-                .add_block(source, block)
-                .map_err(|error| error.at(source.span(&block.header))),
-            Item::Attribute(_) => Err(unexpected(source, item)),
+    fn add(&mut self, block: Block) -> Result<()> {
+        if let Some(label) = block.labels.iter().find(|it| !is_identifier(it)) {
+            let error = block.span.invalid(format!("{label:?} is not a valid name"));
+            return Err(error
+                .with_help("begin with a letter or _, and go on with letters, digits, _ and -"));
         }
+
+        let labels = block.labels.join(".");
+        let mut declare = |prefix: &str, item| {
+            self.names
+                .declare(format!("{prefix}{labels}"), item, &block.span)
+        };
+        match block.name.as_str() {
+            "variable" => {
+                declare("var.", Item::Variable(self.variables.len()))?;
+                self.variables.push(Variable::read(block)?);
+            }
+            "output" => {
+                declare("output.", Item::Output(self.outputs.len()))?;
+                self.outputs.push(Output::read(block)?);
+            }
+            "module" => {
+                declare("module.", Item::Call(self.calls.len()))?;
+                self.calls.push(Call::read(block)?);
+            }
+            "check" => {
+                declare("check.", Item::Check(self.checks.len()))?;
+                self.add_check(block)?;
+            }
+            "resource" | "data" | "ephemeral" => self.add_resource(Resource::read(block)?)?,
+            "provider" => self.add_provider(Provider::read(block)?)?,
+            "locals" => self.add_locals(block)?,
+            "terraform" => self.add_settings(block)?,
+            "import" => self.imports.push(Import::read(block)?),
+            "moved" => self.moved.push(Moved::read(block)?),
+            "removed" => self.removed.push(Removed::read(block)?),
+            _ => return Err(block.unexpected()),
+        }
+        Ok(())
     }
 
-    fn add_block(&mut self, source: &Source, block: &Block) -> Result<()> {
-        let span = source.span(&block.header);
-        match (block.name.as_str(), &block.labels[..]) {
-            ("variable", [name]) => {
-                self.declare(format!("var.{name}"), span)?;
-                self.variables
-                    .insert(name.clone(), Variable::read(source, block, self.host)?);
-            }
-            ("locals", []) => {
-                for item in &block.body.items {
-                    self.add_local(source, item)?;
+    fn add_resource(&mut self, resource: Resource) -> Result<()> {
+        self.names.declare(
+            resource.to_string(),
+            Item::Resource(self.resources.len()),
+            &resource.span,
+        )?;
+        self.resources.push(resource);
+        Ok(())
+    }
+
+    fn add_provider(&mut self, provider: Provider) -> Result<()> {
+        self.names.declare(
+            format!("provider.{}", provider.name),
+            Item::Provider(self.providers.len()),
+            &provider.span,
+        )?;
+        self.providers.push(provider);
+        Ok(())
+    }
+
+    fn add_locals(&mut self, block: Block) -> Result<()> {
+        for local in block.body.into_arguments()? {
+            self.names.declare(
+                format!("local.{}", local.name),
+                Item::Local(self.locals.len()),
+                &local.span,
+            )?;
+            self.locals.push(local.value.with_templates()?);
+        }
+        Ok(())
+    }
+
+    fn add_check(&mut self, mut block: Block) -> Result<()> {
+        for data in block.body.take_blocks("data", 2)? {
+            self.add_resource(Resource {
+                check: Some(self.checks.len()),
+                ..Resource::read(data)?
+            })?;
+        }
+
+        let assertions = Condition::take(&mut block.body, "assert")?;
+        if assertions.is_empty() {
+            return Err(block.span.invalid("a check needs an assert block"));
+        }
+        self.checks.push(assertions);
+        block.body.finish()
+    }
+
+    /// Reads a `terraform` block.
+    fn add_settings(&mut self, block: Block) -> Result<()> {
+        let mut body = block.body;
+        if let Some(version) = body.take("required_version") {
+            self.required_versions
+                .push((version.text()?, version.span()));
+        }
+        if let Some(experiment) = body.take_addresses("experiments")?.first() {
+            return Err(experiment.span().unsupported("experiments"));
+        }
+        if let Some(encryption) = body.take_block("encryption")? {
+            self.encryption = Some(encryption.span);
+        }
+
+        for required in body.take_blocks("required_providers", 0)? {
+            for argument in required.body.into_arguments()? {
+                let provider = RequiredProvider::read(&argument)?;
+                if self
+                    .required_providers
+                    .insert(argument.name, provider)
+                    .is_some()
+                {
+                    return Err(argument.span.invalid("this provider is required twice"));
                 }
             }
-            ("resource", [kind, name]) => self.declare(format!("{kind}.{name}"), span)?,
-            // None of these can change a variable or a local, and a reference to one is refused.
-            ("data" | "ephemeral", [_, _])
-            | ("module" | "output" | "provider" | "check", [_])
-            | ("terraform" | "moved" | "import" | "removed", []) => {}
-            (kind, labels) => {
-                return Err(Error::invalid(format!(
-                    "there is no block {kind} with {} labels",
-                    labels.len()
-                )));
+        }
+
+        for backend in overrides::take_backends(&mut body)? {
+            if let Some(first) = &self.backend {
+                return Err(backend
+                    .span
+                    .invalid("a module may have only one backend")
+                    .through(first.span.clone()));
             }
+            self.backend = Some(backend);
         }
-        Ok(())
-    }
 
-    fn add_local(&mut self, source: &Source, item: &Item) -> Result<()> {
-        let Item::Attribute(attribute) = item else {
-            return Err(unexpected(source, item));
-        };
-        self.declare(
-            format!("local.{}", attribute.name),
-            source.span(&attribute.range),
-        )?;
-
-        let local = Local {
-            source: source.clone(),
-            attribute: attribute.clone(),
-            value: OnceCell::new(),
-            has_begun: Cell::new(false),
-        };
-        self.locals.insert(attribute.name.clone(), local);
-        Ok(())
-    }
-
-    fn declare(&mut self, reference: String, span: Span) -> Result<()> {
-        if let Some(first) = self.declared.get(&reference) {
-            let error = Error::invalid(format!("{reference} is declared twice"));
-            return Err(error.at(span).through(first.clone()));
-        }
-        self.declared.insert(reference, span);
-        Ok(())
-    }
-
-    fn compute(&self, local: &Local) -> Result<Value> {
-        if local.has_begun.replace(true) && local.value.get().is_none() {
-            let message = format!("local.{} depends on itself", local.attribute.name);
-            return Err(Error::new(codes::CYCLE, message));
-        }
-        let compute = || {
-            evaluate(
-                &local.attribute.value,
-                &local.source,
-                Names::Module(self),
-                self.host,
-            )
-        };
-        local.value.get_or_init(compute).clone()
-    }
-
-    fn workspace(&self) -> Result<Value> {
-        let mut name = self.host.variable("TF_WORKSPACE").unwrap_or_default();
-        if name.is_empty() && !matches!(self.host.kind(WORKSPACE_FILE), Ok(FileKind::Absent)) {
-            name = files::read(self.host, WORKSPACE_FILE)?
-                .text()
-                .trim()
-                .to_owned();
-        }
-        Ok(if name.is_empty() { "default" } else { &name }.into())
+        // Providers use it only for their statistics.
+        body.take_blocks("provider_meta", 1)?;
+        body.finish()
     }
 }
 
-impl Scope for Module<'_> {
-    fn resolve(&self, root: &str, name: &str) -> Result<Value> {
-        let reference = || format!("{root}.{name}");
-        let undeclared = || unknown_name(&reference());
-        let refused = || Error::unsupported(&format!("reading {}", reference()));
+impl Output {
+    fn read(mut block: Block) -> Result<Self> {
+        let value = block.require("value")?.with_templates()?;
+        let mut body = block.body;
+        body.take_text("description")?;
 
-        match (root, name) {
-            ("var", _) => Ok(self.variables.get(name).ok_or_else(undeclared)?.value()),
-            ("local", _) => self.compute(self.locals.get(name).ok_or_else(undeclared)?),
-            ("path", "module" | "root") => Ok(".".into()),
-            ("path", "cwd") => Ok(self.host.start_directory().into()),
-            ("terraform" | "tofu", "workspace") => self.workspace(),
-            ("terraform" | "tofu", "applying")
-            | ("data" | "ephemeral" | "module" | "resource", _) => Err(refused()),
-            ("count" | "each" | "self", _) => {
-                Err(undeclared().with_help("it exists only inside a resource or a module block"))
-            }
-            _ if self.declared.contains_key(&reference()) => Err(refused()),
-            _ => Err(undeclared()),
-        }
+        let output = Self {
+            name: block.labels.concat(),
+            span: block.span,
+            value,
+            is_sensitive: body.take_flag("sensitive")?.unwrap_or(false),
+            is_ephemeral: body.take_flag("ephemeral")?.unwrap_or(false),
+            deprecated: body.take_text("deprecated")?,
+            depends_on: body.take_addresses("depends_on")?,
+            preconditions: Condition::take(&mut body, "precondition")?,
+        };
+        body.finish()?;
+        Ok(output)
     }
-}
-
-/// Returns the error for an argument or a block that does not belong where it stands.
-fn unexpected(source: &Source, item: &Item) -> Error {
-    let (what, name, range) = match item {
-        Item::Attribute(attribute) => ("argument", &attribute.name, &attribute.range),
-        Item::Block(block) => ("block", &block.name, &block.header),
-    };
-    Error::invalid(format!("the {what} {name} is not expected here")).at(source.span(range))
 }

@@ -1,14 +1,24 @@
-//! Tests through the console, on a folder in memory.
+//! Tests on folders in memory.
 
+mod edges;
 mod folders;
+mod mutations;
 mod properties;
 
-use crate::{Console, FileKind, Host};
-use pravo_state::Time;
+use crate::{
+    CallError, Configuration, Evaluation, FileKind, Host, Inputs, Installation, RemoteModule,
+    Requirement,
+};
+use pravo_state::{
+    Attribute, AttributeKind, Block, Data, Diagnostic, NestedBlock, Nesting, ProviderSchema,
+    Schema, Time, Type,
+};
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::Arc;
 
 /// Files by their paths, and environment variables by `$NAME`.
+#[derive(Clone)]
 struct Memory(BTreeMap<String, String>);
 
 impl Memory {
@@ -21,12 +31,37 @@ impl Memory {
         )
     }
 
-    /// Returns the answer on one line, or the code and the position of the error.
+    fn load(&self) -> Result<Evaluation, Vec<Diagnostic>> {
+        let inputs = Inputs {
+            assignments: Vec::new(),
+            planned_values: None,
+            workspace: "default".to_owned(),
+            plan_time: self.now(),
+        };
+        let host = Arc::new(self.clone());
+        let root = Configuration::read_root(host.clone(), inputs)?;
+        Evaluation::new(
+            root.with_modules(&mut |it| self.module_directory(it))?,
+            host,
+        )
+    }
+
+    fn console(&self) -> Result<Evaluation, Vec<Diagnostic>> {
+        let mut evaluation = self.load()?;
+        evaluation.declare()?;
+        evaluation.begin_apply();
+        Ok(evaluation)
+    }
+
+    /// Returns the answer on one line, or the code and the position of the first error.
     fn ask(&self, expression: &str) -> String {
-        let console = Console::load(self).map_err(|mut errors| errors.remove(0));
-        match console.and_then(|console| console.answer(expression)) {
+        match self.console().and_then(|it| it.answer(expression)) {
             Ok(text) => Vec::from_iter(text.split_whitespace()).join(" "),
-            Err(error) => format!("{} at {}", error.code().unwrap(), error.position.unwrap()),
+            Err(errors) => format!(
+                "{} at {}",
+                errors[0].code().unwrap(),
+                errors[0].position.as_ref().unwrap()
+            ),
         }
     }
 }
@@ -79,12 +114,65 @@ impl Host for Memory {
     }
 }
 
+impl Installation for Memory {
+    fn module_directory(&self, _: &RemoteModule) -> Result<String, String> {
+        Err("it is not installed".to_owned())
+    }
+
+    fn schema(&self, _: &str, _: &Requirement) -> Result<Arc<ProviderSchema>, String> {
+        let types = BTreeMap::from([("t".to_owned(), schema())]);
+        Ok(Arc::new(ProviderSchema {
+            provider: schema(),
+            resources: types.clone(),
+            data_sources: types.clone(),
+            ephemerals: types,
+            ..ProviderSchema::default()
+        }))
+    }
+
+    fn call(&self, _: &str, _: &str, _: Vec<Data>) -> Result<Data, CallError> {
+        unreachable!("the schema has no functions")
+    }
+}
+
+/// Returns the schema of every provider, and of its only type, `t`.
+fn schema() -> Schema {
+    let attribute = |name: &str, kind| Attribute {
+        name: name.to_owned(),
+        kind: AttributeKind::Value(kind),
+        required: false,
+        optional: name != "id",
+        computed: name == "id",
+        sensitive: false,
+        write_only: false,
+        deprecated: false,
+        description: String::new(),
+    };
+    let mut block = Block {
+        attributes: vec![
+            attribute("id", Type::String),
+            attribute("name", Type::String),
+            attribute("tags", Type::Map(Type::String.into())),
+        ],
+        ..Block::default()
+    };
+
+    block.blocks.push(NestedBlock {
+        name: "rule".to_owned(),
+        nesting: Nesting::List,
+        block: block.clone(),
+        min_items: 0,
+        max_items: 0,
+    });
+    Schema { version: 0, block }
+}
+
 /// Each line of `answers.jsonl` has an expression and what OpenTofu 1.11.5 prints for it, or null
 /// for an error.
 #[test]
 fn expressions_have_the_answers_of_opentofu() {
     let host = Memory::new(&[("main.tf", include_str!("tests/main.tf"))]);
-    let console = Console::load(&host).unwrap();
+    let console = host.console().unwrap();
 
     for line in include_str!("tests/answers.jsonl").lines() {
         let (expression, wanted): (String, Option<String>) = serde_json::from_str(line).unwrap();

@@ -5,8 +5,10 @@
 //! the set.
 
 mod compare;
+mod unknown;
 
 pub(crate) use compare::{equals, identity};
+pub(crate) use unknown::{Origin, Range, Unknown};
 
 use crate::codes;
 use crate::error::Error;
@@ -31,7 +33,7 @@ pub(crate) struct Value {
 #[derive(Clone, Debug)]
 pub(crate) enum Data {
     Null(Arc<Type>),
-    Unknown(Arc<Type>),
+    Unknown(Arc<Unknown>),
     Bool(bool),
     Number(Number),
     String(Arc<str>),
@@ -53,7 +55,10 @@ pub(crate) struct Collection<T> {
 #[derive(Clone, Copy, Debug, Default)]
 struct Summary {
     marks: Marks,
-    has_unknown: bool,
+    /// True if a part is an unknown with an origin.
+    has_traced: bool,
+    /// True if a part is an unknown without one.
+    has_untraced: bool,
     size: Size,
 }
 
@@ -64,13 +69,34 @@ pub(crate) struct Marks {
     pub(crate) sensitive: bool,
     /// True if the value must be neither shown nor recorded.
     pub(crate) ephemeral: bool,
+    /// True if the value seems to repeat a secret. Plans hide it, but it never causes an error.
+    pub(crate) suspected: bool,
 }
 
 impl Marks {
+    const NONE: Self = Self {
+        sensitive: false,
+        ephemeral: false,
+        suspected: false,
+    };
+    pub(crate) const SENSITIVE: Self = Self {
+        sensitive: true,
+        ..Self::NONE
+    };
+    pub(crate) const EPHEMERAL: Self = Self {
+        ephemeral: true,
+        ..Self::NONE
+    };
+    pub(crate) const SUSPECTED: Self = Self {
+        suspected: true,
+        ..Self::NONE
+    };
+
     pub(crate) fn union(self, other: Self) -> Self {
         Self {
             sensitive: self.sensitive || other.sensitive,
             ephemeral: self.ephemeral || other.ephemeral,
+            suspected: self.suspected || other.suspected,
         }
     }
 
@@ -90,7 +116,8 @@ impl Summary {
         let mut whole = Self::default();
         for element in elements.into_iter().map(Value::summary) {
             whole.marks = whole.marks.union(element.marks);
-            whole.has_unknown |= element.has_unknown;
+            whole.has_traced |= element.has_traced;
+            whole.has_untraced |= element.has_untraced;
             whole.size.add(element.size);
         }
         whole
@@ -150,10 +177,6 @@ impl Value {
         Data::Null(kind.into()).into()
     }
 
-    pub(crate) fn unknown(kind: Type) -> Self {
-        Data::Unknown(kind.into()).into()
-    }
-
     /// Returns a bool, which is unknown for `None`.
     pub(crate) fn maybe(flag: Option<bool>) -> Self {
         flag.map_or_else(|| Self::unknown(Type::Bool), Self::from)
@@ -175,6 +198,11 @@ impl Value {
 
     pub(crate) fn object(entries: impl IntoIterator<Item = (String, Self)>) -> Self {
         Self::mapping(None, entries)
+    }
+
+    /// Returns the object that `each` or the iterator of a `dynamic` block stands for.
+    pub(crate) fn iterator(key: Self, value: Self) -> Self {
+        Self::object([("key".to_owned(), key), ("value".to_owned(), value)])
     }
 
     /// Returns a map of entries that have the type `element` already.
@@ -277,14 +305,16 @@ impl Value {
                     .iter()
                     .map(|(name, it)| (name.clone(), it.kind())),
             ),
-            Data::Null(kind) | Data::Unknown(kind) => Type::clone(kind),
+            Data::Null(kind) => Type::clone(kind),
+            Data::Unknown(unknown) => Type::clone(&unknown.kind),
         }
     }
 
     /// Returns the type that it carries: that of a list, a set, a map, a null or an unknown.
     pub(crate) fn declared(&self) -> Option<&Type> {
         match &self.data {
-            Data::Null(kind) | Data::Unknown(kind) => Some(kind),
+            Data::Null(kind) => Some(kind),
+            Data::Unknown(unknown) => Some(&unknown.kind),
             Data::Sequence(sequence) => sequence.declared.as_ref(),
             Data::Mapping(mapping) => mapping.declared.as_ref(),
             _ => None,
@@ -329,7 +359,8 @@ impl Value {
 
     /// Returns true if it or any part of it is unknown.
     pub(crate) fn has_unknown(&self) -> bool {
-        self.summary().has_unknown
+        let summary = self.summary();
+        summary.has_traced || summary.has_untraced
     }
 
     /// Returns true if it is unknown, or is a set whose elements may yet merge or change places.
@@ -353,7 +384,8 @@ impl Value {
             Data::Sequence(sequence) => summary = sequence.summary,
             Data::Mapping(mapping) => summary = mapping.summary,
             Data::String(text) => summary.size.bytes = text.len(),
-            Data::Unknown(_) => summary.has_unknown = true,
+            Data::Unknown(unknown) if unknown.origin.is_some() => summary.has_traced = true,
+            Data::Unknown(_) => summary.has_untraced = true,
             Data::Null(_) | Data::Bool(_) | Data::Number(_) => {}
         }
         summary.marks = summary.marks.union(self.marks);

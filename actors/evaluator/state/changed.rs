@@ -74,7 +74,11 @@ impl EvalState {
 
     /// Evaluates a node, and returns true if its record is up to date.
     pub(crate) fn is_skipped(&mut self, index: usize) -> bool {
-        matches!(self.diff(index), NodeDecision::Skipped)
+        let is_skipped = matches!(self.diff(index), NodeDecision::Skipped);
+        if is_skipped {
+            self.settle(index);
+        }
+        is_skipped
     }
 
     /// Returns the reason why a node is dirty, without evaluating it.

@@ -2,7 +2,7 @@
 
 use super::EvalState;
 use pravo_spec::SpecErrors;
-use pravo_state::Data;
+use pravo_state::{Data, Diagnostic};
 use std::sync::Arc;
 
 impl EvalState {
@@ -25,17 +25,24 @@ impl EvalState {
         let object = self.for_readers(index, object)?;
         let node = &self.graph.nodes[index];
         let address = &node.decl.address;
-        let mut checked = self.spec.fill(address, &node.typed.schema, &object);
-        if let Some(error) = checked
-            .as_mut()
-            .err()
-            .and_then(|errors| errors.0.last_mut())
-        {
-            error.add_help(format!(
-                "{address} leaves this value open, and what its provider picks does not meet the \
-                 constraint; set the value"
-            ));
-        }
+        let checked = self.spec.check_answer(address, &node.typed.schema, &object);
         self.discreet(checked)
+    }
+
+    /// Checks the conditions of a Terraform folder with the values of these nodes. Returns the
+    /// warnings.
+    pub(crate) fn check_conditions(
+        &mut self,
+        nodes: &[usize],
+    ) -> Result<Vec<Diagnostic>, SpecErrors> {
+        self.fill(nodes)?;
+        let checked = self.spec.check();
+
+        let mut warnings = self.discreet(checked)?;
+        for warning in &mut warnings {
+            let secrets = self.secrets();
+            warning.map_texts(&|text| secrets.mask(text));
+        }
+        Ok(warnings)
     }
 }

@@ -4,11 +4,13 @@ use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, Task};
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::Reader;
 use crate::graph::is_foreign;
+use crate::graph::open::prefixes;
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
 use pravo_plan::{Reason, Refresh, propose};
 use pravo_spec::SpecErrors;
 use pravo_state::{Address, Data, Mode, ProviderConfig, Record, hash};
+use std::borrow::Cow;
 use std::sync::Arc;
 
 impl EvalState {
@@ -36,19 +38,7 @@ impl EvalState {
         let node = &graph.nodes[index];
         let address = &node.decl.address;
         let config = self.config_at(index)?;
-        let block = &node.typed.schema.block;
-        // Write-only values are not part of the hash.
-        let is_known = config.is_wholly_known()
-            || self.lacks_value(Reader::Node(index))
-                && without_write_only(block, config.clone())
-                    .0
-                    .is_wholly_known();
-        let hash = if is_known {
-            let made = hash::config_hash(&config, block, &node.ignored);
-            Some(made.map_err(|problem| SpecErrors::one(format!("{address}: {problem}")))?)
-        } else {
-            None
-        };
+        let hash = self.hash_of(index, &config)?;
         let triggers = self.triggers_at(index)?;
         let triggered = |record: &Record| !triggers.are_of(record);
         let lacks_marks = self.lacks_marks(index);
@@ -100,6 +90,26 @@ impl EvalState {
                 provider,
             }))
         }))
+    }
+
+    /// Returns the hash of a configuration, if all that goes into it is known.
+    fn hash_of(&self, index: usize, config: &Data) -> Result<Option<String>, SpecErrors> {
+        let node = &self.graph.nodes[index];
+        let block = &node.typed.schema.block;
+        let mut config = Cow::Borrowed(config);
+        if self.graph.is_terraform() && !node.ignored.is_empty() {
+            config = Cow::Owned(pravo_plan::ignored::without_unknown(&config, &node.ignored));
+        }
+
+        // Write-only values are not part of the hash.
+        let is_known = config.is_wholly_known()
+            || self.lacks_value(Reader::Node(index))
+                && without_write_only(block, Data::clone(&config))
+                    .0
+                    .is_wholly_known();
+        let hash = is_known.then(|| hash::config_hash(&config, block, &node.ignored));
+        hash.transpose()
+            .map_err(|problem| SpecErrors::one(format!("{}: {problem}", node.decl.address)))
     }
 
     /// Returns true if the provider has to plan a resource that is not read now: this plan has
@@ -179,6 +189,14 @@ impl EvalState {
         let address = &node.decl.address;
         let mut pending = self.pending_upstream(index);
         pending.extend(self.removed_inputs(index, hash.as_deref()));
+        if let Some(awaited) = node.decl.extras.awaited.as_ref().filter(|_| hash.is_some()) {
+            let is_awaited = |path| awaited.binary_search_by_key(&path, Address::as_str).is_ok();
+            pending = pending
+                .iter()
+                .filter(|it| prefixes(it.as_str()).any(is_awaited))
+                .cloned()
+                .collect();
+        }
         let is_ready = pending.is_empty() && provider.is_usable();
         if is_ready && self.input.refresh == Refresh::Nothing && !is_new_question(&causes) {
             return NodeDecision::Skipped;
@@ -263,6 +281,7 @@ fn is_new_question(causes: &[Reason]) -> bool {
                 | Reason::SpecificationChanged(..)
                 | Reason::InputsUnknown(_)
                 | Reason::LastApplyUnfinished
+                | Reason::Imported(_)
                 | Reason::TypeChanged(..)
                 | Reason::SourceChanged(..)
                 | Reason::SchemaVersion(..)

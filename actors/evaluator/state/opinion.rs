@@ -4,7 +4,7 @@ use super::EvalState;
 use crate::graph::ephemerals::Reader;
 use crate::run::RunError;
 use pravo_plan::normal::{canonical, without_write_only};
-use pravo_spec::{Answer, PlainEvaluation};
+use pravo_spec::{Answer, SecondOpinion};
 use pravo_state::{Address, Data, hash};
 use rustc_hash::FxHashSet;
 use std::sync::Arc;
@@ -60,12 +60,12 @@ impl EvalState {
         let Some(mut plain) = self.discreet(plain)? else {
             return Ok(Opinion::default());
         };
-        let mut opinion = self.compare(&mut plain, claims);
+        let mut opinion = self.compare(plain.as_mut(), claims);
         for _ in 1..MAX_PASSES {
             if opinion.objections.is_empty() && !opinion.has_doubts || !plain.refine() {
                 break;
             }
-            opinion = self.compare(&mut plain, claims);
+            opinion = self.compare(plain.as_mut(), claims);
         }
         if opinion.objections.is_empty() && !claims.absent.is_empty() && plain.assume_conditions() {
             let nodes: FxHashSet<Address> = plain.nodes().into_iter().collect();
@@ -94,7 +94,7 @@ impl EvalState {
         })
     }
 
-    fn compare(&self, plain: &mut PlainEvaluation, claims: &Claims) -> Opinion {
+    fn compare(&self, plain: &mut dyn SecondOpinion, claims: &Claims) -> Opinion {
         let (graph, found) = (&self.graph, plain.nodes());
         let nodes: FxHashSet<&Address> = found.iter().collect();
         let mut opinion = Opinion::default();
@@ -153,7 +153,7 @@ impl EvalState {
     }
 
     /// Returns the hash of a configuration in the plain evaluation, if it is known there.
-    fn plain_hash(&self, plain: &mut PlainEvaluation, index: usize) -> Option<String> {
+    fn plain_hash(&self, plain: &mut dyn SecondOpinion, index: usize) -> Option<String> {
         let node = &self.graph.nodes[index];
         let block = &node.typed.schema.block;
         let config = plain.config(&node.decl.address, block)?;

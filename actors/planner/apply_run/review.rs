@@ -1,7 +1,7 @@
 //! Asks for a second opinion after an apply, and names the work that the apply left behind.
 
 use super::ApplyRun;
-use crate::evaluator::rounds::AskSecondOpinion;
+use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{Claims, Objection};
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, RunError};
@@ -10,6 +10,20 @@ use pravo_state::{Address, Data, Diagnostic, Event};
 use std::collections::{BTreeSet, HashMap};
 
 impl ApplyRun<'_> {
+    /// Checks the conditions of a Terraform folder again, now that all values are known.
+    pub(super) async fn check_conditions(&self) -> Result<(), RunError> {
+        let Some(nodes) = self.context.graph.checked_nodes(self.unfinished()) else {
+            return Ok(());
+        };
+        for diagnostic in self.context.evaluator.ask(CheckConditions(nodes)).await?? {
+            self.context.progress.emit(Event::Diagnosed {
+                addr: None,
+                diagnostic,
+            });
+        }
+        Ok(())
+    }
+
     /// Compares the state after a successful apply with a plain evaluation. Warns of differences,
     /// and of what waits for the next apply.
     pub(super) async fn review(&self, applied: &mut Applied) {

@@ -1,13 +1,22 @@
 //! Asks for a second opinion before a plan deletes or replaces a resource, or says "No changes".
 
 use super::PlanRun;
-use crate::evaluator::rounds::AskSecondOpinion;
+use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{Claims, Objection};
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::Action;
 use pravo_state::{Address, Diagnostic, Mode};
 
 impl PlanRun<'_> {
+    /// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.
+    pub(super) async fn check_conditions(&self) -> Result<Vec<String>, RunError> {
+        let Some(nodes) = self.context.graph.checked_nodes(&self.findings.left_out) else {
+            return Ok(Vec::new());
+        };
+        let warnings = self.context.evaluator.ask(CheckConditions(nodes)).await??;
+        Ok(warnings.into_iter().map(|it| it.summary).collect())
+    }
+
     /// Fails unless a plain evaluation agrees with each delete of an undeclared resource, and with
     /// the configuration of each replacement.
     pub(super) async fn confirm_destruction(&self) -> Result<(), RunError> {

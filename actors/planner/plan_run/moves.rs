@@ -1,7 +1,7 @@
 //! Moves records to the addresses that this specification has for them.
 
 use super::PlanRun;
-use crate::graph::is_foreign;
+use crate::graph::{ResourceGraph, is_foreign};
 use crate::known::Known;
 use crate::node::convert::{convert, is_of_fork};
 use crate::plugin::Problem;
@@ -56,7 +56,11 @@ impl PlanRun<'_> {
                 } in all
                 {
                     let text = format!("{summary}\n{detail}").replace('\n', "\n  ");
-                    errors.append(wrong(decl, &self.context.evaluator.mask(&text).await));
+                    errors.append(wrong(
+                        graph,
+                        decl,
+                        &self.context.evaluator.mask(&text).await,
+                    ));
                 }
             }
         }
@@ -123,7 +127,7 @@ impl PlanRun<'_> {
                 moves.extend(is_wanted(index).then(|| (record.clone(), decl.address.clone())));
                 continue;
             };
-            errors.append(wrong(decl, &problem));
+            errors.append(wrong(graph, decl, &problem));
         }
         errors.into_result().map(|()| moves)
     }
@@ -165,14 +169,22 @@ impl PlanRun<'_> {
                     continue;
                 }
             };
-            errors.append(wrong(decl, &problem));
+            errors.append(wrong(graph, decl, &problem));
         }
         errors.into_result()
     }
 }
 
-fn wrong(decl: &NodeDecl, problem: &str) -> SpecErrors {
-    let text = format!("{}.$from: {problem}", decl.address);
+fn wrong(graph: &ResourceGraph, decl: &NodeDecl, problem: &str) -> SpecErrors {
+    let text = format!(
+        "{}{}: {problem}",
+        decl.address,
+        if graph.is_terraform() {
+            ": moved"
+        } else {
+            ".$from"
+        }
+    );
     SpecErrors::at(text, decl.position.as_ref())
 }
 

@@ -106,6 +106,78 @@ const PEER_COMMANDS: [(&str, &str); 13] = [
     ),
 ];
 
+/// The commands and flags that need other advice in a Terraform folder.
+const IN_FOLDER: [(&[&str], &str); 14] = [
+    (&["fmt", "test"], "use tofu for that; it needs no state"),
+    (
+        &["get", "modules", "-get", "-from-module"],
+        "\"pravo init\" installs the modules, and lists them in pravo.modules.lock",
+    ),
+    (
+        &["metadata"],
+        "\"pravo schema\" describes types and functions",
+    ),
+    (
+        &[
+            "-state",
+            "-state-out",
+            "-backup",
+            "-backup-out",
+            "-backend-config",
+            "-reconfigure",
+        ],
+        "the backend block and \"pravo init -backend-config\" say where the state is",
+    ),
+    (
+        &["-migrate-state", "-force-copy"],
+        "move the state with \"pravo state pull\" and \"pravo state push\"",
+    ),
+    (
+        &["-lockfile"],
+        "pravo never writes .terraform.lock.hcl, and only -upgrade moves a locked version",
+    ),
+    (
+        &["-generate-config-out", "-config"],
+        "write the resource block in this folder; \"pravo schema TYPE\" lists its arguments",
+    ),
+    (
+        &["-target-file", "-exclude-file"],
+        "use -target ADDRESS or -exclude ADDRESS",
+    ),
+    (&["-plan"], "use \"pravo show FILE\""),
+    (
+        &["-dry-run"],
+        "\"pravo state list ADDRESS\" shows the records that it would change",
+    ),
+    (&["-id"], "use \"pravo state query\""),
+    (
+        &["-force"],
+        "pravo forces nothing; \"pravo state rm\" forgets resources, and -auto-approve asks nothing",
+    ),
+    (
+        &["-lock-timeout"],
+        "leave it out: only plan, apply and destroy wait for locks",
+    ),
+    (
+        &[
+            "-concise",
+            "-deprecation",
+            "-ignore-remote-version",
+            "-allow-missing",
+            "-suppress-forget-errors",
+        ],
+        "leave it out; -quiet prints no progress",
+    ),
+];
+
+/// Returns the hint for a command, or a flag with one dash, in a Terraform folder.
+pub(super) fn in_folder(word: &str) -> Option<&'static str> {
+    IN_FOLDER
+        .iter()
+        .find(|(words, _)| words.contains(&word))
+        .map(|(_, hint)| *hint)
+}
+
 /// Flags that are reserved but not implemented.
 const ABSENT_FLAGS: [&str; 2] = ["no-state", "concise"];
 

@@ -1,7 +1,7 @@
 //! Arguments of the commands that make, show and apply plans.
 
 use clap::{Args, Subcommand};
-use pravo_engine::PlanOptions;
+use pravo_engine::{PlanOptions, Project};
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
 use pravo_render::markdown::MIN_BYTES;
@@ -15,8 +15,7 @@ use std::time::Duration;
 pub(crate) struct Planning {
     /// Read old records that the plan looks at (age), all old ones (expired), all, or none (false)
     #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
-    #[arg(default_value = "age", hide_default_value = true)]
-    pub(crate) refresh: Refresh,
+    pub(crate) refresh: Option<Refresh>,
     /// Keep trying for locks that others hold, such as 30s or 5m
     #[arg(long, value_name = "DURATION", value_parser = parse_span)]
     #[arg(default_value = "0s", hide_default_value = true)]
@@ -262,10 +261,10 @@ pub(crate) struct Applying {
 
 impl Planning {
     /// Returns the options of the engine.
-    pub(crate) fn options(&self, destroy: bool) -> PlanOptions {
+    pub(crate) fn options(&self, project: &Project, destroy: bool) -> PlanOptions {
         let mut options = PlanOptions::default();
         options.destroy = destroy;
-        options.refresh = self.refresh;
+        options.refresh = self.refresh.unwrap_or_else(|| project.default_refresh());
         options.lock_timeout = self.lock_timeout;
         options
     }
@@ -273,8 +272,8 @@ impl Planning {
 
 impl Scope {
     /// Returns the options of the engine.
-    pub(crate) fn options(&self, planning: &Planning) -> PlanOptions {
-        let mut options = planning.options(self.destroy);
+    pub(crate) fn options(&self, project: &Project, planning: &Planning) -> PlanOptions {
+        let mut options = planning.options(project, self.destroy);
         options.full = self.full;
         options.replace = joined(&self.replace);
         options.selection = self.part.selection();
@@ -303,12 +302,17 @@ fn joined(values: &[Addresses]) -> Vec<Address> {
 
 /// Reads addresses between commas. A comma inside a quoted label belongs to the label.
 fn addresses(text: &str) -> Result<Addresses, String> {
-    let (mut quoted, mut escaped) = (false, false);
-    let parts = text.split(|character| {
+    let all = between_commas(text).map(Address::parse);
+    all.collect::<Result<_, _>>().map(Addresses)
+}
+
+pub(super) fn between_commas(text: &str) -> impl Iterator<Item = &str> {
+    let mut quoted = false;
+    let mut escaped = false;
+    let parts = text.split(move |character| {
         quoted ^= character == '"' && !escaped;
         escaped = character == '\\' && !escaped;
         character == ',' && !quoted
     });
-    let all = parts.map(|part| Address::parse(part.trim()));
-    all.collect::<Result<_, _>>().map(Addresses)
+    parts.map(str::trim)
 }

@@ -19,7 +19,12 @@ pub(crate) enum EarlyExit {
 pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit {
     EarlyExit::Usage(match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            return EarlyExit::Help(format!("{error}\n{}", shared_flags()));
+            let further = if line.is_terraform {
+                super::terraform::HELP
+            } else {
+                ""
+            };
+            return EarlyExit::Help(format!("{error}\n{}{further}", shared_flags()));
         }
         ErrorKind::DisplayVersion => return EarlyExit::Help(error.to_string()),
         ErrorKind::MissingSubcommand => {
@@ -86,6 +91,12 @@ pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), 
         ))),
         None => Ok(()),
     }
+}
+
+/// Refuses `workspace` in a root in CUE.
+pub(super) fn no_workspaces() -> EarlyExit {
+    let advice = hints::peer_command("workspace").unwrap_or_default();
+    EarlyExit::Usage(format!("there is no command \"pravo workspace\"; {advice}"))
 }
 
 /// Returns the flags of every command, for the end of a help text.
@@ -178,7 +189,10 @@ fn unknown_command(error: &Error, line: &Line) -> String {
     let name = text(error, ContextKind::InvalidSubcommand).unwrap_or_default();
     let full = format!("{} {name}", line.command).trim_start().to_owned();
     let above = called(line);
-    let hint = hints::peer_command(&full).map(str::to_owned);
+    let hint = hints::in_folder(&full)
+        .filter(|_| line.is_terraform)
+        .or(hints::peer_command(&full))
+        .map(str::to_owned);
     let near = text(error, ContextKind::SuggestedSubcommand)
         .map(|near| format!("did you mean \"{above} {near}\"?"));
     let advice = hint
@@ -197,12 +211,14 @@ fn unknown_flag(error: &Error, flag: &str, line: &Line, arguments: &[String]) ->
         _ => "--",
     };
     let command = called(line);
-    if hints::is_absent_flag(wanted) {
+    if hints::is_absent_flag(wanted) && !line.is_terraform {
         return absent(&format!("{dashes}{wanted} of \"{command}\""));
     }
     let near = text(error, ContextKind::SuggestedArg)
         .map(|near| format!("did you mean {dashes}{}?", name(near)));
-    let advice = hints::peer_flag(wanted)
+    let advice = hints::in_folder(&format!("-{wanted}"))
+        .filter(|_| line.is_terraform)
+        .or(hints::peer_flag(wanted))
         .map(str::to_owned)
         .or(near)
         .unwrap_or_else(|| format!("run \"{command} --help\" to list its flags"));

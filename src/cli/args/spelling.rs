@@ -12,6 +12,8 @@ pub(super) struct Line {
     pub(super) words: Vec<String>,
     /// The names of the command that they call, such as `state show`.
     pub(super) command: String,
+    /// True if it runs in a Terraform folder.
+    pub(super) is_terraform: bool,
 }
 
 /// Normalises the arguments, using the flags of the command that each belongs to.

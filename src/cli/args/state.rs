@@ -97,8 +97,11 @@ pub(crate) enum State {
     /// Take over the resources and outputs in a state file of OpenTofu or Terraform
     #[command(after_help = "Example:\n  pravo state import-tfstate terraform.tfstate -dry-run")]
     ImportTfstate {
-        /// The state file, in format 4
-        file: PathBuf,
+        /// The state file, in format 4; in a Terraform folder, the default is that of the backend
+        file: Option<PathBuf>,
+        /// In a Terraform folder where both states have changed, keep this one: tfstate or pravo
+        #[arg(long, value_name = "STATE", value_parser = ["tfstate", "pravo"], hide_possible_values = true)]
+        prefer: Option<String>,
         /// A CUE file that gives instances their addresses: "aws_vpc.main": "net.main"
         #[arg(long, value_name = "FILE")]
         map: Option<PathBuf>,

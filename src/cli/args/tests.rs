@@ -200,7 +200,7 @@ fn the_value_of_refresh_may_be_left_out() {
         let Command::Plan(plan) = take(line).unwrap().cli.command else {
             panic!("{line}")
         };
-        assert_eq!(plan.planning.refresh, want, "{line}");
+        assert_eq!(plan.planning.refresh, Some(want), "{line}");
     }
 }
 

@@ -17,7 +17,9 @@ use std::time::Instant;
 
 /// Runs `apply`.
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
-    let planning = arguments.scope.options(&arguments.doing.planning);
+    let planning = arguments
+        .scope
+        .options(&context.project, &arguments.doing.planning);
     let Some(word) = &arguments.file else {
         return plan_and_apply(context, &arguments.doing, planning);
     };
@@ -31,7 +33,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
 
 /// Runs `destroy`.
 pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Code, Failure> {
-    let mut options = arguments.doing.planning.options(true);
+    let mut options = arguments.doing.planning.options(&context.project, true);
     options.selection = arguments.part.selection();
     plan_and_apply(context, &arguments.doing, options)
 }
@@ -74,7 +76,13 @@ fn attempt(
             if destroy { "destroy" } else { "apply" }
         )));
     }
-    let mut pending = Pending::new(&context.project, options, Purpose::Apply, false)?;
+    let asks_first = !arguments.auto_approve && arguments.reserve.is_none();
+    let purpose = if asks_first {
+        Purpose::Confirm
+    } else {
+        Purpose::Apply
+    };
+    let mut pending = Pending::new(&context.project, options, purpose, false)?;
     context.end_progress();
     let planned = pending.plan();
     warn(context, planned);

@@ -101,7 +101,11 @@ fn report(context: &Context, address: &Address, adopted: Imported, note: Option<
     match next {
         Some(change) => {
             text.push_str("\nThe next apply will do this:\n\n");
-            text.push_str(&plan::change(&change, false, context.ui.style()));
+            let kind = plan::PlanKind {
+                is_destroy: false,
+                is_terraform: context.project.is_terraform(),
+            };
+            text.push_str(&plan::change(&change, kind, context.ui.style()));
         }
         None if known => text.push_str("The next apply will leave it as it is.\n"),
         None => {}

@@ -9,6 +9,7 @@ use pravo_engine::init::{InitOptions, MODULE, Report, init};
 pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> {
     let mut options = InitOptions::default();
     options.upgrade = arguments.upgrade;
+    options.backend = context.global.folder.backend.clone();
     let report = init(&context.project, &options)?;
     context.report(&text(&report), &document(&report));
     Ok(Code::Done)

@@ -5,15 +5,27 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::text;
 use pravo_engine::state::Reader;
-use pravo_state::{Data, Outputs, json};
+use pravo_state::{Address, Data, Outputs, Step, json};
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Output) -> Result<Code, Failure> {
     let state = Reader::open(&context.project)?;
     let outputs = state.outputs()?;
     let shown = match (&arguments.name, context.global.json) {
+        (None, true) if context.is_terraform => {
+            json::pretty(&json::canonical(state.outputs_as_in_terraform()?))
+        }
         (None, true) => json::pretty(&json::canonical(outputs.bare())),
         (None, false) => list(&outputs)?,
+        (Some(label), json) if context.is_terraform => {
+            let name = Address::from_steps(&[Step::Field(label.clone())]).to_string();
+            match outputs.0.get(&name).map(|it| &it.value) {
+                Some(value) if arguments.raw && (value.is_number() || value.is_boolean()) => {
+                    value.to_string()
+                }
+                _ => one(&outputs, &name, arguments.raw, json)?,
+            }
+        }
         (Some(name), json) => one(&outputs, name, arguments.raw, json)?,
     };
     if arguments.raw && arguments.name.is_some() {

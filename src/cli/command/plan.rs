@@ -18,14 +18,16 @@ use serde_json::Value;
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Failure> {
     let purpose = match &arguments.out {
-        _ if arguments.store => Purpose::Any,
+        _ if arguments.store || arguments.reserve.is_some() && context.is_terraform => Purpose::Any,
         Some(_) => Purpose::Save,
         None => Purpose::Show,
     };
     if let Some(file) = &arguments.out {
         check_file(&context.project, file)?;
     }
-    let mut options = arguments.scope.options(&arguments.planning);
+    let mut options = arguments
+        .scope
+        .options(&context.project, &arguments.planning);
     options.policies = arguments.policy.clone();
     options.read_only = arguments.read_only;
     options.cancel = context.cancel.clone();

@@ -58,7 +58,22 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         State::ReplaceProvider { from, to, .. } => provider::replace(context, &from, &to),
         State::Recover { file } => edit::recover(context, &file),
         State::ExportTfstate { file } => tfstate::export(context, &file),
-        State::ImportTfstate { file, map, dry_run } => {
+        State::ImportTfstate { map: Some(_), .. } if context.is_terraform => Err(Failure::new(
+            "-map is for CUE; in a Terraform folder, write moved blocks",
+        )),
+        State::ImportTfstate {
+            file,
+            prefer,
+            dry_run,
+            ..
+        } if context.is_terraform || prefer.is_some() => {
+            tfstate::take_over(context, file.as_deref(), prefer.as_deref(), dry_run)
+        }
+        State::ImportTfstate {
+            file, map, dry_run, ..
+        } => {
+            let file =
+                file.ok_or_else(|| Failure::new("\"pravo state import-tfstate\" needs <FILE>"))?;
             tfstate::run(context, &file, map.as_deref(), dry_run)
         }
         State::Pull { dir, force } => copy::print(context, &pull(&context.project, dir, force)?),

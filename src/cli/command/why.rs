@@ -12,6 +12,8 @@ use std::collections::HashMap;
 /// The explanation for one node.
 struct Answer<'a> {
     address: &'a Address,
+    /// The address, spelt as in the language of the root.
+    shown: String,
     action: Action,
     reasons: &'a [Reason],
     /// Its direct dependents that the plan changes too.
@@ -20,7 +22,9 @@ struct Answer<'a> {
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Failure> {
-    let mut options = arguments.scope.options(&arguments.planning);
+    let mut options = arguments
+        .scope
+        .options(&context.project, &arguments.planning);
     options.cancel = context.cancel.clone();
     let plan = explain(&context.project, &options)?;
     warn(context, &plan);
@@ -43,6 +47,7 @@ fn answers(plan: &Plan) -> Vec<Answer<'_>> {
             .filter(|node| plan.expects.contains_key(*node));
         Answer {
             address: &change.address,
+            shown: plan.address_of(change),
             action: change.action,
             reasons: &change.reasons,
             reaches: reached.map(Address::as_str).collect(),
@@ -50,6 +55,7 @@ fn answers(plan: &Plan) -> Vec<Answer<'_>> {
     });
     let left = plan.left_alone.iter().map(|node| Answer {
         address: &node.address,
+        shown: plan.spelling(&node.address, node.mode, &node.type_name),
         action: Action::NoOp,
         reasons: &node.reasons,
         reaches: Vec::new(),
@@ -82,7 +88,7 @@ fn choose<'a>(all: &'a [Answer<'a>], asked: &[Address]) -> Result<Vec<&'a Answer
 
 impl Answer<'_> {
     fn text(&self) -> String {
-        let mut text = format!("{}: {}\n", self.address, self.action.as_str());
+        let mut text = format!("{}: {}\n", self.shown, self.action.as_str());
         text.extend(self.reasons.iter().map(|reason| format!("  - {reason}\n")));
         if !self.reaches.is_empty() {
             text.push_str(&format!("  reaches: {}\n", self.reaches.join(", ")));

@@ -2,6 +2,7 @@
 //! them, a suggested command would reach another state.
 
 use crate::args::Global;
+use pravo_engine::Assignment;
 use pravo_state::Diagnostic;
 use pravo_state::diagnostic::shell_word;
 use pravo_state::text::SUGGESTION;
@@ -31,6 +32,17 @@ impl Flags {
         }
         for tag in &global.tags {
             flags.tags.push_str(&format!("-t {} ", shell_word(tag)));
+        }
+        if let Some(name) = &global.folder.workspace {
+            flags
+                .tags
+                .push_str(&format!("-workspace {} ", shell_word(name)));
+        }
+        for given in &global.folder.variables {
+            flags.tags.push_str(&match given {
+                Assignment::File(path) => format!("-var-file {} ", shell_word(path)),
+                Assignment::Value(name, _) => format!("-var {name}=VALUE "),
+            });
         }
         if global.inject_vars {
             flags.tags.push_str("-T ");

@@ -56,7 +56,7 @@ impl Context {
         Ok(bucket)
     }
 
-    pub(super) fn new_bucket(
+    pub(crate) fn new_bucket(
         &self,
         location: &BucketLocation,
         cache: Option<PathBuf>,

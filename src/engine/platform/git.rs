@@ -6,6 +6,16 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+const TERRAFORM_FILES: &[&str] = &[
+    "*.tf",
+    "*.tf.json",
+    "*.tofu",
+    "*.tofu.json",
+    "*.tfvars",
+    "*.tfvars.json",
+    ":(exclude).terraform",
+];
+
 /// Returns the commit that is checked out, or `None` outside of a repository and before its first
 /// commit.
 pub(crate) fn commit(root: &Path, platform: &Platform) -> Option<Commit> {
@@ -16,12 +26,17 @@ pub(crate) fn commit(root: &Path, platform: &Platform) -> Option<Commit> {
     is_hash.then_some(commit)
 }
 
-/// Only CUE files count as changes: a state or a saved plan beside them is none.
+/// Only source files count as changes: a state or a saved plan beside them is none.
 fn ask_git(root: &Path, repository: &Path, platform: &Platform) -> Option<Commit> {
     let output = Command::new("git")
         .args(["--no-optional-locks", "status", "--porcelain=v2"])
         .args(["--branch", "--no-ahead-behind", "--untracked-files=all"])
         .args(["--", "*.cue", ":(exclude)cue.mod"])
+        .args(if pravo_spec::terraform::is_folder(root) {
+            TERRAFORM_FILES
+        } else {
+            &[]
+        })
         .current_dir(root)
         .env_clear()
         .envs(platform.public_variables())

@@ -3,6 +3,8 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
+use crate::terraform::take_over::link;
+use pravo_state::meta::TakeOver;
 use pravo_state::policy::Role;
 use pravo_state::{Standing, StateLocation};
 use pravo_store::{Copied, Overwrite, State};
@@ -83,7 +85,20 @@ pub fn push(project: &Project, dir: PathBuf, force: bool) -> Result<Report, Erro
             }
             None => {}
         }
-        context.wait(context.writer(state)?.push(&source, overwrite))?
+        let locker = context.writer(state)?;
+        let copied = context.wait(locker.push(&source, overwrite))?;
+        if let Some(theirs) = link(&source) {
+            // The records now stand in the same relation to Terraform's state as those of the copy.
+            context.wait(locker.state().change_link(|own| {
+                *own = TakeOver {
+                    has_changes: true,
+                    exported: None,
+                    ..theirs.clone()
+                };
+                true
+            }))?;
+        }
+        copied
     } else {
         if !source.is_sealed() {
             context.refuse_clear(objects.location())?;

@@ -4,12 +4,13 @@ use super::no_record;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
+use crate::terraform::take_over::Access;
 use pravo_actors::plugins::Source;
 use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::policy::{Demand, Role};
 use pravo_state::{Address, Mode, Record};
 use pravo_store::recovery::Recovery;
-use pravo_store::{State, Versioned, moves};
+use pravo_store::{Locker, State, Versioned, moves};
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
@@ -38,6 +39,26 @@ impl Removal {
     /// Fails if an address has no record.
     pub fn find(&self, addresses: &BTreeSet<Address>) -> Result<Vec<Versioned<Record>>, Error> {
         let state = self.0.read_state()?;
+
+        // In Terraform, the address of a block or a module stands for all its instances.
+        let mut addresses = addresses.clone();
+        if self.0.is_terraform
+            && let Ok(records) = self.0.wait(state.records())
+        {
+            for address in std::mem::take(&mut addresses) {
+                let inside = Vec::from_iter(
+                    records
+                        .keys()
+                        .filter(|it| it.is_in(address.as_str()))
+                        .cloned(),
+                );
+                addresses.extend(if inside.is_empty() {
+                    vec![address]
+                } else {
+                    inside
+                });
+            }
+        }
         addresses
             .iter()
             .map(|address| record(&self.0, &state, address))
@@ -49,8 +70,7 @@ impl Removal {
     /// # Errors
     /// Fails if one of them is locked or has changed.
     pub fn remove(self, records: &[Versioned<Record>]) -> Result<(), Error> {
-        self.0
-            .wait(self.0.writing_locker()?.remove_records(records))?;
+        self.0.wait(editor(&self.0)?.remove_records(records))?;
         Ok(())
     }
 }
@@ -114,7 +134,7 @@ pub fn relocate(
         )));
     }
     check_declared(context, &moves)?;
-    let locker = context.writing_locker()?;
+    let locker = editor(context)?;
     context.wait(locker.move_records(&moves))?;
     Ok(moves)
 }
@@ -123,7 +143,12 @@ pub fn relocate(
 /// Otherwise the next plan would destroy the objects.
 fn check_declared(context: &Context, moves: &[(Versioned<Record>, Address)]) -> Result<(), Error> {
     let addresses = moves.iter().map(|(_, to)| to);
-    let Ok(specification) = context.cached_config() else {
+    let declared = if context.is_terraform {
+        context.load_any().map(|it| it.declarations().nodes)
+    } else {
+        context.cached_config().map(|it| it.nodes().to_vec())
+    };
+    let Ok(declared) = declared else {
         context.warn(&format!(
             "the specification has errors, so it is unknown whether it declares {}",
             few(addresses, MAX_NAMED)
@@ -134,7 +159,7 @@ fn check_declared(context: &Context, moves: &[(Versioned<Record>, Address)]) -> 
         Mode::Managed => "resource",
         Mode::Data => "data source",
     };
-    let nodes = specification.nodes().iter();
+    let nodes = declared.iter();
     let nodes: HashMap<&Address, _> = nodes.map(|node| (&node.address, node)).collect();
     for (record, to) in moves {
         if let Some(node) = nodes.get(to)
@@ -198,7 +223,7 @@ pub fn untaint(project: &Project, address: &Address) -> Result<(), Error> {
             shell_word(address.as_str())
         )));
     }
-    context.wait(context.writing_locker()?.untaint(stored))
+    context.wait(editor(context)?.untaint(stored))
 }
 
 /// The result of [`replace_provider`].
@@ -244,7 +269,7 @@ pub fn replace_provider(project: &Project, from: &str, to: &str) -> Result<Repla
         return Err(Error::failed(text));
     }
     warn_of_other_declarations(context, &chosen, &to);
-    let locker = context.writing_locker()?;
+    let locker = editor(context)?;
     context.wait(locker.replace_provider(&chosen, &to))?;
     Ok(Replaced {
         from,
@@ -278,6 +303,9 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
 /// Checks that the caller may edit records, and finishes the moves of a command that was killed.
 fn prepare(context: &Context, command: &str) -> Result<(), Error> {
     require_admin(context, command)?;
+    if context.is_terraform {
+        context.open_root(&context.settings()?, Access::Write, None)?;
+    }
 
     // An edit may be meant to mend a state that can't be read as a whole.
     let records = context
@@ -288,13 +316,22 @@ fn prepare(context: &Context, command: &str) -> Result<(), Error> {
             "a command was interrupted while it moved {}; cleaning up after it",
             record.addr
         ));
-        context.wait(context.writing_locker()?.finish_moves(&records))?;
+        context.wait(editor(context)?.finish_moves(&records))?;
     }
     Ok(())
 }
 
+/// Returns the locker for an edit that is about to be made.
+fn editor(context: &Context) -> Result<Locker, Error> {
+    let locker = context.writing_locker()?;
+    if context.is_terraform {
+        context.begin_changes(context.settings()?.backend.as_ref(), locker.state())?;
+    }
+    Ok(locker)
+}
+
 /// Refuses a manual edit by a non-admin, if the policies restrict such edits.
-pub(super) fn require_admin(context: &Context, command: &str) -> Result<(), Error> {
+pub(crate) fn require_admin(context: &Context, command: &str) -> Result<(), Error> {
     let (state, Some(seal)) = context.open_with_seal(&context.settings()?.state)? else {
         return Ok(());
     };

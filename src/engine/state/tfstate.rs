@@ -4,6 +4,7 @@ mod export;
 mod loops;
 
 pub use export::export;
+pub(crate) use export::refuse_during_apply;
 
 use super::edit::require_admin;
 use crate::context::Context;

@@ -245,7 +245,7 @@ impl Root {
         constraint: &str,
     ) -> Result<Taken, InstallError> {
         let listener = |event: Event<'_>| match event {
-            Event::Download { .. } => {}
+            Event::Download { .. } | Event::Module { .. } => {}
             Event::Waiting { why, .. } => self.reported.lock().unwrap().push(why.to_owned()),
             Event::Warning(text) => self.reported.lock().unwrap().push(text.to_owned()),
         };

@@ -68,7 +68,7 @@ pub(super) fn get(call: &Call, arguments: Get) -> Result<Answer, Error> {
     {
         let reasons = Vec::from_iter(change.reasons.iter().map(ToString::to_string));
         let fields = json!({"reasons": reasons, "dependents": change.dependents});
-        let diff = render::change(change, plan.is_destroy(), Style::default());
+        let diff = render::change(change, (&plan).into(), Style::default());
         return Ok(Answer::of_text(id, &diff).with(fields));
     }
     Ok(changes(&plan, &arguments.address, &arguments.action).with(id))
@@ -153,6 +153,7 @@ pub(super) fn plan(call: &Call, arguments: Make) -> Result<Answer, Error> {
         return Err("give destroy or replace, not both".to_owned().into());
     }
     let mut options = PlanOptions::default();
+    options.refresh = call.project.default_refresh();
     options.destroy = arguments.destroy;
     options.replace = addresses(&arguments.replace)?;
     options.cancel = call.cancel.clone();

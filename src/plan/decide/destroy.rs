@@ -116,6 +116,7 @@ pub fn decide(request: &Request<'_>) -> DestroyDecision {
 fn is_unconfirmed_import(request: &Request<'_>) -> bool {
     let record = request.record;
     match request.cause {
+        _ if record.is_taken_over() => false,
         Cause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
         Cause::Destroy | Cause::Removed => record.extras.imported.is_some(),
         Cause::Replaced | Cause::Deposed => false,

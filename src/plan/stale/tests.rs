@@ -33,6 +33,7 @@ fn plan() -> Plan {
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {
+            is_terraform: false,
             user: None,
             host: None,
             created: String::new(),

@@ -53,8 +53,8 @@ fn show(spec: &Specification) {
 fn walk(spec: &mut Specification, root: &Path) {
     let mut schemas: HashMap<(String, Mode), Schema> = HashMap::new();
     for provider in spec.providers() {
-        let path = schema_path(&provider.source).expect("a source");
-        let bytes = std::fs::read(root.join(path)).expect("a generated schema");
+        let path = schema_path(root, &provider.source).expect("a source");
+        let bytes = std::fs::read(path).expect("a generated schema");
         let stored = read_schema(&bytes).expect("a schema");
         let managed = stored.schema.resources.into_iter();
         schemas.extend(managed.map(|(name, schema)| ((name, Mode::Managed), schema)));

@@ -46,7 +46,10 @@ fn a_stored_schema_reads_back() {
     for name in CASES {
         let (source, schema) = schema(name);
         let file = generated(name).pop().unwrap();
-        assert_eq!(file.path, schema_path(&source).unwrap());
+        assert_eq!(
+            file.path,
+            schema_path(std::path::Path::new(""), &source).unwrap()
+        );
         let stored = read_schema(&file.bytes).unwrap();
         assert_eq!(stored.source, source);
         assert_eq!(stored.version.as_deref(), Some("1.2.3"));

@@ -12,7 +12,6 @@ mod read;
 mod write;
 
 use super::package;
-use crate::SpecErrors;
 use crate::body::Body;
 use crate::config::{Subject, convert};
 use crate::fill::{self, Filling, overlay};
@@ -20,6 +19,7 @@ use crate::generate::member_of;
 use crate::specification::text_of;
 use crate::specification::{Environment, LoadOptions, state_location};
 use crate::view::{Path, View};
+use crate::{SecondOpinion, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
 use pravo_load::Disk;
@@ -54,6 +54,108 @@ pub struct PlainEvaluation {
     found: Vec<(Path, String)>,
 }
 
+impl SecondOpinion for PlainEvaluation {
+    /// Writes each answer exactly where the text now leaves its node open, and evaluates again.
+    /// Returns false if that changes nothing.
+    fn refine(&mut self) -> bool {
+        let mut has_changed = false;
+        for (path, answer) in self.answers.clone() {
+            let filling = match self.own_body(&path) {
+                Some(Body::Struct(entries)) => {
+                    let body = Body::Struct(entries);
+                    let (filling, _) = overlay(&answer.block, &body, &answer.object, false);
+                    self.with_state(filling, &answer)
+                }
+                // Data for a missing field has no effect, but data for a missing element adds it.
+                _ if path.iter().any(|label| label.is_int()) => Filling::Open,
+                _ if self.view.vertex(&path).is_some() && !self.has_node_at(&path) => Filling::Open,
+                _ => continue,
+            };
+            has_changed |= set(&mut self.written, &path, filling);
+        }
+        if has_changed {
+            self.evaluate();
+        }
+        has_changed
+    }
+
+    /// Assumes that every undecided condition holds, and evaluates again. Returns false if there is
+    /// no such condition.
+    fn assume_conditions(&mut self) -> bool {
+        for (path, clause) in read::undecided_clauses(&mut self.view) {
+            if let Some(body) = self.view.ev.try_body(&clause) {
+                let body = self.view.ev.data_vertex(body);
+                self.assumed.push(write::at(&mut self.view, &path, body));
+            }
+        }
+        if !self.assumed.is_empty() {
+            self.evaluate();
+        }
+        !self.assumed.is_empty()
+    }
+
+    /// Returns the addresses of all resources and data sources.
+    fn nodes(&self) -> Vec<Address> {
+        let nodes = self.found.iter().filter(|(_, kind)| is_node(kind));
+        nodes
+            .filter_map(|(path, _)| self.view.address(path))
+            .collect()
+    }
+
+    /// Returns the addresses of all outputs.
+    fn outputs(&self) -> Vec<Address> {
+        let outputs = self.found.iter().filter(|(_, kind)| kind == "output");
+        outputs
+            .filter_map(|(path, _)| self.view.address(path))
+            .collect()
+    }
+
+    /// Returns true if something undecided on the path of an address could still put a node there.
+    fn may_appear(&mut self, address: &Address) -> bool {
+        let path = self.path_of(address);
+        let around = (0..=path.len()).map_while(|length| self.view.vertex(&path[..length]));
+        let mut around = around.enumerate();
+        around.any(|(length, v)| read::may_bring(&self.view, v, &path[length..]))
+    }
+
+    /// Returns true if a struct or list around an address has an error or an undecided clause, so
+    /// that it is not certain that the address is absent.
+    fn is_uncertain(&mut self, address: &Address) -> bool {
+        let path = self.path_of(address);
+        let around = (0..=path.len()).map_while(|length| self.view.vertex(&path[..length]));
+        around
+            .into_iter()
+            .any(|v| read::is_unfinished(&self.view, v))
+    }
+
+    /// Returns the configuration of a node, which has unknown parts where the evaluation is
+    /// incomplete. Returns `None` if there is no such node, or it has an error.
+    fn config(&mut self, address: &Address, block: &Block) -> Option<Data> {
+        let path = self.path_of(address);
+        let is_decided = |view: &View, length| {
+            let v = view.vertex(&path[..length]);
+            v.is_some_and(|v| !read::may_write(view, v, &path[length..]))
+        };
+        if !(0..=path.len()).all(|length| is_decided(&self.view, length)) {
+            return None;
+        }
+        let subject = Subject {
+            name: address.as_str(),
+            position: None,
+            copy: true,
+            has_answer: true,
+        };
+        convert(&subject, block, &self.own_body(&path)?).ok()
+    }
+
+    /// Returns the value of an output, or `None` if it is not concrete.
+    fn output(&mut self, address: &Address) -> Option<Data> {
+        let mut path = self.path_of(address);
+        path.push(self.view.ev.string_label("value"));
+        read::concrete(&read::body(&self.view, self.view.vertex(&path)?, 0))
+    }
+}
+
 impl PlainEvaluation {
     /// Loads the package in the root and evaluates it with these answers.
     ///
@@ -85,106 +187,6 @@ impl PlainEvaluation {
         }
         this.evaluate();
         Ok(this)
-    }
-
-    /// Writes each answer exactly where the text now leaves its node open, and evaluates again.
-    /// Returns false if that changes nothing.
-    pub fn refine(&mut self) -> bool {
-        let mut has_changed = false;
-        for (path, answer) in self.answers.clone() {
-            let filling = match self.own_body(&path) {
-                Some(Body::Struct(entries)) => {
-                    let body = Body::Struct(entries);
-                    let (filling, _) = overlay(&answer.block, &body, &answer.object, false);
-                    self.with_state(filling, &answer)
-                }
-                // Data for a missing field has no effect, but data for a missing element adds it.
-                _ if path.iter().any(|label| label.is_int()) => Filling::Open,
-                _ if self.view.vertex(&path).is_some() && !self.has_node_at(&path) => Filling::Open,
-                _ => continue,
-            };
-            has_changed |= set(&mut self.written, &path, filling);
-        }
-        if has_changed {
-            self.evaluate();
-        }
-        has_changed
-    }
-
-    /// Assumes that every undecided condition holds, and evaluates again. Returns false if there is
-    /// no such condition.
-    pub fn assume_conditions(&mut self) -> bool {
-        for (path, clause) in read::undecided_clauses(&mut self.view) {
-            if let Some(body) = self.view.ev.try_body(&clause) {
-                let body = self.view.ev.data_vertex(body);
-                self.assumed.push(write::at(&mut self.view, &path, body));
-            }
-        }
-        if !self.assumed.is_empty() {
-            self.evaluate();
-        }
-        !self.assumed.is_empty()
-    }
-
-    /// Returns the addresses of all resources and data sources.
-    pub fn nodes(&self) -> Vec<Address> {
-        let nodes = self.found.iter().filter(|(_, kind)| is_node(kind));
-        nodes
-            .filter_map(|(path, _)| self.view.address(path))
-            .collect()
-    }
-
-    /// Returns the addresses of all outputs.
-    pub fn outputs(&self) -> Vec<Address> {
-        let outputs = self.found.iter().filter(|(_, kind)| kind == "output");
-        outputs
-            .filter_map(|(path, _)| self.view.address(path))
-            .collect()
-    }
-
-    /// Returns true if something undecided on the path of an address could still put a node there.
-    pub fn may_appear(&mut self, address: &Address) -> bool {
-        let path = self.path_of(address);
-        let around = (0..=path.len()).map_while(|length| self.view.vertex(&path[..length]));
-        let mut around = around.enumerate();
-        around.any(|(length, v)| read::may_bring(&self.view, v, &path[length..]))
-    }
-
-    /// Returns true if a struct or list around an address has an error or an undecided clause, so
-    /// that it is not certain that the address is absent.
-    pub fn is_uncertain(&mut self, address: &Address) -> bool {
-        let path = self.path_of(address);
-        let around = (0..=path.len()).map_while(|length| self.view.vertex(&path[..length]));
-        around
-            .into_iter()
-            .any(|v| read::is_unfinished(&self.view, v))
-    }
-
-    /// Returns the configuration of a node, which has unknown parts where the evaluation is
-    /// incomplete. Returns `None` if there is no such node, or it has an error.
-    pub fn config(&mut self, address: &Address, block: &Block) -> Option<Data> {
-        let path = self.path_of(address);
-        let is_decided = |view: &View, length| {
-            let v = view.vertex(&path[..length]);
-            v.is_some_and(|v| !read::may_write(view, v, &path[length..]))
-        };
-        if !(0..=path.len()).all(|length| is_decided(&self.view, length)) {
-            return None;
-        }
-        let subject = Subject {
-            name: address.as_str(),
-            position: None,
-            copy: true,
-            has_answer: true,
-        };
-        convert(&subject, block, &self.own_body(&path)?).ok()
-    }
-
-    /// Returns the value of an output, or `None` if it is not concrete.
-    pub fn output(&mut self, address: &Address) -> Option<Data> {
-        let mut path = self.path_of(address);
-        path.push(self.view.ev.string_label("value"));
-        read::concrete(&read::body(&self.view, self.view.vertex(&path)?, 0))
     }
 
     /// Evaluates the whole package, until all variables and remote outputs are written in.

@@ -38,6 +38,7 @@ impl Cache {
             variables,
             modules,
             environment: _,
+            terraform: _,
             unfinished,
         } = options;
         let key = format!(

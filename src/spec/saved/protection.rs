@@ -19,7 +19,8 @@ impl CachedConfig {
     /// Returns the first protection in the text if not all nodes are known: the specification has
     /// errors, or open containers.
     pub fn unread_protection(&self) -> Option<UnreadProtection> {
-        if !self.is_part && self.open_containers().is_empty() {
+        // The `lifecycle` of a Terraform block is known even if its instances are not.
+        if self.declared.terraform.is_some() || !self.is_part && self.open_containers().is_empty() {
             return None;
         }
         // Both run only for the files that they read. A load ends at the first error of syntax.

@@ -36,6 +36,7 @@ impl Root {
 
     fn options(&self, tags: &[&str]) -> LoadOptions {
         LoadOptions {
+            terraform: None,
             root: self.at("root"),
             tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),
             variables: None,

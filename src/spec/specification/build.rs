@@ -431,6 +431,7 @@ fn node(
             refresh,
             lifecycle,
             from: former::addresses(view, thing)?,
+            ..NodeExtras::default()
         }
         .into(),
     };

@@ -50,6 +50,23 @@ impl Language for Specification {
         Self::has_open_constraints(self, address)
     }
 
+    fn check_answer(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+        object: &Data,
+    ) -> Result<(), SpecErrors> {
+        Self::fill(self, address, schema, object).map_err(|mut errors| {
+            if let Some(error) = errors.0.last_mut() {
+                error.add_help(format!(
+                    "{address} leaves this value open, and what its provider picks does not meet \
+                     the constraint; set the value"
+                ));
+            }
+            errors
+        })
+    }
+
     fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {
         Self::mark(self, address, paths);
     }

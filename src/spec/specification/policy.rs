@@ -9,6 +9,7 @@ mod unused;
 
 pub use check::mistakes as rule_mistakes;
 pub use evaluate::{RuleResult, check_rule};
+pub(crate) use file::load_file;
 pub use file::load_rules;
 
 use super::build::{has_value, text_of, vertex};

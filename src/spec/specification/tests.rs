@@ -510,6 +510,7 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
         None => ("", script.as_str()),
     };
     let options = LoadOptions {
+        terraform: None,
         root: root.0.clone(),
         tags: options.split_whitespace().map(str::to_owned).collect(),
         variables: None,

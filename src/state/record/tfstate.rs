@@ -3,10 +3,14 @@
 mod export;
 mod names;
 mod places;
+mod providers;
+mod whole;
 
-pub use export::export;
-pub use names::{InstanceName, Names};
+pub use export::{Restored, export};
+pub use names::{InstanceName, Names, spelling};
 pub use places::{Declared, LeftOut, places};
+pub use providers::{ProviderName, full_source};
+pub use whole::{Stamp, Whole};
 
 use super::{Attributes, Deposed, Mode, Opaque, Origin, Record, RecordExtras};
 use crate::address::parse_quoted;
@@ -17,6 +21,9 @@ use serde_json::Value;
 use serde_json::error::Category;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// The `config_hash` of a record that a Terraform folder has taken over.
+pub const TAKEN_OVER: &str = "tfstate";
 
 /// The resources and outputs of a state file.
 #[derive(Debug, Default)]
@@ -52,6 +59,10 @@ struct Head {
 
 #[derive(Deserialize)]
 struct File {
+    #[serde(default)]
+    lineage: String,
+    #[serde(default)]
+    serial: u64,
     resources: Option<Vec<Resource>>,
     outputs: Option<BTreeMap<String, Published>>,
 }
@@ -89,6 +100,8 @@ struct Object {
     private: Option<Opaque>,
     create_before_destroy: bool,
     skip_destroy: bool,
+    #[serde(alias = "depends_on")]
+    dependencies: Option<Vec<String>>,
     identity: Option<Attributes>,
     identity_schema_version: i64,
 }
@@ -101,11 +114,15 @@ impl Tfstate {
     /// Fails if the text is no state file of format 4. Quotes no value, as it may be a secret.
     pub fn parse(text: &str) -> Result<Self, String> {
         check_format(text)?;
-        let file: File = serde_json::from_str(text).map_err(unreadable)?;
+        Self::of_file(&serde_json::from_str(text).map_err(unreadable)?)
+    }
+
+    fn of_file(file: &File) -> Result<Self, String> {
         let mut state = Self::default();
         for resource in file.resources.iter().flatten() {
             match resource.mode.as_str() {
                 "managed" => state.add(resource)?,
+                "ephemeral" => {}
                 "data" => {
                     state.data_sources.extend(resource.data_records());
                     let names = resource
@@ -122,9 +139,9 @@ impl Tfstate {
                 }
             }
         }
-        for (name, Published { value, sensitive }) in file.outputs.into_iter().flatten() {
-            let name = Address::from_steps(&[Step::Field(name)]).to_string();
-            let output = Output::new(value, sensitive);
+        for (name, Published { value, sensitive }) in file.outputs.iter().flatten() {
+            let name = Address::from_steps(&[Step::Field(name.clone())]).to_string();
+            let output = Output::new(value.clone(), *sensitive);
             let output =
                 output.map_err(|problem| format!("has the output {name}, but {problem}"))?;
             state.outputs.0.insert(name, output);

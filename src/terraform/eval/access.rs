@@ -17,11 +17,24 @@ pub(super) fn attribute(base: &Value, name: &str) -> Result<Value> {
         }
         return Err(error);
     }
-    index(base, &name.into())
+
+    match base.entries().and_then(|entries| entries.get(name)) {
+        Some(element) => Ok(element.clone().marked(base.marks())),
+        None => index(base, &name.into()),
+    }
 }
 
 /// Returns `base[key]`.
 pub(crate) fn index(base: &Value, key: &Value) -> Result<Value> {
+    // The type of a resource may be huge, so only the attribute that is read is made.
+    if let Some(Type::Object(kinds, _)) = base.declared().filter(|_| base.is_unknown())
+        && let Some(kind) = key.as_str().and_then(|name| kinds.get(name))
+    {
+        return Ok(Value::unknown(kind.clone())
+            .marked(base.marks())
+            .marked(key.marks()));
+    }
+
     let base = base.opened();
     let key = require(key, &key_type(&base)?)?;
 

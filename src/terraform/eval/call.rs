@@ -1,11 +1,16 @@
 //! Evaluates calls. `try` and `can` take expressions, and all other functions take values.
 
-use super::{Evaluator, Names};
+use super::Evaluator;
 use crate::error::{Error, Result, catch};
 use crate::functions;
 use crate::value::Value;
 use pravo_hcl::Expr;
 use pravo_state::Type;
+
+enum Callee<'a> {
+    BuiltIn(&'static functions::Function),
+    OfProvider(&'a str, &'a str),
+}
 
 impl<'a> Evaluator<'a> {
     pub(super) fn call(
@@ -15,11 +20,9 @@ impl<'a> Evaluator<'a> {
         arguments: &'a [Expr],
         expands: bool,
     ) -> Result<Value> {
-        let depth = match self.names {
-            Names::Constant => return Err(Error::invalid("a function is not allowed here")),
-            Names::Module(_) => 0,
-            Names::Template(_, depth) => depth,
-        };
+        let scope = self
+            .scope
+            .ok_or_else(|| Error::invalid("a function is not allowed here"))?;
         let name = name.strip_prefix("core::").unwrap_or(name);
         let function = match name {
             "try" | "can" if expands => {
@@ -27,7 +30,13 @@ impl<'a> Evaluator<'a> {
             }
             "try" => return self.first_success(arguments),
             "can" => return self.succeeds(arguments),
-            _ => functions::find(name)?,
+            _ => match name
+                .strip_prefix("provider::")
+                .and_then(|it| it.rsplit_once("::"))
+            {
+                Some((provider, function)) => Callee::OfProvider(provider, function),
+                None => Callee::BuiltIn(functions::find(name)?),
+            },
         };
 
         let mut values: Vec<Value> = arguments
@@ -44,33 +53,53 @@ impl<'a> Evaluator<'a> {
             values.extend(items.iter().map(|item| item.clone().marked(last.marks())));
         }
 
-        function
-            .call(&values, self.host, depth)
-            .map_err(|mut error| {
-                let argument = error
-                    .take_argument()
-                    .and_then(|at| arguments.get(at).or(arguments.last()));
-                let error = if error.has_span() {
-                    error
-                } else {
-                    error.about(name)
-                };
-                error.through(self.span(argument.unwrap_or(call)))
-            })
+        self.site.path.push(call.range.start);
+        let result = match function {
+            Callee::BuiltIn(function) => function.call(&values, scope, &self.site),
+            Callee::OfProvider(provider, function) => {
+                scope.call_provider(provider, function, &values)
+            }
+        };
+        self.site.path.pop();
+
+        result.map_err(|mut error| {
+            let argument = error
+                .take_argument()
+                .and_then(|at| arguments.get(at).or(arguments.last()));
+            let error = if error.has_span() {
+                error
+            } else {
+                error.about(name)
+            };
+            error.through(self.span(argument.unwrap_or(call)))
+        })
     }
 
     /// Evaluates `try`. An argument with an unknown part may still fail once that is known.
     fn first_success(&mut self, arguments: &'a [Expr]) -> Result<Value> {
         let mut last = Error::invalid("try needs an argument");
-        for argument in arguments {
+        for (at, argument) in arguments.iter().enumerate() {
             match catch(self.value(argument))? {
-                Ok(value) if value.has_unknown() => return Ok(Value::unknown(Type::Dynamic)),
+                Ok(value) if value.has_unknown() => {
+                    self.trace_fallbacks(&arguments[at + 1..])?;
+                    return Ok(Value::unknown(Type::Dynamic));
+                }
                 Ok(value) => return Ok(value),
                 Err(error) if error.is_provisional => return Ok(Value::unknown(Type::Dynamic)),
                 Err(error) => last = error.about("no argument of try succeeds"),
             }
         }
         Err(last)
+    }
+
+    /// Makes the further arguments of `try` its operands, since any of them may be its result.
+    fn trace_fallbacks(&mut self, arguments: &'a [Expr]) -> Result<()> {
+        if self.trace().is_some() {
+            for argument in arguments {
+                let _ = catch(self.value(argument))?;
+            }
+        }
+        Ok(())
     }
 
     /// Evaluates `can`.

@@ -2,7 +2,7 @@
 
 use super::{ELEMENT, Evaluator};
 use crate::error::{Error, Result};
-use crate::limits::Size;
+use crate::limits::{MAX_TURNS, Size};
 use crate::types;
 use crate::value::{Data, Marks, Value};
 use pravo_hcl::{Expr, Loop};
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, Default)]
 pub(super) struct Influence {
     pub(super) marks: Marks,
-    is_unknown: bool,
+    pub(super) is_unknown: bool,
 }
 
 impl Influence {
@@ -50,17 +50,38 @@ impl<'a> Evaluator<'a> {
         let mut influence = Influence::default();
         influence.add(&collection);
 
-        let outer = self.bindings.len();
-        for (key, value) in pairs {
-            self.bindings
-                .extend(head.key.as_deref().map(|name| (name, key)));
-            self.bindings.push((&head.value, value));
-            let passes = self.run_if(condition, body);
-            self.bindings.truncate(outer);
-
+        for (turn, (key, value)) in pairs.into_iter().enumerate() {
+            let key = head.key.as_deref().map(|name| (name, key));
+            let bindings = key.into_iter().chain([(head.value.as_str(), value)]);
+            let passes = self.in_turn(turn, bindings, |evaluator| {
+                evaluator.run_if(condition, body)
+            });
             influence.add(&passes.map_err(|error| discreet(error, &collection))?);
         }
         Ok(influence)
+    }
+
+    /// Runs one turn of a loop, with its variables bound.
+    pub(crate) fn in_turn<T>(
+        &mut self,
+        turn: usize,
+        bindings: impl IntoIterator<Item = (&'a str, Value)>,
+        body: impl FnOnce(&mut Self) -> Result<T>,
+    ) -> Result<T> {
+        self.turns += 1;
+        if self.turns > MAX_TURNS {
+            return Err(Error::limit(format!(
+                "the loops of one block may take at most {MAX_TURNS} turns"
+            )));
+        }
+
+        let outer = self.bindings.len();
+        self.bindings.extend(bindings);
+        self.site.path.push(turn);
+        let result = body(self);
+        self.site.path.pop();
+        self.bindings.truncate(outer);
+        result
     }
 
     /// Runs a body if a condition holds, and returns the value of that condition.
@@ -161,11 +182,18 @@ impl<'a> Evaluator<'a> {
             Some(element) => {
                 let sample = match items.first() {
                     Some(first) => first.clone(),
-                    None => self.with_element(Value::unknown(element.clone()), each)?,
+                    None => {
+                        let sample = Value::unknown(element.clone());
+                        let sample = match self.trace() {
+                            Some(trace) => trace.made_from(sample, &[]),
+                            None => sample,
+                        };
+                        self.with_element(sample, each)?
+                    }
                 };
                 let element = sample.kind();
                 if base.has_unknown_shape() {
-                    Value::unknown(types::list(element))
+                    Value::unknown(types::list(element)).not_null()
                 } else if items.iter().all(|item| item.kind() == element) {
                     Value::list(element, items)
                 } else {
@@ -189,7 +217,7 @@ impl<'a> Evaluator<'a> {
 
 /// Returns the keys and the values that a loop goes through. The key in a set is the element
 /// itself.
-fn pairs(collection: &Value) -> Result<Vec<(Value, Value)>> {
+pub(crate) fn pairs(collection: &Value) -> Result<Vec<(Value, Value)>> {
     Ok(match collection.data() {
         Data::Sequence(set) if collection.is_set() => set
             .elements

@@ -15,7 +15,7 @@ impl<'a> Evaluator<'a> {
         let result: Value = match (operand.as_bool(), operand.as_number()) {
             (Some(flag), _) => (!flag).into(),
             (_, Some(number)) => number.negate().into(),
-            _ => return Ok(operand),
+            _ => Value::unknown(unary_type(sign)).not_null(),
         };
         Ok(result.marked(operand.marks()))
     }
@@ -28,6 +28,7 @@ impl<'a> Evaluator<'a> {
                 let right = self.value(right)?;
                 let result = equals(&left, &right).map(|is_equal| is_equal == (sign == "=="));
                 Ok(Value::maybe(result)
+                    .not_null()
                     .marked(left.all_marks())
                     .marked(right.all_marks()))
             }
@@ -57,11 +58,14 @@ impl<'a> Evaluator<'a> {
             .as_ref()
             .map_or_else(|error| error.is_provisional, Value::is_unknown);
         let left = left.map_err(|mut error| {
-            error.is_provisional |= may_decide;
+            if may_decide {
+                error.is_provisional = true;
+                self.note_skipped_text();
+            }
             error
         })?;
         let result = if left.is_unknown() { left } else { right? };
-        Ok(result.marked(marks))
+        Ok(result.untraced().not_null().marked(marks))
     }
 
     /// Returns an operand, or the error that the other one may still make irrelevant.
@@ -99,12 +103,17 @@ impl<'a> Evaluator<'a> {
         };
 
         let kind = result_type(&then, &otherwise)?;
-        let result = match choice {
+        let is_type_open = kind.has_dynamic();
+        let mut result = match choice {
             Some(true) => convert(&then, &kind)?,
             Some(false) => convert(&otherwise, &kind)?,
             None if then.is_null() && otherwise.is_null() => Value::null(kind),
-            None => Value::unknown(kind),
+            None => Value::either(&then, &otherwise, kind),
         };
+        if is_type_open && then.has_unknown() && otherwise.has_unknown() {
+            result = result.untraced();
+        }
+
         Ok(result
             .marked(condition.marks())
             .marked(then.marks())
@@ -146,7 +155,8 @@ fn binary_type(sign: &str) -> Type {
 
 fn numeric(sign: &str, left: &Value, right: &Value) -> Result<Value> {
     let Some((left, right)) = left.as_number().zip(right.as_number()) else {
-        return Ok(Value::unknown(binary_type(sign)));
+        let known = compare_bounds(sign, left, right);
+        return Ok(known.map_or_else(|| Value::unknown(binary_type(sign)).not_null(), Value::from));
     };
     Ok(match sign {
         "+" => left.add(right)?.into(),
@@ -160,6 +170,21 @@ fn numeric(sign: &str, left: &Value, right: &Value) -> Result<Value> {
         ">=" => (left.compare(right).is_gt() || left.equals(right)).into(),
         _ => return Err(Error::unsupported(&format!("the operator {sign}"))),
     })
+}
+
+/// Returns the result of a comparison if the bounds of the two numbers do not overlap.
+fn compare_bounds(sign: &str, left: &Value, right: &Value) -> Option<bool> {
+    let left = left.bounds()?;
+    let right = right.bounds()?;
+    let is_less = left.1 < right.0;
+    let is_greater = right.1 < left.0;
+
+    match sign {
+        _ if !is_less && !is_greater => None,
+        "<" | "<=" => Some(is_less),
+        ">" | ">=" => Some(is_greater),
+        _ => None,
+    }
 }
 
 fn result_type(then: &Value, otherwise: &Value) -> Result<Type> {

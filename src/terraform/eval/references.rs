@@ -1,25 +1,86 @@
 //! Finds the references in the text of an expression.
 
+use crate::number::Number;
+use crate::value::Value;
 use pravo_hcl::{Expr, Kind, Loop, Part};
 
-/// The start of a path, such as `var.rules` in `var.rules[0].port`.
+/// A name with the steps after it, such as `var.rules[count.index].port`.
 pub(crate) struct Reference<'a> {
     pub(crate) root: &'a str,
-    /// The second step, if it is written out.
-    pub(crate) name: Option<&'a str>,
+    pub(crate) steps: Vec<Step<'a>>,
     pub(crate) expr: &'a Expr,
 }
 
+/// A step as it is written.
+#[derive(Clone, Copy)]
+pub(crate) enum Step<'a> {
+    Name(&'a str),
+    Index(&'a Expr),
+}
+
+/// A step whose index is evaluated.
+#[derive(Clone)]
+pub(crate) enum Key<'a> {
+    Name(&'a str),
+    Value(Value),
+}
+
 impl<'a> Reference<'a> {
-    /// Returns the reference that an expression is, if it has no further step.
+    /// Returns the reference that an expression is.
     pub(crate) fn of(expr: &'a Expr) -> Option<Self> {
-        let (base, name) = match &*expr.kind {
-            Kind::Get(base, name) => (base, Some(name.as_str())),
-            _ => (expr, None),
+        let mut steps = Vec::new();
+        let mut rest = expr;
+        loop {
+            let (base, step) = match &*rest.kind {
+                Kind::Get(base, name) => (base, Step::Name(name)),
+                Kind::Index(base, key) => (base, Step::Index(key)),
+                Kind::Name(root) => {
+                    steps.reverse();
+                    return Some(Self { root, steps, expr });
+                }
+                _ => return None,
+            };
+            steps.push(step);
+            rest = base;
+        }
+    }
+
+    /// Returns its text without the indexes.
+    pub(crate) fn names(&self) -> String {
+        let names = [self.root]
+            .into_iter()
+            .chain(self.steps.iter().filter_map(Step::name));
+        Vec::from_iter(names).join(".")
+    }
+
+    /// Returns the keys up to the first that is computed.
+    pub(crate) fn literal_keys(&self) -> Vec<Key<'a>> {
+        let literal = |step: &Step<'a>| match *step {
+            Step::Name(name) => Some(Key::Name(name)),
+            Step::Index(key) => match &*key.kind {
+                Kind::Number(digits) => Some(Key::Value(Number::parse(digits).ok()?.into())),
+                _ => Some(Key::Value(key.as_str()?.into())),
+            },
         };
-        match &*base.kind {
-            Kind::Name(root) => Some(Self { root, name, expr }),
-            _ => None,
+        self.steps.iter().map_while(literal).collect()
+    }
+}
+
+impl<'a> Step<'a> {
+    pub(crate) fn name(&self) -> Option<&'a str> {
+        match self {
+            Self::Name(name) => Some(name),
+            Self::Index(_) => None,
+        }
+    }
+}
+
+impl Key<'_> {
+    /// Returns the name in `.name` or `["name"]`.
+    pub(crate) fn as_str(&self) -> Option<&str> {
+        match self {
+            Self::Name(name) => Some(name),
+            Self::Value(value) => value.as_str().filter(|_| value.marks().is_empty()),
         }
     }
 }
@@ -52,6 +113,12 @@ struct Finder<'a> {
 impl<'a> Finder<'a> {
     fn visit(&mut self, expr: &'a Expr) {
         if let Some(reference) = Reference::of(expr) {
+            for step in &reference.steps {
+                if let Step::Index(key) = step {
+                    self.visit(key);
+                }
+            }
+
             let binds = |head: &&Loop| {
                 head.value == reference.root || head.key.as_deref() == Some(reference.root)
             };

@@ -13,6 +13,8 @@ use pravo_state::Type;
 struct Rendered {
     text: String,
     influence: Influence,
+    /// The length of the text before the first part that is unknown.
+    known_length: Option<usize>,
 }
 
 impl<'a> Evaluator<'a> {
@@ -24,7 +26,11 @@ impl<'a> Evaluator<'a> {
 
         let mut out = Rendered::default();
         self.render(parts, &mut out)?;
-        Ok(out.influence.apply(out.text.into(), Type::String))
+        let result = match out.known_length {
+            Some(length) => Value::starting_with(&out.text[..length]),
+            None => out.text.into(),
+        };
+        Ok(result.marked(out.influence.marks))
     }
 
     /// Renders a branch of `%{if}`. One that is not taken gives only its marks.
@@ -41,6 +47,7 @@ impl<'a> Evaluator<'a> {
 
     fn render(&mut self, parts: &'a [Part], out: &mut Rendered) -> Result<()> {
         for part in parts {
+            let start = out.text.len();
             match part {
                 Part::Text(text) => out.text.push_str(text),
                 Part::Value(expr) => {
@@ -59,6 +66,10 @@ impl<'a> Evaluator<'a> {
                         self.each(head, None, &mut |evaluator| evaluator.render(body, out))?;
                     out.influence.join(influence);
                 }
+            }
+
+            if out.influence.is_unknown {
+                out.known_length = Some(out.known_length.map_or(start, |it| it.min(start)));
             }
             check_bytes(out.text.len())?;
         }

@@ -1,6 +1,7 @@
 //! The arguments of a call, as a function reads them.
 
 use crate::error::{Error, Result};
+use crate::eval::{Scope, Site};
 use crate::host::Host;
 use crate::number::Number;
 use crate::value::{Entries, Value};
@@ -10,8 +11,8 @@ pub(super) struct Call<'a> {
     /// The arguments, converted to the types of their parameters.
     pub(super) arguments: Vec<Value>,
     pub(super) host: &'a dyn Host,
-    /// The number of templates that the call is in.
-    pub(super) depth: usize,
+    pub(super) scope: &'a dyn Scope,
+    pub(super) site: &'a Site,
 }
 
 impl Index<usize> for Call<'_> {

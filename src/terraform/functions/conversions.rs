@@ -18,7 +18,7 @@ pub(super) fn define(table: &mut Table) {
         table.add(name, &[AS_IT_IS], Dynamic, move |call| {
             let converted = convert(&call[0], &kind).map_err(|error| error.in_argument(0))?;
             if call[0].is_unknown() {
-                return Ok(Value::unknown(kind.clone()).marked(converted.marks()));
+                return Ok(converted.retyped(kind.clone()));
             }
             Ok(converted)
         });
@@ -28,6 +28,7 @@ pub(super) fn define(table: &mut Table) {
         table.add(name, &[AS_IT_IS], Dynamic, move |call| {
             Ok(call[0].clone().with_marks(Marks {
                 sensitive,
+                suspected: false,
                 ..call[0].marks()
             }))
         });

@@ -42,13 +42,16 @@ pub(super) fn define(table: &mut Table) {
     add_hash("base64sha256", |bytes| to_base64(&Sha256::digest(bytes)));
     add_hash("base64sha512", |bytes| to_base64(&Sha512::digest(bytes)));
 
-    table.add("uuid", &[], Type::String, |call| {
-        Ok(Uuid::from_bytes(call.host.random()).to_string().into())
-    });
+    table
+        .add("uuid", &[], Type::String, |call| {
+            Ok(Uuid::from_bytes(call.host.random()).to_string().into())
+        })
+        .impure();
     table.add("uuidv5", &[STRING, STRING], Type::String, named_uuid);
     table
         .add("bcrypt", &[STRING], Type::String, hash_password)
-        .optional(NUMBER, 1);
+        .optional(NUMBER, 1)
+        .impure();
     table.add("rsadecrypt", &[STRING, STRING], Type::String, decrypt);
 }
 

@@ -3,10 +3,11 @@
 use super::encodings::{to_base64, to_text};
 use super::{ANY, Call, STRING, Table, Unknowns, glob};
 use crate::error::{Error, Result};
-use crate::eval::{Names, evaluate};
+use crate::eval;
 use crate::host::FileKind;
-use crate::limits::{MAX_TEMPLATES, check_bytes};
+use crate::limits::check_bytes;
 use crate::source::Source;
+use crate::syntax::is_identifier;
 use crate::types;
 use crate::value::Value;
 use pravo_state::Type;
@@ -31,7 +32,7 @@ pub(super) fn define(table: &mut Table) {
         "fileset",
         &[STRING, STRING],
         types::set(Type::String),
-        glob::file_set,
+        find_files,
     );
 
     let template = [STRING, ANY.unknowns(Unknowns::Elements)];
@@ -44,7 +45,7 @@ pub(super) fn define(table: &mut Table) {
 }
 
 /// Returns the shortest form of a path, by its text alone.
-pub(super) fn clean(path: &str) -> String {
+pub(crate) fn clean(path: &str) -> String {
     let is_absolute = path.starts_with('/');
     let mut steps = Vec::new();
     for step in path.split('/') {
@@ -113,9 +114,27 @@ pub(super) fn read(call: &Call<'_>) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
+fn find_files(call: &Call<'_>) -> Result<Value> {
+    let found = glob::file_set(call)?;
+    for name in found
+        .items()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
+    {
+        call.host
+            .note_found(&clean(&format!("{}/{name}", call.string(0)?)));
+    }
+    Ok(found)
+}
+
 fn exists(call: &Call<'_>) -> Result<Value> {
-    match call.host.kind(&clean(&expanded(call)?)) {
-        Ok(FileKind::File) => Ok(true.into()),
+    let path = clean(&expanded(call)?);
+    match call.host.kind(&path) {
+        Ok(FileKind::File) => {
+            call.host.note_found(&path);
+            Ok(true.into())
+        }
         Ok(FileKind::Absent) => Ok(false.into()),
         Ok(_) => Err(Error::argument(
             0,
@@ -127,32 +146,16 @@ fn exists(call: &Call<'_>) -> Result<Value> {
 
 /// Evaluates a template with the variables in the second argument.
 fn render(call: &Call<'_>, name: &str, text: &Value) -> Result<Value> {
-    if call.depth == MAX_TEMPLATES {
-        return Err(Error::limit(format!(
-            "templates may call each other at most {MAX_TEMPLATES} deep"
-        )));
-    }
-
     let variables = call.entries(1)?;
     if !variables.keys().all(|name| is_identifier(name)) {
         return Err(Error::argument(1, "each key has to be a valid name"));
     }
 
     let source = Source::new(name, text.as_str().unwrap_or_default());
-    let names = Names::Template(variables, call.depth + 1);
-    let result = source
-        .parse(pravo_hcl::parse_template)
-        .and_then(|it| evaluate(&it, &source, names, call.host));
+    let result = eval::render(&source, variables, call.scope, call.site);
     if call.arguments.iter().all(|it| it.marks().is_empty()) {
         return result;
     }
     result
         .map_err(|error| error.hidden("the template fails, and it or its variables are sensitive"))
-}
-
-fn is_identifier(name: &str) -> bool {
-    name.starts_with(|c: char| c.is_alphabetic() || c == '_')
-        && name
-            .chars()
-            .all(|c| c.is_alphanumeric() || c == '_' || c == '-')
 }

@@ -15,7 +15,8 @@ pub(super) fn define(table: &mut Table) {
         .add("format", &[STRING], Type::String, |call| {
             format(call.string(0)?, &call.arguments[1..])
         })
-        .variadic(ANY.nullable());
+        .variadic(ANY.nullable())
+        .refined(|call| Some(Value::starting_with(call[0].as_str()?.split('%').next()?)));
     table
         .add(
             "formatlist",

@@ -9,9 +9,11 @@ use pravo_state::Type;
 use serde_json::Value as Json;
 
 pub(super) fn define(table: &mut Table) {
-    table.add("jsonencode", &[ANY.nullable()], Type::String, |call| {
-        Ok(encode(&call[0])?.into())
-    });
+    table
+        .add("jsonencode", &[ANY.nullable()], Type::String, |call| {
+            Ok(encode(&call[0])?.into())
+        })
+        .refined(|call| opening(&call[0]).map(Value::starting_with));
     table.add("jsondecode", &[STRING], Type::Dynamic, |call| {
         decode(call.string(0)?)
     });
@@ -56,6 +58,17 @@ pub(super) fn quote(text: &str) -> String {
         }
     }
     out
+}
+
+/// Returns the character that the JSON of a value with unknown parts is sure to begin with.
+fn opening(value: &Value) -> Option<&'static str> {
+    match value.declared() {
+        _ if value.may_be_null() => None,
+        _ if value.is_mapping() => Some("{"),
+        _ if value.is_sequence() => Some("["),
+        Some(Type::String) => Some("\""),
+        _ => None,
+    }
 }
 
 pub(crate) fn decode(text: &str) -> Result<Value> {

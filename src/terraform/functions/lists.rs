@@ -5,7 +5,7 @@ use crate::convert::{common_type, convert};
 use crate::error::{Error, Result};
 use crate::limits::check_elements;
 use crate::types::{self, list};
-use crate::value::{Data, Marks, Value, equals, identity};
+use crate::value::{Data, Marks, Range, Value, equals, identity};
 use pravo_state::Type::{self, Dynamic};
 use std::collections::HashSet;
 use unicode_segmentation::UnicodeSegmentation;
@@ -57,6 +57,7 @@ pub(super) fn define(table: &mut Table) {
         .inferred(same_type);
     table
         .add("element", &[MOVED, NUMBER], Dynamic, element)
+        .nullable()
         .inferred(element_type);
     table.add("flatten", &[MOVED], Dynamic, flatten);
     table.add("index", &[PARTLY_KNOWN, PARTLY_KNOWN], Type::Number, index);
@@ -76,6 +77,7 @@ pub(super) fn define(table: &mut Table) {
         .inferred(same_type);
     table
         .add("one", &[PARTLY_KNOWN], Dynamic, one)
+        .nullable()
         .inferred(element_type);
     table
         .add("reverse", &[MOVED], Dynamic, reverse)
@@ -83,7 +85,16 @@ pub(super) fn define(table: &mut Table) {
     table
         .add("slice", &[MOVED, NUMBER, NUMBER], Dynamic, slice)
         .inferred(list_type);
-    table.add("sort", &strings, list(Type::String), sort);
+    table
+        .add("sort", &strings, list(Type::String), sort)
+        .refined(|call| {
+            let (least, most) = call[0].bounds()?;
+            Some(
+                Value::unknown(list(Type::String))
+                    .not_null()
+                    .within(Range::Between(least, most)),
+            )
+        });
 }
 
 /// Returns items of the first argument: as a tuple if that is one, and else as a list.
@@ -131,6 +142,7 @@ fn coalesce(call: &Call<'_>) -> Result<Value> {
         .iter()
         .find(|it| !it.is_null() && it.as_str() != Some(""))
     {
+        Some(first) if first.is_unknown() => Ok(Value::unknown(kind).not_null()),
         Some(first) => convert(first, &kind),
         None => Err(Error::invalid("all arguments are null or empty")),
     }
@@ -234,7 +246,12 @@ fn length(call: &Call<'_>) -> Result<Value> {
     let value = call[0].opened();
     let is_scalar = matches!(value.declared(), Some(Type::Bool | Type::Number));
     Ok(match value.data() {
-        _ if value.has_unknown_shape() && !is_scalar => Value::unknown(Type::Number),
+        _ if value.has_unknown_shape() && !is_scalar => {
+            let range = value
+                .bounds()
+                .map_or(Range::Any, |(least, most)| Range::Between(least, most));
+            Value::unknown(Type::Number).not_null().within(range)
+        }
         Data::String(text) => text.graphemes(true).count().into(),
         Data::Sequence(sequence) => sequence.elements.len().into(),
         Data::Mapping(mapping) => mapping.elements.len().into(),

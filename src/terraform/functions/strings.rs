@@ -26,9 +26,7 @@ pub(super) fn define(table: &mut Table) {
             Ok(compute(call.string(0)?, call.string(1)?))
         });
     };
-    of_two("startswith", Type::Bool, |text, part| {
-        text.starts_with(part).into()
-    });
+
     of_two("endswith", Type::Bool, |text, part| {
         text.ends_with(part).into()
     });
@@ -44,6 +42,16 @@ pub(super) fn define(table: &mut Table) {
     of_two("trimsuffix", Type::String, |text, part| {
         text.strip_suffix(part).unwrap_or(text).into()
     });
+
+    table
+        .add("startswith", &[STRING, STRING], Type::Bool, |call| {
+            Ok(call.string(0)?.starts_with(call.string(1)?).into())
+        })
+        .refined(|call| {
+            let known = call[0].prefix();
+            let wanted = call[1].as_str()?;
+            (known.len() >= wanted.len()).then(|| known.starts_with(wanted).into())
+        });
 
     let strings = Parameter::list(Type::String);
     table.add("indent", &[NUMBER, STRING], Type::String, indent);

@@ -6,7 +6,7 @@ use crate::number::Number;
 use crate::value::Value;
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, date};
-use pravo_state::Type;
+use pravo_state::{Time, Type};
 use std::fmt;
 
 const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
@@ -23,13 +23,22 @@ pub(super) fn define(table: &mut Table) {
         let second = Moment::of_argument(call, 1)?.since_epoch();
         Ok(Number::from(first.cmp(&second) as i64).into())
     });
-    table.add("timestamp", &[], Type::String, |call| {
-        let epoch = Moment {
-            local: EPOCH,
-            offset_minutes: 0,
-        };
-        epoch.plus(SignedDuration::from_millis(call.host.now().unix_ms()))
+    table
+        .add("timestamp", &[], Type::String, |call| {
+            timestamp(call.host.now())
+        })
+        .impure();
+    table.add("plantimestamp", &[], Type::String, |call| {
+        timestamp(call.scope.plan_time())
     });
+}
+
+fn timestamp(time: Time) -> Result<Value> {
+    let epoch = Moment {
+        local: EPOCH,
+        offset_minutes: 0,
+    };
+    epoch.plus(SignedDuration::from_millis(time.unix_ms()))
 }
 
 /// A time with the offset that it was written in.

@@ -2,9 +2,9 @@
 
 use crate::convert::convert;
 use crate::error::{Error, Result};
-use crate::eval::{Names, evaluate};
-use crate::host::Host;
+use crate::eval::constant;
 use crate::source::Source;
+use crate::syntax::Expression;
 use crate::types;
 use crate::value::{Data, Entries, Value};
 use pravo_hcl::{Entry, Expr, Kind};
@@ -37,12 +37,13 @@ impl From<Type> for Constraint {
 }
 
 impl Constraint {
-    pub(super) fn read(expr: &Expr, source: &Source, host: &dyn Host) -> Result<Self> {
+    pub(super) fn read(expression: &Expression) -> Result<Self> {
+        let Expression { expr, source, .. } = expression;
         match &*expr.kind {
             // These two short forms are allowed only at the top.
             Kind::Name(name) if name == "list" => Ok(types::list(Type::Dynamic).into()),
             Kind::Name(name) if name == "map" => Ok(types::map(Type::Dynamic).into()),
-            _ => Reader { source, host }.constraint(expr),
+            _ => Reader { source }.constraint(expr),
         }
     }
 
@@ -102,7 +103,6 @@ impl Constraint {
 
 struct Reader<'a> {
     source: &'a Source,
-    host: &'a dyn Host,
 }
 
 impl Reader<'_> {
@@ -167,7 +167,7 @@ impl Reader<'_> {
 
             let constraint = self.constraint(kind)?;
             if let Some(default) = default {
-                let value = evaluate(default, self.source, Names::Constant, self.host)?;
+                let value = constant(&Expression::new(self.source, default.clone()))?;
                 let value = convert(&value, &constraint.kind)
                     .map_err(|error| error.at(self.source.span(&default.range)))?;
                 defaults.insert(name.clone(), value);

@@ -1,57 +1,126 @@
-//! Finds and reads the files of a folder.
+//! Finds and reads the files of a directory.
 
-use crate::error::{Error, Result};
-use crate::host::Host;
+use super::overrides;
+use crate::error::{Error, Errors, Result};
+use crate::functions::files::clean;
+use crate::host::{FileKind, Host};
 use crate::limits::check_bytes;
 use crate::source::Source;
-use pravo_hcl::Body;
+use crate::syntax::{Block, Body};
 use std::collections::BTreeSet;
 
-/// Returns the names in the root.
-pub(super) fn names(host: &dyn Host) -> Result<BTreeSet<String>> {
-    let names = host
-        .list(".")
-        .map_err(|error| Error::invalid(format!("cannot read {}: {error}", host.root())))?;
+/// The types of blocks in a file, each with its number of labels.
+const BLOCKS: [(&str, usize); 13] = [
+    ("terraform", 0),
+    ("provider", 1),
+    ("variable", 1),
+    ("locals", 0),
+    ("data", 2),
+    ("ephemeral", 2),
+    ("resource", 2),
+    ("module", 1),
+    ("output", 1),
+    ("check", 1),
+    ("import", 0),
+    ("moved", 0),
+    ("removed", 0),
+];
+
+/// Returns true for the name of a file in Terraform's language.
+pub fn is_configuration_file(name: &str) -> bool {
+    !name.starts_with('.') && split(name).is_some()
+}
+
+/// Splits the name of a configuration file before its ending.
+fn split(name: &str) -> Option<(&str, &str)> {
+    [".tf", ".tf.json", ".tofu", ".tofu.json"]
+        .into_iter()
+        .find_map(|ending| Some((name.strip_suffix(ending)?, ending)))
+}
+
+/// Returns the names in a directory.
+pub(crate) fn names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>> {
+    let names = host.list(directory).map_err(|error| {
+        Error::invalid(format!("cannot read the directory {directory}: {error}"))
+    })?;
     Ok(names.into_iter().collect())
 }
 
-/// Returns the names of the configuration files. `x.tofu` hides `x.tf`.
-pub(super) fn configuration(names: &BTreeSet<String>) -> impl Iterator<Item = &String> {
-    names.iter().filter(|name| {
-        let plain = name.strip_suffix(".json").unwrap_or(name);
-        match plain.rsplit_once('.') {
-            _ if name.starts_with('.') => false,
-            Some((stem, "tf")) => !names.contains(&format!("{stem}.tofu{}", &name[plain.len()..])),
-            Some((_, ending)) => ending == "tofu",
-            None => false,
-        }
-    })
+/// Returns the paths of the configuration files in a directory. `x.tofu` hides `x.tf`.
+pub(crate) fn configuration(host: &dyn Host, directory: &str) -> Result<Vec<String>> {
+    let names = names(host, directory)?;
+    let is_hidden = |name: &str| match split(name) {
+        Some((stem, ".tf")) => names.contains(&format!("{stem}.tofu")),
+        Some((stem, ".tf.json")) => names.contains(&format!("{stem}.tofu.json")),
+        _ => false,
+    };
+
+    Ok(names
+        .iter()
+        .filter(|name| is_configuration_file(name) && !is_hidden(name))
+        .map(|name| clean(&format!("{directory}/{name}")))
+        .filter(|path| !matches!(host.kind(path), Ok(FileKind::Directory)))
+        .collect())
 }
 
-/// Reads and parses a configuration file.
-pub(super) fn parse(host: &dyn Host, name: &str) -> Result<(Source, Body)> {
-    let source = read(host, name)?;
-    let refuse = |what: &str| Err(Error::unsupported(what).at(source.span(&(0..0))));
-    match name.rsplit_once('.') {
-        Some((_, "json")) => return refuse("configuration in JSON"),
-        Some((stem, _)) if stem == "override" || stem.ends_with("_override") => {
-            return refuse("override files");
-        }
-        _ => {}
+/// Returns the blocks of these files, with the override files merged in.
+pub(super) fn blocks(host: &dyn Host, paths: &[String], errors: &mut Errors) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    let mut overriding = Vec::new();
+    for path in paths {
+        let list = if is_override(path) {
+            &mut overriding
+        } else {
+            &mut blocks
+        };
+        list.extend(errors.keep(blocks_of(host, path)).into_iter().flatten());
     }
 
-    let body = source.parse(pravo_hcl::parse)?;
-    Ok((source, body))
+    for block in overriding {
+        errors.keep(overrides::merge(&mut blocks, block));
+    }
+    blocks
 }
 
-pub(super) fn read(host: &dyn Host, name: &str) -> Result<Source> {
-    let bytes = host
-        .read(name)
-        .map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))?;
-    check_bytes(bytes.len()).map_err(|error| error.about(name))?;
+fn is_override(path: &str) -> bool {
+    split(path).is_some_and(|(stem, _)| stem.rsplit(['/', '_']).next() == Some("override"))
+}
 
-    match str::from_utf8(&bytes) {
-        Ok(text) => Ok(Source::new(name, text)),
-        Err(_) => Err(Error::invalid(format!("{name} is not UTF-8")).with_help("save it as UTF-8")),
+fn blocks_of(host: &dyn Host, path: &str) -> Result<Vec<Block>> {
+    let mut body = parse(host, path)?;
+    for (name, labels) in BLOCKS {
+        body.recognize_blocks(name, labels)?;
+    }
+
+    let blocks = std::mem::take(&mut body.blocks);
+    for block in &blocks {
+        match BLOCKS.iter().find(|(name, _)| *name == block.name) {
+            Some((_, labels)) => block.check_labels(*labels)?,
+            None => {
+                return Err(block
+                    .unexpected()
+                    .suggesting(&block.name, BLOCKS.map(|(name, _)| name)));
+            }
+        }
+    }
+    body.finish()?;
+    Ok(blocks)
+}
+
+/// Reads and parses a file, in the syntax that its name says.
+pub(crate) fn parse(host: &dyn Host, path: &str) -> Result<Body> {
+    let bytes = host
+        .read(path)
+        .map_err(|error| Error::invalid(format!("cannot read {path}: {error}")))?;
+    check_bytes(bytes.len()).map_err(|error| error.about(path))?;
+    let text = str::from_utf8(&bytes).map_err(|_| {
+        Error::invalid(format!("{path} is not UTF-8")).with_help("save it as UTF-8")
+    })?;
+
+    let source = Source::new(path, text);
+    if path.ends_with(".json") {
+        Body::parse_json(&source)
+    } else {
+        Body::parse(&source)
     }
 }

@@ -29,10 +29,6 @@ fn a_mistake_has_a_code_and_a_position() {
         ("variable \"a\" { typ = string }", "invalid at main.tf:1:16"),
         ("variable \"a\" { type = strin }", "invalid at main.tf:1:23"),
         (
-            "resource \"t\" \"b\" {}\nlocals { a = try(t.b.id, 1) }",
-            "unsupported at main.tf:2:18",
-        ),
-        (
             "locals { a = can(base64gzip(1)) }",
             "unsupported at main.tf:1:18",
         ),
@@ -41,16 +37,6 @@ fn a_mistake_has_a_code_and_a_position() {
             Memory::new(&[("main.tf", text)]).ask("local.a"),
             wanted,
             "{text}"
-        );
-    }
-}
-
-#[test]
-fn files_that_are_not_supported_are_refused() {
-    for name in ["main.tf.json", "override.tf", "a_override.tofu"] {
-        assert_eq!(
-            Memory::new(&[(name, "")]).ask("1"),
-            format!("unsupported at {name}:1:1")
         );
     }
 }
@@ -85,7 +71,7 @@ fn a_variable_is_validated_once_it_is_known() {
 
     assert_eq!(ask(""), "(known after apply)");
     assert_eq!(ask("a = 2"), "2");
-    assert_eq!(ask("a = 1"), "invalid at main.tf:3:13");
+    assert_eq!(ask("a = 1"), "condition at main.tf:3:13");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Properties of random expressions over the variable `x`. `PROPTEST_CASES` makes a longer run.
 
 use super::Memory;
-use crate::{Console, functions};
+use crate::functions;
 use pravo_state::Diagnostic;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -61,7 +61,7 @@ const FORMS: [&str; 18] = [
 /// The functions that are slow, or whose purpose is to reveal a value.
 const LEFT_OUT: [&str; 2] = ["bcrypt", "nonsensitive"];
 
-fn expression() -> impl Strategy<Value = String> {
+pub(super) fn expression() -> impl Strategy<Value = String> {
     let mut calls = Vec::new();
     for (name, arity) in functions::arities()
         .into_iter()
@@ -85,9 +85,9 @@ fn expression() -> impl Strategy<Value = String> {
         })
 }
 
-fn answer(arguments: &str, expression: &str) -> Result<String, Diagnostic> {
+fn answer(arguments: &str, expression: &str) -> Result<String, Vec<Diagnostic>> {
     let host = Memory::new(&[("main.tf", &format!("variable \"x\" {{\n{arguments}\n}}"))]);
-    Console::load(&host).unwrap().answer(expression)
+    host.console().unwrap().answer(expression)
 }
 
 proptest! {

@@ -10,6 +10,7 @@ use std::collections::HashSet;
 pub(crate) fn equals(left: &Value, right: &Value) -> Option<bool> {
     match (left.data(), right.data()) {
         (Data::Null(_), Data::Null(_)) => return Some(true),
+        _ if left.excludes(right) || right.excludes(left) => return Some(false),
         // An unknown of any type may turn out to be null.
         (Data::Null(_) | Data::Unknown(_), Data::Null(_) | Data::Unknown(_)) => return None,
         (Data::Null(_), _) | (_, Data::Null(_)) => return Some(false),

@@ -50,9 +50,10 @@ fn wrote(touched: &Touched) -> bool {
 }
 
 fn change(scope: &Scope<'_>, address: &Address) -> Option<Value> {
-    let (change, destroy) = (scope.change(address)?, scope.plan?.1.plan.is_destroy());
+    let change = scope.change(address)?;
+    let plan = &scope.plan?.1.plan;
     Some(json!({
-        "text": pravo_render::plan::change(change, destroy, Style::default()),
+        "text": pravo_render::plan::change(change, plan.into(), Style::default()),
         "reasons": Vec::from_iter(change.reasons.iter().map(ToString::to_string)),
         "warnings": change.extras.warnings,
     }))

@@ -17,6 +17,8 @@ pub(super) fn remove(
     addresses: &[String],
     auto_approve: bool,
 ) -> Result<Code, Failure> {
+    // Terraform does not ask, so a script for it gives no answer.
+    let auto_approve = auto_approve || context.is_terraform;
     let removal = Removal::begin(&context.project)?;
     let wanted: Result<BTreeSet<Address>, Failure> =
         addresses.iter().map(|text| address(text)).collect();
@@ -48,8 +50,10 @@ pub(super) fn remove(
         return Ok(Code::Error);
     }
     removal.remove(&records)?;
-    let lines = wanted.iter().map(|address| format!("Removed {address}\n"));
-    let names: Vec<&str> = wanted.iter().map(Address::as_str).collect();
+    let lines = records
+        .iter()
+        .map(|it| format!("Removed {}\n", context.address_of(it)));
+    let names: Vec<&str> = records.iter().map(|it| it.addr.as_str()).collect();
     context.report(&lines.collect::<String>(), &json!({"removed": names}));
     Ok(Code::Done)
 }

@@ -3,7 +3,9 @@
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::state::Reader;
+use pravo_state::record::tfstate::InstanceName;
 use pravo_state::{Record, json};
+use std::cmp::Reverse;
 
 /// Selects the records to list.
 pub(super) struct Filter {
@@ -52,21 +54,38 @@ impl Filter {
 pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
     let state = Reader::open(&context.project)?;
     let records = state.records()?;
-    let addresses: Vec<&str> = records
-        .values()
-        .filter(|r| filter.takes(r))
-        .map(|r| r.addr.as_str())
-        .collect();
+    let mut listed = Vec::from_iter(records.values().filter(|it| filter.takes(it)));
+    if context.is_terraform {
+        // As in Terraform, a whole address selects no other that only begins like it.
+        if let Some(whole) = filter
+            .prefix
+            .as_ref()
+            .filter(|it| it.contains('.') && !it.ends_with('.'))
+        {
+            listed.retain(|it| it.addr.is_in(whole));
+        }
+        listed.sort_by_cached_key(|it| {
+            InstanceName::parse(&it.addr, it.mode, &it.origin.type_name).map(|name| {
+                (
+                    name.modules.len(),
+                    name.modules.clone(),
+                    Reverse(name.mode),
+                    name,
+                )
+            })
+        });
+    }
+
     let shown = if context.global.json {
-        json::pretty(&serde_json::json!(addresses))
+        json::pretty(&Vec::from_iter(listed.iter().map(|it| &it.addr)))
     } else {
-        addresses
+        listed
             .iter()
-            .map(|address| format!("{address}\n"))
+            .map(|it| context.address_of(it) + "\n")
             .collect()
     };
     context.ui.result(&shown);
-    if addresses.is_empty() && !records.is_empty() {
+    if listed.is_empty() && !records.is_empty() {
         context.ui.note(&filter.nothing(records.len()));
     }
     Ok(Code::Done)

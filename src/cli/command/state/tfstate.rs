@@ -4,6 +4,7 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::text::counted;
 use pravo_engine::state::tfstate::{self, Import};
+use pravo_engine::terraform::take_over::{self, Prefer};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -16,6 +17,38 @@ pub(super) fn run(
 ) -> Result<Code, Failure> {
     let import = tfstate::import(&context.project, path, map, dry_run)?;
     context.report(&text(&import, dry_run), &document(&import, dry_run));
+    Ok(Code::Done)
+}
+
+/// Runs `import-tfstate` in a Terraform folder.
+pub(super) fn take_over(
+    context: &Context,
+    path: Option<&Path>,
+    prefer: Option<&str>,
+    dry_run: bool,
+) -> Result<Code, Failure> {
+    let prefer = prefer.map(|it| {
+        if it == "pravo" {
+            Prefer::Pravo
+        } else {
+            Prefer::Tfstate
+        }
+    });
+    let count = take_over::import(&context.project, path, prefer, dry_run)?;
+
+    let (text, count) = match prefer {
+        Some(Prefer::Pravo) if dry_run => ("Would keep pravo's state.".to_owned(), 0),
+        Some(Prefer::Pravo) => ("Kept pravo's state.".to_owned(), 0),
+        _ if dry_run => (
+            format!("Would take over {}.", counted(count, "record")),
+            count,
+        ),
+        _ => (format!("Took over {}.", counted(count, "record")), count),
+    };
+    context.report(
+        &format!("{text}\n"),
+        &json!({"dry_run": dry_run, "records": count}),
+    );
     Ok(Code::Done)
 }
 

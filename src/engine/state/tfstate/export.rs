@@ -3,11 +3,21 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
-use pravo_state::record::tfstate;
-use pravo_state::{Address, AttributePath, LockKind, Mode, PathStep, Record, json};
+use crate::terraform::recorded;
+use crate::terraform::take_over::{Access, link};
+use pravo_spec::terraform::Folder;
+
+use pravo_state::record::tfstate::{self, Restored, Stamp};
+use pravo_state::{Address, AttributePath, LockKind, Mode, Outputs, PathStep, Record, json};
+use pravo_store::State;
 use std::io::{self, Write};
 use std::path::Path;
 use tempfile::NamedTempFile;
+
+/// The distance between the serial numbers of two exports, and between the first and the imported
+/// file. Terraform does not get that far by itself, so a file with such a number descends from that
+/// export.
+const SERIAL_GAP: u64 = 1_000_000;
 
 /// Writes a new file that only its owner can read. Returns each resource with its address there.
 ///
@@ -15,24 +25,34 @@ use tempfile::NamedTempFile;
 /// Fails if the file exists, or if an apply holds a lock, as its changes would be missing.
 pub fn export(project: &Project, path: &Path) -> Result<Vec<(Address, String)>, Error> {
     let context = &Context::begin(project);
-    let state = Context::existing(context.read_state()?)?;
+    let opened = context.open_root(&context.settings()?, Access::Look, None)?;
+    if opened.is_temporary {
+        return Err(Error::failed(
+            "Terraform's state is up to date, so there is nothing to export",
+        ));
+    }
+    let state = Context::existing(opened.state)?;
+    let mut restored = Restored {
+        is_terraform: link(&state).is_some(),
+        stamp: next_stamp(context, &state),
+        ..Restored::default()
+    };
+
     let (records, outputs) = (
         context.wait(state.records())?,
         context.wait(state.outputs())?,
     );
-    let locks = context.wait(state.list_locks())?.found;
-    if let Some(lock) = locks
-        .iter()
-        .find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some())
-    {
-        let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
-        return Err(Error::locked(format!("{}; {advice}", lock.refusal())));
-    }
+    refuse_during_apply(context, &state)?;
+
     let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
-    keep_configured_marks(context, &mut records);
+    let outputs = outputs.unwrap_or_default();
+    match link(&state) {
+        Some(_) => restore(context, &state, &mut records, &outputs, &mut restored),
+        None => keep_configured_marks(context, &mut records),
+    }
+
     let records = Vec::from_iter(&records);
-    let lineage = state.lineage().unwrap_or_default();
-    let (file, names) = tfstate::export(&records, &outputs.unwrap_or_default(), lineage);
+    let (file, names) = tfstate::export(&records, &outputs, &restored);
     write_new(&context.root.join(path), &json::pretty(&file)).map_err(|error| {
         match error.kind() {
             io::ErrorKind::AlreadyExists => format!(
@@ -49,7 +69,7 @@ pub fn export(project: &Project, path: &Path) -> Result<Vec<(Address, String)>, 
         .iter()
         .filter(|record| record.prevent_destroy || record.forget);
     let protected = Vec::from_iter(protected.map(|record| record.addr.as_str()));
-    if !protected.is_empty() {
+    if !protected.is_empty() && !context.is_terraform {
         context.warn(&format!(
             "a state file can't protect {} from being destroyed; check the lifecycle blocks",
             pravo_plan::some_of(&protected)
@@ -61,6 +81,88 @@ pub fn export(project: &Project, path: &Path) -> Result<Vec<(Address, String)>, 
     let named =
         resources.filter_map(|it| Some((it.addr.clone(), names.get(&it.addr)?.to_string())));
     Ok(named.collect())
+}
+
+/// Fails if an apply holds a lock.
+pub(crate) fn refuse_during_apply(context: &Context, state: &State) -> Result<(), Error> {
+    let locks = context.wait(state.list_locks())?.found;
+    if let Some(lock) = locks
+        .iter()
+        .find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some())
+    {
+        let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
+        return Err(Error::locked(format!("{}; {advice}", lock.refusal())));
+    }
+    Ok(())
+}
+
+/// Returns the version that the export gets. That of a folder follows the file that it has taken
+/// over, and is noted before any record is read, so that an apply in the meantime withdraws the
+/// note.
+fn next_stamp(context: &Context, state: &State) -> Stamp {
+    let first = Stamp {
+        lineage: state.lineage().unwrap_or_default().to_owned(),
+        serial: 1,
+        ..Stamp::default()
+    };
+    let Some(before) = link(state) else {
+        return first;
+    };
+
+    let exports = before.exports.saturating_add(1);
+    let mut stamp = before.tfstate.clone().unwrap_or(first);
+    stamp.serial = stamp
+        .serial
+        .saturating_add(SERIAL_GAP.saturating_mul(exports));
+
+    let noted = context.writer(state.clone()).and_then(|locker| {
+        context.wait(locker.state().change_link(|link| {
+            link.exported = Some((stamp.lineage.clone(), stamp.serial));
+            link.exports = exports;
+            true
+        }))
+    });
+    if let Err(error) = noted {
+        context.warn_of_errors("the export is not noted in the state", error.diagnostics());
+    }
+    stamp
+}
+
+/// Finds the types of a folder's outputs. Like
+/// [`keep_configured_marks`], it drops the marks that Terraform would not make.
+fn restore(
+    context: &Context,
+    state: &State,
+    records: &mut [Record],
+    outputs: &Outputs,
+    restored: &mut Restored,
+) {
+    let mut folder = match recorded::evaluate(context, state) {
+        Ok(folder) => folder,
+        Err(error) => {
+            let text = "Terraform may plan updates that only change a sensitive mark or the type \
+                        of an output";
+            return context.warn_of_errors(text, error.diagnostics());
+        }
+    };
+    restored.output_types = recorded::output_types(folder.as_mut(), outputs);
+
+    for record in records
+        .iter_mut()
+        .filter(|it| !it.extras.sensitive.is_empty() && !it.is_taken_over())
+    {
+        if let Some(evaluation) = folder.as_terraform().map(Folder::evaluation)
+            && let Some(node) = evaluation.find_node(&record.addr)
+            && let Ok(config) = evaluation.config(node)
+        {
+            record.extras.sensitive.retain(|text| {
+                let marked = AttributePath::parse(text).unwrap_or_default();
+                config
+                    .sensitive_paths()
+                    .any(|it| it.0.starts_with(&marked.0) || marked.0.starts_with(&it.0))
+            });
+        }
+    }
 }
 
 fn write_new(path: &Path, text: &str) -> io::Result<()> {

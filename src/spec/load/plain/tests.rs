@@ -1,7 +1,7 @@
 //! Answers stand where the text leaves an attribute open, and change nothing else.
 
 use super::{Answer, PlainEvaluation};
-use crate::{LoadOptions, testing};
+use crate::{LoadOptions, SecondOpinion, testing};
 use pravo_load::Disk;
 use pravo_state::{Address, Block};
 use serde_json::{Value, json};

@@ -19,10 +19,33 @@ const CLAUSE: &str = "package policy, ";
 /// # Errors
 /// Fails if it can't be read or evaluated, or declares no policy.
 pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {
-    let Some(directory) = path.parent().filter(|_| !path.is_dir()) else {
-        let place = |old: &Position| in_file(&shown.join(name(old)), old);
-        return load(&Disk::default(), path, options).map_err(|errors| located(errors, place));
+    let options = LoadOptions {
+        tags: Vec::new(),
+        ..options
     };
+    let loaded = if path.is_dir() {
+        let place = |old: &Position| in_file(&shown.join(name(old)), old);
+        load(&Disk::default(), path, options).map_err(|errors| located(errors, place))?
+    } else {
+        load_file(path, shown, options)?
+    };
+
+    if loaded.rules.is_empty() {
+        return Err(SpecErrors::one(
+            "declares no policy; want a field such as name: pravo.#Policy & {rule: …}",
+        ));
+    }
+    Ok(loaded.rules)
+}
+
+/// Loads one file by itself, which needs no package clause. The path is absolute, and errors call
+/// it `shown`.
+pub(crate) fn load_file(
+    path: &Path,
+    shown: &Path,
+    options: LoadOptions,
+) -> Result<Specification, SpecErrors> {
+    let directory = path.parent().unwrap_or(path);
     let mut bytes = std::fs::read(path)
         .map_err(|error| SpecErrors::outside(format!("cannot be read: {error}"), None))?;
     let decoded = decode(&bytes);
@@ -46,19 +69,14 @@ pub fn load_rules(path: &Path, shown: &Path, options: LoadOptions) -> Result<Rul
     load(&disk, directory, options).map_err(|errors| located(errors, place))
 }
 
-fn load(disk: &Disk, root: &Path, options: LoadOptions) -> Result<Rules, SpecErrors> {
-    let options = LoadOptions {
-        root: root.to_owned(),
-        tags: Vec::new(),
-        ..options
-    };
-    let rules = Specification::load_from(disk, &options)?.rules;
-    if rules.is_empty() {
-        return Err(SpecErrors::one(
-            "declares no policy; want a field such as name: pravo.#Policy & {rule: …}",
-        ));
-    }
-    Ok(rules)
+fn load(disk: &Disk, root: &Path, options: LoadOptions) -> Result<Specification, SpecErrors> {
+    Specification::load_from(
+        disk,
+        &LoadOptions {
+            root: root.to_owned(),
+            ..options
+        },
+    )
 }
 
 /// Rewrites the positions in errors, which are relative to the loaded directory.

@@ -132,17 +132,17 @@ fn wanted(view: &View, field: &str, v: VId) -> Option<&'static str> {
     (!fits).then_some(want)
 }
 
-fn is_bucket_name(name: &str) -> bool {
+pub(crate) fn is_bucket_name(name: &str) -> bool {
     name.starts_with("arn:") || !name.is_empty() && !name.contains(['/', ' '])
 }
 
 /// Stores and proxies fold `a//b` and `a/../b`, and would then list other keys than were written.
-fn is_prefix(prefix: &str) -> bool {
+pub(crate) fn is_prefix(prefix: &str) -> bool {
     let mut names = prefix.trim_matches('/').split_terminator('/');
     names.all(|name| !matches!(name, "" | "." | "..") && !name.contains(char::is_control))
 }
 
-fn is_endpoint(url: &str) -> bool {
+pub(crate) fn is_endpoint(url: &str) -> bool {
     let rest = url.strip_prefix("https://").or(url.strip_prefix("http://"));
     rest.is_some_and(|rest| !rest.is_empty() && !rest.contains(['@', '?', ' ']))
 }

@@ -1,8 +1,8 @@
 //! Writes records as a state file of format 4.
 
-use super::{InstanceName, Names};
+use super::{InstanceName, Names, ProviderName, Stamp};
 use crate::record::{Attributes, Opaque};
-use crate::{AttributePath, Mode, Outputs, PathStep, Record, Step};
+use crate::{AttributePath, Mode, Outputs, PathStep, Record, Step, Type};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value, json};
@@ -11,10 +11,21 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The release that the file names. Every later one reads its files.
 const TERRAFORM_VERSION: &str = "1.5.0";
 
+/// The facts of a state file that records do not hold.
+#[derive(Default)]
+pub struct Restored {
+    /// True if the records belong to a Terraform folder.
+    pub is_terraform: bool,
+    /// The lineage, the serial number and the sources to write.
+    pub stamp: Stamp,
+    /// The types of the outputs, where they are known.
+    pub output_types: BTreeMap<String, Type>,
+}
+
 /// Returns the state file, and the name that each record has in it.
 ///
 /// An address in Terraform's form is kept. Any other becomes a name in the root module.
-pub fn export(records: &[&Record], outputs: &Outputs, lineage: &str) -> (Value, Names) {
+pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> (Value, Names) {
     let parse =
         |record: &Record| InstanceName::parse(&record.addr, record.mode, &record.origin.type_name);
     let mut names = Names::default();
@@ -43,56 +54,49 @@ pub fn export(records: &[&Record], outputs: &Outputs, lineage: &str) -> (Value, 
     }
     let resources = blocks.into_iter().map(|(block, mut instances)| {
         instances.sort_by_key(|(key, _)| *key);
-        let objects = instances
-            .iter()
-            .flat_map(|(key, record)| objects(record, key, &names));
+        let objects = instances.iter().flat_map(|(key, record)| {
+            // Only an instance can name a provider that has a key.
+            let own = provider(record, restored);
+            let mut objects = objects(record, key, &names);
+            for object in objects.iter_mut().filter(|_| own.each.is_some()) {
+                object["provider"] = own.to_string().into();
+            }
+            objects
+        });
+        let shared = provider(instances[0].1, restored);
         without_empty(json!({
             "module": block.module(),
             "mode": block.mode.as_str(),
             "type": block.kind,
             "name": block.name,
-            "provider": provider(instances[0].1),
+            "provider": shared.each.is_none().then(|| shared.to_string()),
             "instances": Vec::from_iter(objects),
         }))
-    });
-    let outputs = outputs.0.iter().map(|(name, output)| {
-        let steps = crate::Address::parse(name).map(|address| address.steps());
-        let name = match steps.as_deref() {
-            Ok([Step::Field(name)]) => name.clone(),
-            _ => name.replace(|c: char| !c.is_alphanumeric(), "_"),
-        };
-        let fields = json!({"value": output.value, "type": type_of(&output.value), "sensitive": output.sensitive});
-        (name, fields)
     });
     let file = json!({
         "version": 4,
         "terraform_version": TERRAFORM_VERSION,
-        "serial": 1,
-        "lineage": lineage,
-        "outputs": Map::from_iter(outputs),
+        "serial": restored.stamp.serial,
+        "lineage": restored.stamp.lineage,
+        "outputs": outputs.in_terraform_form(&restored.output_types),
         "resources": Vec::from_iter(resources),
     });
     (file, names)
 }
 
 /// Returns the address of a record's provider. The field `$aws_west` stands for the alias `west`.
-fn provider(record: &Record) -> String {
-    let (source, key) = (&record.origin.provider, &record.origin.provider_key);
-    let own = format!(
-        "{}_",
-        source
-            .rsplit('/')
-            .next()
-            .unwrap_or_default()
-            .replace('-', "_")
-    );
-    let alias = key
-        .strip_prefix(&own)
-        .filter(|it| it.starts_with(char::is_alphabetic) && !it.contains('.'));
-    format!(
-        "provider[{source:?}]{}",
-        alias.map_or_else(String::new, |alias| format!(".{alias}"))
-    )
+fn provider(record: &Record, restored: &Restored) -> ProviderName {
+    let mut name = ProviderName::of_key(&record.origin.provider, &record.origin.provider_key);
+    if !restored.is_terraform && (name.each.is_some() || !name.modules.is_empty()) {
+        name = ProviderName {
+            source: name.source,
+            ..ProviderName::default()
+        };
+    }
+    if let Some(original) = restored.stamp.sources.get(&name.source) {
+        name.source.clone_from(original);
+    }
+    name
 }
 
 /// Returns the current object of a record, unless it is gone, and its deposed ones.
@@ -183,5 +187,26 @@ fn type_of(value: &Value) -> Value {
                 .map(|(name, value)| (name.clone(), type_of(value)));
             json!(["object", Map::from_iter(types)])
         }
+    }
+}
+
+impl Outputs {
+    /// Returns the outputs as a state file and `terraform output -json` have them, with the types
+    /// that are known.
+    pub fn in_terraform_form(&self, types: &BTreeMap<String, Type>) -> Value {
+        let entries = self.0.iter().map(|(name, output)| {
+            let kind = types
+                .get(name)
+                .map_or_else(|| type_of(&output.value), crate::json::type_to_json);
+            let label = match crate::Address::parse(name).map(|it| it.steps()).as_deref() {
+                Ok([Step::Field(label)]) => label.clone(),
+                _ => name.replace(|c: char| !c.is_alphanumeric(), "_"),
+            };
+            (
+                label,
+                json!({"value": output.value, "type": kind, "sensitive": output.sensitive}),
+            )
+        });
+        entries.collect()
     }
 }

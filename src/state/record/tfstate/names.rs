@@ -61,12 +61,24 @@ impl InstanceName {
         let [first, Step::Field(call), next, ..] = steps else {
             return None;
         };
-        if !is(first, "module") || !is_identifier(call) || steps.len() > MOST_STEPS {
+        // Each call of a module can be read in two ways, and many such words would take too long.
+        let doubtful = steps
+            .windows(2)
+            .filter(|pair| pair.iter().all(|it| is(it, "module")));
+        if !is(first, "module")
+            || !is_identifier(call)
+            || steps.len() > MOST_STEPS
+            || doubtful.count() > 20
+        {
             return None;
         }
         let (key, mut inner) = match Self::of_steps(&steps[2..], mode, kind) {
             Some(inner) => (None, inner),
-            None => (Some(next.clone()), Self::of_steps(&steps[3..], mode, kind)?),
+            None => {
+                let is_marked = steps.get(3).is_some_and(|step| is(step, END_OF_KEY));
+                let inner = Self::of_steps(&steps[3 + usize::from(is_marked)..], mode, kind)?;
+                (Some(next.clone()), inner)
+            }
         };
         inner.modules.insert(0, (call.clone(), key));
         Some(inner)
@@ -94,6 +106,17 @@ impl InstanceName {
 
     /// Returns the same address as a path of CUE.
     pub fn address(&self) -> Address {
+        self.path(|_| false)
+    }
+
+    /// Returns the address of its record in a Terraform folder, which [`InstanceName::parse`]
+    /// always reads back. It is [`InstanceName::address`], unless the key of a module looks like
+    /// what follows it.
+    pub fn record_address(&self) -> Address {
+        self.path(|key| key == self.kind || key == "module")
+    }
+
+    fn path(&self, is_ambiguous: impl Fn(&str) -> bool) -> Address {
         let field = |name: &str| Step::Field(name.to_owned());
         let mut steps = Vec::new();
         for (call, key) in &self.modules {
@@ -102,6 +125,9 @@ impl InstanceName {
                     .into_iter()
                     .chain(key.clone()),
             );
+            if matches!(key, Some(Step::Field(key)) if is_ambiguous(key)) {
+                steps.push(field(END_OF_KEY));
+            }
         }
         steps.extend((self.mode == Mode::Data).then(|| field("data")));
         steps.extend(
@@ -129,8 +155,18 @@ impl InstanceName {
     }
 }
 
-/// The most steps of an address in a module. Each call of a module can be read in two ways.
-const MOST_STEPS: usize = 40;
+/// Returns the address of a resource in Terraform's spelling, if it has that form, and else as it
+/// is.
+pub fn spelling(address: &Address, mode: Mode, kind: &str) -> String {
+    InstanceName::parse(address, mode, kind)
+        .map_or_else(|| address.to_string(), |name| name.to_string())
+}
+
+/// The most steps of an address in a module.
+const MOST_STEPS: usize = 140;
+
+/// A step that says that the step before it is the key of a module. No name can be this.
+const END_OF_KEY: &str = "$";
 
 impl fmt::Display for InstanceName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -148,7 +184,7 @@ impl fmt::Display for InstanceName {
     }
 }
 
-fn key_text(key: &Option<Step>) -> String {
+pub(super) fn key_text(key: &Option<Step>) -> String {
     match key {
         None => String::new(),
         Some(Step::Index(index)) => format!("[{index}]"),

@@ -1,0 +1,53 @@
+//! Gives the evaluator of Terraform's language the files and the environment of a root.
+
+use crate::context::Context;
+use pravo_state::Time;
+use pravo_terraform::{FileKind, Host, MAX_BYTES};
+use std::fs;
+use std::io::{self, ErrorKind, Read};
+
+impl Host for Context {
+    fn root(&self) -> String {
+        self.root.display().to_string()
+    }
+
+    fn start_directory(&self) -> String {
+        self.platform.start.display().to_string()
+    }
+
+    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+        let file = fs::File::open(self.root.join(path))?;
+        let mut bytes = Vec::new();
+        file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
+        Ok(bytes)
+    }
+
+    fn kind(&self, path: &str) -> io::Result<FileKind> {
+        match fs::metadata(self.root.join(path)) {
+            Ok(found) if found.is_file() => Ok(FileKind::File),
+            Ok(found) if found.is_dir() => Ok(FileKind::Directory),
+            Ok(_) => Ok(FileKind::Other),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(FileKind::Absent),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn list(&self, directory: &str) -> io::Result<Vec<String>> {
+        let entries = fs::read_dir(self.root.join(directory))?;
+        entries
+            .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
+            .collect()
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        self.platform.public_variable(name).ok()
+    }
+
+    fn now(&self) -> Time {
+        self.clock().now()
+    }
+
+    fn random(&self) -> [u8; 16] {
+        self.clock().random()
+    }
+}

@@ -1,0 +1,235 @@
+//! Initialises a Terraform folder: the settings of its backend, its modules and its providers.
+//!
+//! It contacts no backend, and never writes Terraform's lock file.
+
+use super::installation::wanted;
+use super::take_over::Access;
+use crate::context::Context;
+use crate::error::Error;
+use crate::init::{InitOptions, Report, TERRAFORM_LOCK, emit, options, origin};
+use crate::providers::{installer_for, warn_of_missing_configuration};
+use pravo_actors::Found;
+use pravo_actors::plugins::{LOCK_FILE, Lock, Source};
+use pravo_install::Installer;
+use pravo_install::modules::Modules;
+use pravo_spec::generate::{schema_path, stored_schema};
+use pravo_spec::terraform::Initialised;
+use pravo_state::{Data, StateLocation, json};
+use pravo_terraform::{Assignment, Configuration};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The file with the values of `-backend-config`, in the form in which Terraform keeps its own.
+const BACKEND_FILE: &str = ".pravo/backend.json";
+
+#[derive(Serialize, Deserialize)]
+struct BackendFile {
+    backend: Option<SavedBackend>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct SavedBackend {
+    #[serde(rename = "type")]
+    kind: String,
+    config: serde_json::Value,
+}
+
+pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<Report, Error> {
+    warn_of_missing_configuration(context);
+    let root = Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
+        .map_err(Error::Specification)?;
+    write(&context.root.join(".pravo/.gitignore"), b"*\n", 0o644)?;
+    if let Some(flags) = &arguments.backend {
+        save_backend_settings(context, &root, flags)?;
+    }
+    let terraform_lock = seed_lock_file(context)?;
+
+    let listener = |event: pravo_install::Event<'_>| emit(context, event);
+    let mut installer = Installer::new(options(context, arguments), &listener)?;
+    let mut modules = Modules::read(&context.root, &context.data_directory())?;
+    let configuration = root
+        .with_modules(&mut |it| modules.install(&installer, wanted(it)))
+        .map_err(Error::Specification)?;
+    modules.finish()?;
+
+    let requirements = configuration.requirements();
+    let mut providers = Vec::new();
+    for (source, requirement) in &requirements {
+        providers.push(install(
+            context,
+            &mut installer,
+            source,
+            requirement.constraint(),
+        )?);
+    }
+    for source in recorded_providers(context)
+        .iter()
+        .filter(|it| !requirements.contains_key(*it))
+    {
+        match install(context, &mut installer, source, String::new()) {
+            Ok(provider) => providers.push(provider),
+            Err(error) => context.warn(&format!(
+                "the state holds resources of a provider that is not there: {error}"
+            )),
+        }
+    }
+
+    for (Found { located, .. }, _) in &providers {
+        if let Some(theirs) = terraform_lock.get(&located.source)
+            && theirs.version.to_string() != located.version
+        {
+            context.warn(&format!(
+                "pravo uses {} of {}, and {TERRAFORM_LOCK} has {}; to follow that, delete \
+                 {LOCK_FILE} and run \"pravo init\" again",
+                located.version, located.source, theirs.version
+            ));
+        }
+    }
+    Ok(Report {
+        providers,
+        created_module: false,
+        wrote: Vec::new(),
+        was_incomplete: false,
+        loads: true,
+    })
+}
+
+/// Starts pravo's lock file as a copy of Terraform's, and returns the latter.
+fn seed_lock_file(context: &Context) -> Result<Lock, Error> {
+    let Some(bytes) = context.read_optional(TERRAFORM_LOCK)? else {
+        return Ok(Lock::default());
+    };
+    let lock = Lock::parse(&pravo_spec::decode(bytes).text)
+        .map_err(|problem| format!("{TERRAFORM_LOCK}: {problem}"))?;
+
+    let own = context.root.join(LOCK_FILE);
+    if !own.exists() && !lock.is_empty() {
+        write(&own, lock.to_string().as_bytes(), 0o644)?;
+    }
+    Ok(lock)
+}
+
+/// Installs a provider and stores its schema. Returns it with the place that it was taken from.
+fn install(
+    context: &Context,
+    installer: &mut Installer<'_>,
+    source: &str,
+    constraint: String,
+) -> Result<(Found, String), Error> {
+    // The two public registries build their packages apart, so the locked checksums fit only one of
+    // them.
+    let lock = Lock::read(&context.root).map_err(|error| error.to_string())?;
+    let taken = installer.install(
+        &lock.spelling(&Source::parse(source)?).to_string(),
+        &constraint,
+    )?;
+    let found = installer_for(context, BTreeMap::from([(source.to_owned(), constraint)]))
+        .ask_schema(source)?;
+
+    let version = Some(found.located.version.as_str()).filter(|it| !it.is_empty());
+    write(
+        &schema_path(&context.root, source)?,
+        &stored_schema(source, version, &found.installed.schema)?,
+        0o644,
+    )?;
+    let origin = origin(taken, &found);
+    Ok((found, origin))
+}
+
+/// Returns the providers of the records in a local state, which are needed to destroy their
+/// objects. The commands that need the state report its errors.
+fn recorded_providers(context: &Context) -> BTreeSet<String> {
+    let read = || {
+        let settings = context.settings().ok()?;
+        let tfstate = settings.backend.as_ref()?.tfstate.as_ref();
+        if !matches!(settings.state, StateLocation::Local(_))
+            || tfstate.is_some_and(|it| it.bucket.is_some())
+        {
+            return None;
+        }
+
+        let opened = context.open_root(&settings, Access::Look, None).ok()?;
+        let records = context.wait(opened.state.records()).ok()?;
+        Some(
+            records
+                .values()
+                .map(|it| it.origin.provider.to_string())
+                .collect(),
+        )
+    };
+    read().unwrap_or_default()
+}
+
+fn save_backend_settings(
+    context: &Context,
+    root: &Configuration,
+    flags: &[Assignment],
+) -> Result<(), Error> {
+    let kind = match root.backend().map_err(Error::Specification)? {
+        Some(block) => block.kind,
+        None if flags.is_empty() => "local".to_owned(),
+        None => return Err(Error::failed("-backend-config needs a backend block")),
+    };
+
+    let settings = Data::Map(root.backend_flags(flags).map_err(Error::Specification)?);
+    let config = json::to_plain(&settings).map_err(|error| format!("-backend-config: {error}"))?;
+    let file = BackendFile {
+        backend: Some(SavedBackend { kind, config }),
+    };
+    write(
+        &context.root.join(BACKEND_FILE),
+        json::pretty(&file).as_bytes(),
+        0o600,
+    )
+}
+
+/// Returns the settings that pravo's `init` was given, or else those of Terraform's.
+pub(super) fn backend_settings(context: &Context) -> Result<Option<Initialised>, Error> {
+    for path in [
+        BACKEND_FILE,
+        &format!("{}/terraform.tfstate", context.data_directory()),
+    ] {
+        let Some(bytes) = context.read_optional(path)? else {
+            continue;
+        };
+
+        let damaged = || {
+            Error::failed(format!(
+                "{path} is damaged; run \"pravo init -reconfigure\""
+            ))
+        };
+        let file: BackendFile = serde_json::from_slice(&bytes).map_err(|_| damaged())?;
+        let Some(SavedBackend { kind, config }) = file.backend else {
+            continue;
+        };
+        let Ok(Data::Map(settings)) = json::from_plain(&config) else {
+            return Err(damaged());
+        };
+        return Ok(Some(Initialised {
+            kind,
+            settings,
+            is_of_terraform: path != BACKEND_FILE,
+        }));
+    }
+    Ok(None)
+}
+
+/// Writes a file atomically, and makes its directory.
+pub(super) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Error> {
+    let directory = path.parent().unwrap_or(path);
+    let attempt = || -> io::Result<()> {
+        fs::create_dir_all(directory)?;
+        let mut file = tempfile::Builder::new()
+            .permissions(Permissions::from_mode(mode))
+            .tempfile_in(directory)?;
+        file.write_all(bytes)?;
+        file.persist(path)?;
+        Ok(())
+    };
+    attempt().map_err(|error| Error::failed(format!("cannot write {}: {error}", path.display())))
+}

@@ -1,0 +1,346 @@
+//! Opens the state of a root, and for a Terraform folder takes over Terraform's state when that is
+//! due.
+//!
+//! Trying pravo costs nothing: until a command has to write, the state file is imported into
+//! memory. From then on each command compares the file with the version that was imported. If it
+//! has changed, it is imported again, unless pravo has changed something too.
+
+use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
+use crate::context::Context;
+use crate::error::Error;
+use crate::project::Project;
+use crate::state::edit::require_admin;
+use pravo_seal::Sealed;
+use pravo_spec::terraform::{Backend, SETTINGS_FILE};
+use pravo_spec::{Declarations, Settings};
+use pravo_state::meta::TakeOver;
+use pravo_state::record::tfstate::Whole;
+use pravo_state::{Address, Diagnostic, Severity};
+use pravo_store::{Locker, MemoryStore, RECORDS, State};
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The use that an operation makes of the state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// It shows the state, and only warns of a conflict with the state file.
+    Look,
+    /// It makes a plan that is not kept.
+    Plan,
+    /// It needs a state that lasts.
+    Write,
+}
+
+/// The side that wins when both pravo's state and the state file have changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Prefer {
+    /// The file replaces all records.
+    Tfstate,
+    /// The records stay, and this version of the file is ignored.
+    Pravo,
+}
+
+/// The opened state of a root.
+pub(crate) struct Opened {
+    pub(crate) state: State,
+    pub(crate) seal: Option<Arc<Sealed>>,
+    /// True if it is only in memory, so that nothing may be applied to it.
+    pub(crate) is_temporary: bool,
+}
+
+impl Context {
+    /// Opens the state of the root. `declared` spares an import most edges between large blocks.
+    pub(crate) fn open_root(
+        &self,
+        settings: &Settings,
+        access: Access,
+        declared: Option<&Declarations>,
+    ) -> Result<Opened, Error> {
+        let (state, seal) = self.open_with_seal(&settings.state)?;
+        let stored = Opened {
+            state,
+            seal,
+            is_temporary: false,
+        };
+        let Some(backend) = &settings.backend else {
+            return refuse_other_language(stored, access);
+        };
+
+        let mut file = match self.due_import(backend, &stored.state) {
+            Err(Error::Stale(reasons)) if access == Access::Look => {
+                for mut reason in reasons {
+                    reason.severity = Severity::Warning;
+                    self.report(reason);
+                }
+                return Ok(stored);
+            }
+            Err(Error::Stale(reasons)) => return Err(Error::Failed(reasons)),
+            other => other?,
+        };
+        if file.is_none() && (link(&stored.state).is_some() || access == Access::Look) {
+            return Ok(stored);
+        }
+        if let Some(file) = &mut file {
+            if access != Access::Look {
+                refuse_if_locked(self, backend.tfstate.as_ref())?;
+            }
+            file.link(&edges(declared));
+        }
+
+        if access != Access::Write {
+            return self.in_memory(file);
+        }
+        let locker = self.claim(backend, stored.state)?;
+        if let Some(file) = file {
+            let is_due = |link: &TakeOver| {
+                link.tfstate.as_ref() != Some(&file.stamp) && supersedes(&file.stamp, link)
+            };
+            require_admin(self, "taking over a state file")?;
+            if self.wait(locker.import_tfstate(&file, is_due))? {
+                self.warn(&format!(
+                    "pravo has taken over {} into {}; the file stays as it is",
+                    name_of(backend),
+                    settings.state
+                ));
+            }
+        }
+        self.open_root(settings, access, declared)
+    }
+
+    /// Returns the state file if it has to be imported. [`Error::Stale`] says that the state does
+    /// not fit it.
+    fn due_import(&self, backend: &Backend, state: &State) -> Result<Option<Whole>, Error> {
+        let link = self.checked_link(backend, state)?;
+        let Some(place) = &backend.tfstate else {
+            if link.tfstate.is_some_and(|it| !it.sha256.is_empty()) {
+                return Ok(None);
+            }
+            return Err(Error::failed(format!(
+                "pravo can't read the backend {}; give a pulled copy of its state to \"pravo state \
+                 import-tfstate\"",
+                backend.kind
+            )));
+        };
+        let Some(file) = read_if_changed(self, place, link.tfstate.as_ref())? else {
+            return Ok(None);
+        };
+
+        // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
+        if supersedes(&file.stamp, &link) && !(state.is_sealed() && self.has_records(state)?) {
+            return Ok(Some(file));
+        }
+        Err(Error::Stale(vec![conflict(
+            &place.to_string(),
+            &file,
+            &self.wait(state.records())?,
+        )]))
+    }
+
+    /// Returns the link of a state, after checking that the state belongs to this folder and
+    /// workspace.
+    fn checked_link(&self, backend: &Backend, state: &State) -> Result<TakeOver, Error> {
+        let location = state.location();
+        if let Some(position) = &backend.encryption
+            && !state.is_sealed()
+        {
+            let error = Diagnostic::error(format!(
+                "the folder asks for encryption, and {location} is not sealed"
+            ));
+            return Err(Error::Failed(vec![
+                error
+                    .at(Some(position))
+                    .with_help("run \"pravo protect init --encrypt\""),
+            ]));
+        }
+
+        match link(state) {
+            Some(link) if link.workspace == backend.workspace => Ok(link.clone()),
+            Some(link) => Err(Error::failed(format!(
+                "{location} is the state of the workspace {}; in {SETTINGS_FILE}, name the state \
+                 after a field with @tag(workspace)",
+                link.workspace
+            ))),
+            None if self.is_of_cue(state)? => Err(Error::stale(format!(
+                "{location} belongs to a root in CUE, as \"pravo adopt\" makes one; put its \
+                     .cue files back"
+            ))),
+            None => Ok(TakeOver::default()),
+        }
+    }
+
+    /// Returns true if a state without a link has records. Another command may just be taking it
+    /// over, so the link is looked for once more.
+    fn is_of_cue(&self, state: &State) -> Result<bool, Error> {
+        if state.meta().is_none() || !self.has_records(state)? {
+            return Ok(false);
+        }
+        Ok(link(&self.wait(State::open_read(Arc::clone(state.objects())))?).is_none())
+    }
+
+    fn has_records(&self, state: &State) -> Result<bool, Error> {
+        Ok(!self.wait(state.keys(RECORDS, ".json"))?.is_empty())
+    }
+
+    fn in_memory(&self, file: Option<Whole>) -> Result<Opened, Error> {
+        let state = self.wait(State::open_write(
+            Arc::new(MemoryStore::new()),
+            &*self.clock(),
+        ))?;
+        if let Some(file) = file {
+            self.wait(self.locker(state.clone()).import_tfstate(&file, |_| true))?;
+        }
+        Ok(Opened {
+            state,
+            seal: None,
+            is_temporary: true,
+        })
+    }
+
+    /// Creates a state if needed, and marks it as that of a folder's workspace.
+    fn claim(&self, backend: &Backend, state: State) -> Result<Locker, Error> {
+        let locker = self.writer(state)?;
+        self.wait(locker.state().change_link(|link| {
+            let is_new = link.workspace.is_empty();
+            link.workspace.clone_from(&backend.workspace);
+            is_new
+        }))?;
+        Ok(locker)
+    }
+
+    /// Has to be called before pravo changes the objects or records of a folder. It checks that
+    /// Terraform has not worked since `state` was opened, and from then on keeps the state file
+    /// from replacing these changes.
+    pub(crate) fn begin_changes(
+        &self,
+        backend: Option<&Backend>,
+        state: &State,
+    ) -> Result<(), Error> {
+        let Some(backend) = backend else {
+            return Ok(());
+        };
+        let opened =
+            link(state).ok_or_else(|| Error::failed("the state has not been taken over"))?;
+        let outdated = || {
+            Error::stale(format!(
+                "{} has changed in the meantime; run the command again",
+                name_of(backend)
+            ))
+        };
+
+        refuse_if_locked(self, backend.tfstate.as_ref())?;
+        if let Some(place) = &backend.tfstate
+            && read_if_changed(self, place, opened.tfstate.as_ref())?.is_some()
+        {
+            return Err(outdated());
+        }
+        let is_current = self.wait(state.change_link(|link| {
+            link.has_changes = true;
+            link.exported = None;
+            link.tfstate == opened.tfstate
+        }))?;
+        if !is_current {
+            return Err(outdated());
+        }
+
+        if opened.tfstate.is_some() && !opened.has_changes {
+            self.warn_once(format!(
+                "{} is out of date from now on, also for any terraform_remote_state that reads \
+                 it; before you use Terraform here again, run \"pravo state export-tfstate\"",
+                name_of(backend)
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Takes over a state file by hand: that of the backend, or a pulled copy. Returns its number of
+/// records.
+///
+/// # Errors
+/// Fails if that would lose changes of pravo, and `prefer` does not say which side wins.
+pub fn import(
+    project: &Project,
+    path: Option<&Path>,
+    prefer: Option<Prefer>,
+    dry_run: bool,
+) -> Result<usize, Error> {
+    let context = &Context::begin(project);
+    let settings = context.settings()?;
+    let backend = settings
+        .backend
+        .as_ref()
+        .ok_or_else(|| Error::failed("-prefer is for a Terraform folder"))?;
+    let state = context.open(&settings.state)?;
+    let link = context.checked_link(backend, &state)?;
+
+    let mut file = super::tfstate::read_named(context, backend, path)?;
+    if prefer.is_none() && !supersedes(&file.stamp, &link) {
+        return Err(Error::Failed(vec![conflict(
+            "the state file",
+            &file,
+            &context.wait(state.records())?,
+        )]));
+    }
+    if dry_run {
+        return Ok(file.records.len());
+    }
+
+    require_admin(context, "state import-tfstate")?;
+    refuse_if_locked(context, backend.tfstate.as_ref())?;
+    let locker = context.claim(backend, state)?;
+    if prefer == Some(Prefer::Pravo) {
+        context.wait(locker.state().change_link(|link| {
+            link.tfstate = Some(file.stamp.clone());
+            link.has_changes = true;
+            true
+        }))?;
+    } else {
+        crate::state::tfstate::refuse_during_apply(context, locker.state())?;
+        file.link(&edges(
+            context.load_any().ok().map(|it| it.declarations()).as_ref(),
+        ));
+        context.wait(locker.import_tfstate(&file, |_| true))?;
+    }
+    Ok(file.records.len())
+}
+
+/// Keeps a stray `.cue` file from planning to delete all that a folder manages.
+fn refuse_other_language(opened: Opened, access: Access) -> Result<Opened, Error> {
+    if link(&opened.state).is_none() || access == Access::Look {
+        return Ok(opened);
+    }
+
+    let error = Diagnostic::error(format!(
+        "{} belongs to a Terraform folder, and a .cue file makes this a root in CUE",
+        opened.state.location()
+    ));
+    let help = format!(
+        "remove that file, and put settings into {SETTINGS_FILE}; to move to CUE, export the \
+         state and run \"pravo adopt\""
+    );
+    Err(Error::Failed(vec![error.with_help(help)]))
+}
+
+pub(crate) fn link(state: &State) -> Option<&TakeOver> {
+    state.meta()?.terraform.as_ref()
+}
+
+fn name_of(backend: &Backend) -> String {
+    backend.tfstate.as_ref().map_or_else(
+        || format!("the state in the backend {}", backend.kind),
+        ToString::to_string,
+    )
+}
+
+fn edges(declared: Option<&Declarations>) -> HashMap<Address, Vec<Address>> {
+    let Some(declared) = declared else {
+        return HashMap::new();
+    };
+    declared
+        .nodes
+        .iter()
+        .enumerate()
+        .map(|(index, node)| (node.address.clone(), declared.dependencies_at(index)))
+        .collect()
+}

@@ -1,0 +1,141 @@
+//! Reads Terraform's state file, and compares it with pravo's state. pravo never writes, moves or
+//! locks it.
+
+use crate::context::Context;
+use crate::error::Error;
+use pravo_spec::terraform::{Backend, Tfstate};
+use pravo_state::hash::sha256_hex;
+use pravo_state::meta::TakeOver;
+use pravo_state::record::tfstate::{Stamp, Whole};
+use pravo_state::{Diagnostic, Mode};
+use pravo_store::{ObjectStore, Records};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// The most resources that the message about a conflict names.
+const MAX_NAMED: usize = 20;
+
+/// Reads a file from the directory or the bucket of a state file.
+pub(super) fn read_beside(
+    context: &Context,
+    place: &Tfstate,
+    path: &str,
+) -> Result<Option<Vec<u8>>, Error> {
+    let Some(bucket) = &place.bucket else {
+        return context.read_optional(path);
+    };
+    let bucket = context.new_bucket(bucket, None)?;
+    Ok(context.wait(bucket.get(path))?.map(|object| object.bytes))
+}
+
+/// Returns the state file, unless it is absent or has this version.
+pub(super) fn read_if_changed(
+    context: &Context,
+    place: &Tfstate,
+    known: Option<&Stamp>,
+) -> Result<Option<Whole>, Error> {
+    let Some(bytes) = read_beside(context, place, &place.path)? else {
+        if known.is_some_and(|it| it.sha256.is_empty()) {
+            return Err(Error::failed(format!(
+                "{place} is missing, and its import was not finished; put it back"
+            )));
+        }
+        return Ok(None);
+    };
+
+    let decoded = pravo_spec::decode(bytes);
+    if decoded.bad.is_some() {
+        return Err(Error::failed(format!(
+            "{place} is neither UTF-8 nor UTF-16"
+        )));
+    }
+    if known.is_some_and(|it| it.sha256 == sha256_hex(decoded.text.as_bytes())) {
+        return Ok(None);
+    }
+    Ok(Some(
+        Whole::parse(&decoded.text).map_err(|problem| format!("{place} {problem}"))?,
+    ))
+}
+
+/// Reads a copy, or else the file of the backend. A copy stands for the version that the backend
+/// has now, which may be encrypted, so it gets that digest.
+pub(super) fn read_named(
+    context: &Context,
+    backend: &Backend,
+    copy: Option<&Path>,
+) -> Result<Whole, Error> {
+    let Some(path) = copy else {
+        let own = backend
+            .tfstate
+            .as_ref()
+            .map(|place| read_if_changed(context, place, None));
+        return own.transpose()?.flatten().ok_or_else(|| {
+            Error::failed("pravo finds no state file in the backend; name a copy of it")
+        });
+    };
+
+    let text = crate::state::tfstate::read(context, path)?;
+    let mut file =
+        Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
+    if let Some(place) = &backend.tfstate
+        && let Some(bytes) = read_beside(context, place, &place.path)?
+    {
+        file.stamp.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes());
+    }
+    Ok(file)
+}
+
+/// Fails while Terraform holds its lock.
+pub(super) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Result<(), Error> {
+    let Some(place) = place else {
+        return Ok(());
+    };
+
+    let lock = place.lock_path();
+    match read_beside(context, place, &lock)? {
+        None => Ok(()),
+        Some(_) => Err(Error::locked(format!(
+            "Terraform is working on {place}; wait for it, or delete {lock} if it was killed"
+        ))),
+    }
+}
+
+/// Returns true if importing a version of the file loses nothing that pravo has done.
+pub(super) fn supersedes(file: &Stamp, link: &TakeOver) -> bool {
+    let is_from_export =
+        |(lineage, serial): &(String, u64)| file.lineage == *lineage && file.serial >= *serial;
+    !link.has_changes || link.exported.as_ref().is_some_and(is_from_export)
+}
+
+/// Returns the error for a file that has changed and can't be imported unasked, with what differs.
+pub(super) fn conflict(name: &str, file: &Whole, records: &Records) -> Diagnostic {
+    let addresses = BTreeSet::from_iter(file.records.keys().chain(records.keys()));
+    let differences = Vec::from_iter(addresses.into_iter().filter_map(|address| {
+        let (record, difference) = match (file.records.get(address), records.get(address)) {
+            (Some(theirs), Some(ours)) if theirs.attributes.value() == ours.attributes.value() => {
+                return None;
+            }
+            (Some(theirs), Some(_)) => (theirs, "has other values in the two"),
+            (Some(theirs), None) => (theirs, "is only in the file"),
+            (None, ours) => (&ours?.value, "is only in pravo's state"),
+        };
+        (record.mode == Mode::Managed)
+            .then(|| format!("{} {difference}", record.terraform_address()))
+    }));
+
+    let mut error = Diagnostic::error(format!(
+        "{name} has changed, and importing it would replace what pravo has recorded"
+    ));
+    for line in differences.iter().take(MAX_NAMED) {
+        error.add_cause("", Diagnostic::error(line));
+    }
+    if differences.len() > MAX_NAMED {
+        error.add_cause(
+            "",
+            Diagnostic::error(format!("and {} more", differences.len() - MAX_NAMED)),
+        );
+    }
+    error.with_help(
+        "choose one with \"pravo state import-tfstate -prefer=tfstate\" or -prefer=pravo",
+    )
+}

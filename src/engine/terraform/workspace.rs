@@ -1,0 +1,251 @@
+//! Lists, selects, creates and deletes the workspaces of a Terraform folder. The selection is
+//! shared with Terraform.
+
+use super::init::write;
+use super::take_over::Access;
+use super::tfstate::read_beside;
+use crate::context::{Context, ContextGuard};
+use crate::error::Error;
+use crate::project::Project;
+use pravo_spec::Settings;
+use pravo_spec::terraform::Tfstate;
+use pravo_state::{Mode, StateLocation};
+use pravo_store::{META, OUTPUTS, ObjectStore, RECORDS};
+use std::collections::BTreeSet;
+use std::fs;
+
+const DEFAULT: &str = "default";
+
+/// Returns the name of the current workspace.
+///
+/// # Errors
+/// Fails if it is not a valid name.
+pub fn current(project: &Project) -> Result<String, Error> {
+    of(&Context::begin(project))
+}
+
+pub(super) fn of(context: &Context) -> Result<String, Error> {
+    let planned = context.planned.as_ref().map(|it| it.workspace.clone());
+    let name = match planned.or_else(|| overriding(context)) {
+        Some(name) => name,
+        None => {
+            let selected = context
+                .read_optional(&selection_file(context))?
+                .unwrap_or_default();
+            let name = pravo_spec::decode(selected).text.trim().to_owned();
+            if name.is_empty() {
+                DEFAULT.to_owned()
+            } else {
+                name
+            }
+        }
+    };
+
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.~$&+=:@".contains(c);
+    if !name.chars().all(is_allowed) || name.chars().all(|c| c == '.') {
+        return Err(Error::failed(format!(
+            "{name:?} is not the name of a workspace; use letters, digits, - and _"
+        )));
+    }
+    Ok(name)
+}
+
+/// Returns the workspaces that have a state in the backend, with the default one and the current
+/// one.
+///
+/// # Errors
+/// Fails if the backend can't be read.
+pub fn list(project: &Project) -> Result<Vec<String>, Error> {
+    let context = &Context::begin(project);
+    let mut names = BTreeSet::from([of(context)?]);
+    if let Some(place) = tfstate(&context.settings()?) {
+        names.extend(in_backend(context, place)?);
+    }
+
+    names.remove(DEFAULT);
+    Ok([DEFAULT.to_owned()].into_iter().chain(names).collect())
+}
+
+/// Returns true if a workspace has a state of pravo or of Terraform.
+///
+/// # Errors
+/// Fails if the backend can't be read.
+pub fn exists(project: &Project, name: &str) -> Result<bool, Error> {
+    let context = &begin_in(project, name);
+    let settings = context.settings()?;
+    let state = context.open_as_stored(&settings.state)?;
+    if name == DEFAULT || super::take_over::link(&state).is_some_and(|it| it.workspace == name) {
+        return Ok(true);
+    }
+
+    match tfstate(&settings) {
+        Some(place) if place.bucket.is_some() => {
+            Ok(read_beside(context, place, &place.path)?.is_some())
+        }
+        Some(place) => Ok(in_backend(context, place)?.contains(name)),
+        None => Ok(false),
+    }
+}
+
+/// Creates a workspace with an empty state.
+///
+/// # Errors
+/// Fails if it exists.
+pub fn create(project: &Project, name: &str) -> Result<(), Error> {
+    if exists(project, name)? {
+        return Err(Error::failed(format!(
+            "the workspace {name} exists already"
+        )));
+    }
+
+    let context = &begin_in(project, name);
+    context
+        .open_root(&context.settings()?, Access::Write, None)
+        .map(drop)
+}
+
+/// Makes a workspace the current one.
+///
+/// # Errors
+/// Fails if it does not exist, or if the environment names another.
+pub fn select(project: &Project, name: &str) -> Result<(), Error> {
+    let context = &Context::begin(project);
+    if let Some(other) = overriding(context).filter(|it| it != name) {
+        return Err(Error::failed(format!(
+            "TF_WORKSPACE or -workspace names {other}, and wins over a selection"
+        )));
+    }
+
+    require(project, name)?;
+    write(
+        &context.root.join(selection_file(context)),
+        name.as_bytes(),
+        0o644,
+    )
+}
+
+/// Deletes the state of a workspace that manages nothing, with its log.
+///
+/// # Errors
+/// Fails if it is in use or is sealed, or if Terraform has a state for it, which would be taken
+/// over again.
+pub fn delete(project: &Project, name: &str) -> Result<(), Error> {
+    let refuse = |why: &str| {
+        Err(Error::failed(format!(
+            "the workspace {name} is not deleted: {why}"
+        )))
+    };
+    require(project, name)?;
+    if name == DEFAULT || name == current(project)? {
+        return refuse("it is the default one or the current one");
+    }
+
+    let context = &begin_in(project, name);
+    let settings = context.settings()?;
+    if let Some(place) = tfstate(&settings)
+        && read_beside(context, place, &place.path)?.is_some()
+    {
+        return refuse(&format!("pravo never deletes {place}, so do that first"));
+    }
+    let state = context.open_root(&settings, Access::Look, None)?.state;
+    if context
+        .wait(state.records())?
+        .values()
+        .any(|it| it.mode == Mode::Managed)
+    {
+        return refuse("it has resources; destroy them first");
+    }
+    if state.is_sealed() || !context.wait(state.locks())?.is_empty() {
+        return refuse("its state is sealed or locked");
+    }
+
+    let objects = state.objects();
+    let mut keys = Vec::new();
+    for directory in DIRECTORIES {
+        keys.extend(context.wait(objects.list(directory))?);
+    }
+    for key in keys.iter().map(String::as_str).chain([OUTPUTS, META]) {
+        if let Some(object) = context.wait(objects.get(key))? {
+            context.wait(objects.delete(key, &object.version))?;
+        }
+    }
+    remove_directories(context, &settings);
+    Ok(())
+}
+
+/// The directories of a state that is not sealed.
+const DIRECTORIES: [&str; 5] = [RECORDS, "txn/", "locks/", "plans/", "policies/"];
+
+/// Removes the directories of a deleted workspace. One that holds a file of somebody else stays.
+fn remove_directories(context: &Context, settings: &Settings) {
+    let mut directories = Vec::new();
+    if let StateLocation::Local(path) = &settings.state {
+        let state = context.root.join(path);
+        fs::remove_file(state.join(".gitignore")).ok();
+        directories.extend(DIRECTORIES.map(|it| state.join(it)));
+        directories.push(state);
+    }
+    if let Some(place) = tfstate(settings).filter(|it| it.bucket.is_none()) {
+        directories.push(context.root.join(&place.path).with_file_name(""));
+    }
+
+    for directory in directories {
+        if let Err(error) = fs::remove_dir(&directory)
+            && directory.exists()
+        {
+            context.warn(&format!("{} stays: {error}", directory.display()));
+        }
+    }
+}
+
+fn require(project: &Project, name: &str) -> Result<(), Error> {
+    if exists(project, name)? {
+        return Ok(());
+    }
+    Err(Error::failed(format!(
+        "there is no workspace {name}; \"pravo workspace list\" shows them"
+    )))
+}
+
+fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<String>, Error> {
+    let (before, after) = &place.around_workspace;
+    let Some(bucket) = &place.bucket else {
+        let entries = fs::read_dir(context.root.join(before))
+            .into_iter()
+            .flatten()
+            .flatten();
+        return Ok(entries
+            .filter(|it| it.path().is_dir())
+            .filter_map(|it| it.file_name().into_string().ok())
+            .collect());
+    };
+
+    let keys = context.wait(context.new_bucket(bucket, None)?.list(before))?;
+    let names = keys.iter().filter_map(|key| {
+        let key = key.strip_suffix(&format!(".pravo/{META}")).unwrap_or(key);
+        key.strip_prefix(before)?
+            .strip_suffix(after)
+            .filter(|it| !it.contains('/'))
+    });
+    Ok(names.map(str::to_owned).collect())
+}
+
+fn begin_in(project: &Project, name: &str) -> ContextGuard {
+    Context::begin(&project.with_options(|options| options.workspace = Some(name.to_owned())))
+}
+
+fn overriding(context: &Context) -> Option<String> {
+    context
+        .options
+        .workspace
+        .clone()
+        .or_else(|| context.platform.variable("TF_WORKSPACE"))
+}
+
+fn selection_file(context: &Context) -> String {
+    format!("{}/environment", context.data_directory())
+}
+
+fn tfstate(settings: &Settings) -> Option<&Tfstate> {
+    settings.backend.as_ref()?.tfstate.as_ref()
+}

@@ -1,0 +1,302 @@
+//! Finds and installs the modules that are not local.
+//!
+//! They lie where Terraform puts them, in `.terraform/modules`, because `path.module` stands in
+//! states. A copy that is there is used. `pravo.modules.lock` pins each call. Its hash is checked
+//! only after a download, since modules write into their own directories.
+
+mod download;
+mod git;
+mod source;
+mod tree;
+
+use crate::Installer;
+use pravo_provider::{Constraint, Version};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use source::{Package, Source};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+/// The name of the lock file for modules.
+pub const LOCK_FILE: &str = "pravo.modules.lock";
+
+/// A call of a module.
+#[derive(Clone, Copy)]
+pub struct Wanted<'a> {
+    /// The names of the calls that lead to it, joined by dots.
+    pub key: &'a str,
+    /// Its `source`.
+    pub source: &'a str,
+    /// Its `version`.
+    pub version: Option<&'a str>,
+}
+
+/// The modules of a root.
+pub struct Modules {
+    root: PathBuf,
+    /// The directory of the copies, from the root.
+    directory: String,
+    manifest: Manifest,
+    /// The lock file, by the keys of the calls.
+    lock: BTreeMap<String, Pin>,
+    /// The calls that this command has installed or found.
+    used: BTreeSet<String>,
+    /// The packages that this command has downloaded, each with the key of its first call.
+    downloaded: Vec<(Package, String)>,
+}
+
+/// The content of Terraform's `modules.json`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Manifest {
+    modules: Vec<Installed>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Installed {
+    key: String,
+    source: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<String>,
+    dir: String,
+    /// The hash of the copy when pravo downloaded it. Terraform ignores it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hash: Option<String>,
+}
+
+/// An entry of the lock file. That of a copy which Terraform installed has neither commit nor hash.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Pin {
+    source: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    commit: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hash: Option<String>,
+}
+
+/// A call whose arguments are parsed.
+struct Request<'a> {
+    key: &'a str,
+    source: Source,
+    constraint: Constraint,
+}
+
+impl Modules {
+    /// Reads which modules are installed and locked. `data_directory` is usually `.terraform`.
+    ///
+    /// # Errors
+    /// Fails if one of the two files is damaged.
+    pub fn read(root: &Path, data_directory: &str) -> Result<Self, String> {
+        let directory = format!("{data_directory}/modules");
+        Ok(Self {
+            manifest: read_json(&root.join(&directory).join("modules.json"))?,
+            lock: read_json(&root.join(LOCK_FILE))?,
+            root: root.to_owned(),
+            directory,
+            used: BTreeSet::new(),
+            downloaded: Vec::new(),
+        })
+    }
+
+    /// Returns the directory of an installed module, from the root. It needs no network.
+    ///
+    /// # Errors
+    /// Fails if no copy fits both the call and the lock file.
+    pub fn find(&self, wanted: Wanted<'_>) -> Result<String, String> {
+        let request = Request::parse(wanted)?;
+        match self.copy_for(&request) {
+            Some(copy) => Ok(copy.dir.clone()),
+            None => Err(format!(
+                "{} is not installed in the version that is asked for; run \"pravo init\"",
+                request.source
+            )),
+        }
+    }
+
+    /// Like [`Modules::find`], but downloads a module that is not there.
+    ///
+    /// # Errors
+    /// Fails if it can't be downloaded, or is not the one that is locked.
+    pub fn install(
+        &mut self,
+        installer: &Installer<'_>,
+        wanted: Wanted<'_>,
+    ) -> Result<String, String> {
+        let request = Request::parse(wanted)?;
+        let upgrades = installer.options.upgrade;
+        let locked = self.pin_for(&request).filter(|_| !upgrades).cloned();
+        let mut pin = locked.unwrap_or_else(|| Pin {
+            source: request.source.to_string(),
+            ..Pin::default()
+        });
+
+        let directory = match self.copy_for(&request).filter(|_| !upgrades) {
+            Some(copy) => {
+                pin.version.clone_from(&copy.version);
+                pin.hash = pin.hash.or(copy.hash.clone());
+                copy.dir.clone()
+            }
+            None => self
+                .download(installer, &request, &mut pin)
+                .map_err(|problem| format!("{}: {problem}", request.source))?,
+        };
+
+        self.used.insert(request.key.to_owned());
+        if self.lock.insert(request.key.to_owned(), pin.clone()) != Some(pin) {
+            write_json(&self.root.join(LOCK_FILE), &self.lock)?;
+        }
+        Ok(directory)
+    }
+
+    /// Removes the calls that [`Modules::install`] was not asked for from the lock file.
+    ///
+    /// # Errors
+    /// Fails if that can't be written.
+    pub fn finish(mut self) -> Result<(), String> {
+        if self.lock.len() == self.used.len() {
+            return Ok(());
+        }
+        self.lock.retain(|key, _| self.used.contains(key));
+        write_json(&self.root.join(LOCK_FILE), &self.lock)
+    }
+
+    /// Returns the entry of the lock file, unless the call has been edited so that it no longer
+    /// fits.
+    fn pin_for(&self, request: &Request<'_>) -> Option<&Pin> {
+        self.lock
+            .get(request.key)
+            .filter(|pin| request.accepts(&pin.source, pin.version.as_deref()))
+    }
+
+    fn copy_for(&self, request: &Request<'_>) -> Option<&Installed> {
+        let copy = self
+            .manifest
+            .modules
+            .iter()
+            .find(|it| it.key == request.key)?;
+        let is_as_locked = self
+            .pin_for(request)
+            .is_none_or(|pin| pin.version == copy.version && agree(&pin.hash, &copy.hash));
+        let fits = is_as_locked && request.accepts(&copy.source, copy.version.as_deref());
+        (fits && self.root.join(&copy.dir).is_dir()).then_some(copy)
+    }
+
+    /// Downloads a module beside its place, checks it, and only then moves it there. Completes the
+    /// pin.
+    fn download(
+        &mut self,
+        installer: &Installer<'_>,
+        request: &Request<'_>,
+        pin: &mut Pin,
+    ) -> Result<String, String> {
+        let all = self.root.join(&self.directory);
+        let failed =
+            |error: std::io::Error| format!("cannot write into {}: {error}", all.display());
+        fs::create_dir_all(&all).map_err(failed)?;
+        let temporary = tempfile::tempdir_in(&all).map_err(failed)?;
+        let new = temporary.path().join("new");
+
+        let source = download::resolve(installer, request, &mut pin.version)?;
+        let mut earlier = self
+            .downloaded
+            .iter()
+            .filter(|(package, _)| *package == source.package);
+        match earlier.find(|(_, key)| pin.commit.is_none() || pin.commit == self.lock[key].commit) {
+            Some((_, key)) => {
+                tree::copy(&all.join(key), &new).map_err(failed)?;
+                pin.commit.clone_from(&self.lock[key].commit);
+            }
+            None => pin.commit = download::fetch(installer, &source.package, pin, &new)?,
+        }
+
+        let hash = Some(tree::checked_hash(&new).map_err(|error| error.to_string())?);
+        if !agree(&pin.hash, &hash) {
+            return Err(not_as_locked("its files differ from those"));
+        }
+        pin.hash = hash;
+        let inner = tree::subdirectory(&new, &source.subdirectory)?;
+        let dir = format!("{}/{}{inner}", self.directory, request.key);
+
+        // The manifest never describes another copy than the one that is there.
+        let place = all.join(request.key);
+        self.manifest.modules.retain(|it| it.key != request.key);
+        if place.symlink_metadata().is_ok() {
+            write_json(&all.join("modules.json"), &self.manifest)?;
+            fs::rename(&place, temporary.path().join("old")).map_err(failed)?;
+        }
+        fs::rename(&new, &place).map_err(failed)?;
+        self.manifest.modules.push(Installed {
+            key: request.key.to_owned(),
+            source: pin.source.clone(),
+            version: pin.version.clone(),
+            dir: dir.clone(),
+            hash: pin.hash.clone(),
+        });
+        write_json(&all.join("modules.json"), &self.manifest)?;
+
+        self.downloaded
+            .push((source.package, request.key.to_owned()));
+        Ok(dir)
+    }
+}
+
+impl<'a> Request<'a> {
+    fn parse(wanted: Wanted<'a>) -> Result<Self, String> {
+        let source = Source::parse(wanted.source)?;
+        if wanted.version.is_some() && !matches!(source.package, Package::Registry { .. }) {
+            return Err(
+                "only a module from a registry has a version; for git, add ?ref=TAG to the source"
+                    .to_owned(),
+            );
+        }
+
+        let constraint =
+            Constraint::parse(wanted.version.unwrap_or_default().trim_start_matches('v'))?;
+        Ok(Self {
+            key: wanted.key,
+            source,
+            constraint,
+        })
+    }
+
+    fn accepts(&self, source: &str, version: Option<&str>) -> bool {
+        let is_allowed = |text| parse_version(text).is_some_and(|it| self.constraint.allows(&it));
+        Source::parse(source).is_ok_and(|it| it.is_same(&self.source))
+            && version.is_none_or(is_allowed)
+    }
+}
+
+fn parse_version(text: &str) -> Option<Version> {
+    Version::parse(text.trim_start_matches('v'))
+}
+
+/// Returns true unless both are known and differ.
+fn agree(one: &Option<String>, other: &Option<String>) -> bool {
+    one.is_none() || other.is_none() || one == other
+}
+
+fn not_as_locked(what: &str) -> String {
+    format!("{what} in {LOCK_FILE}; if you trust the change, run \"pravo init -upgrade\"")
+}
+
+fn read_json<T: DeserializeOwned + Default>(path: &Path) -> Result<T, String> {
+    match fs::read_to_string(path) {
+        Ok(text) => serde_json::from_str(text.trim_start_matches('\u{feff}'))
+            .map_err(|error| format!("{} is damaged: {error}", path.display())),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(T::default()),
+        Err(error) => Err(format!("cannot read {}: {error}", path.display())),
+    }
+}
+
+fn write_json(path: &Path, value: &impl Serialize) -> Result<(), String> {
+    let text = serde_json::to_string_pretty(value).map_err(|error| error.to_string())?;
+    let new = path.with_extension(format!("{}.new", std::process::id()));
+    fs::write(&new, text + "\n")
+        .and_then(|()| fs::rename(new, path))
+        .map_err(|error| format!("cannot write {}: {error}", path.display()))
+}

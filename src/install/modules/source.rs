@@ -1,0 +1,196 @@
+//! Parses the `source` of a module.
+
+use crate::archive::plain_name;
+use pravo_provider::Source as Provider;
+use std::fmt;
+use url::Url;
+
+/// The hosts whose repositories may be named without a scheme.
+const GIT_HOSTS: [&str; 2] = ["github.com", "bitbucket.org"];
+
+#[derive(Clone, Debug)]
+pub(super) struct Source {
+    pub(super) package: Package,
+    /// The path after `//`, which may be empty.
+    pub(super) subdirectory: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Package {
+    /// `path` is `NAMESPACE/NAME/SYSTEM`.
+    Registry { host: String, path: String },
+    /// The URL has `ref` in its query.
+    Git(Url),
+    /// An archive, or a page that names another source.
+    Http(Url),
+    /// A kind such as `s3` or `hg`, which only Terraform can download.
+    Other(String, Url),
+}
+
+impl Source {
+    /// No error quotes the text, which may hold a password.
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        let (forced, text) = match text.split_once("::") {
+            Some((kind, rest)) if kind.chars().all(|c| c.is_ascii_alphanumeric()) => {
+                (Some(kind), rest)
+            }
+            _ => (None, text),
+        };
+        let (text, query) = text.split_at(text.find('?').unwrap_or(text.len()));
+        let after_scheme = text.find("://").map_or(0, |at| at + 3);
+        let (text, subdirectory) = text.split_at(
+            text[after_scheme..]
+                .find("//")
+                .map_or(text.len(), |at| after_scheme + at),
+        );
+
+        let mut subdirectory = subdirectory.to_owned();
+        let url = |text: &str| {
+            Url::parse(&format!("{text}{query}"))
+                .map_err(|error| format!("the source is not a valid URL: {error}"))
+        };
+        let package = match &Vec::from_iter(text.split('/'))[..] {
+            _ if after_scheme > 0 => Package::of_url(forced, url(text)?)?,
+            ["", ..] if forced == Some("git") => Package::Git(url(&format!("file://{text}"))?),
+            [first, ..] if first.contains('@') && first.contains(':') => Package::of_url(
+                Some("git"),
+                url(&format!("ssh://{}", text.replacen(':', "/", 1)))?,
+            )?,
+            [host, owner, name, inner @ ..] if GIT_HOSTS.contains(host) => {
+                subdirectory.insert_str(0, &inner.join("/"));
+                Package::Git(url(&format!(
+                    "https://{host}/{owner}/{}.git",
+                    name.trim_end_matches(".git")
+                ))?)
+            }
+            [host @ .., namespace, name, system]
+                if forced.is_none()
+                    && query.is_empty()
+                    && host.len() < 2
+                    && [namespace, name, system].iter().all(|it| is_name(it)) =>
+            {
+                Package::Registry {
+                    host: provider_of(host.first().copied())?.host,
+                    path: format!("{namespace}/{name}/{system}"),
+                }
+            }
+            _ => return Err(
+                "the source is neither in a registry nor a URL; a local path begins with ./ or ../"
+                    .to_owned(),
+            ),
+        };
+
+        let subdirectory = plain_name(subdirectory.trim_start_matches('/'))
+            .map_err(|_| "the path after // leaves the package")?;
+        Ok(Self {
+            package,
+            subdirectory,
+        })
+    }
+
+    /// Returns true if two sources differ at most in their credentials, or in which public registry
+    /// they name.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        let (
+            Package::Registry { host, path },
+            Package::Registry {
+                host: other_host,
+                path: other_path,
+            },
+        ) = (&self.package, &other.package)
+        else {
+            return self.to_string() == other.to_string();
+        };
+
+        let providers = provider_of(Some(host))
+            .ok()
+            .zip(provider_of(Some(other_host)).ok());
+        providers.is_some_and(|(one, other)| one.same(&other))
+            && path.eq_ignore_ascii_case(other_path)
+            && self.subdirectory == other.subdirectory
+    }
+}
+
+impl Package {
+    fn of_url(forced: Option<&str>, url: Url) -> Result<Self, String> {
+        // ssh would take such a name for an option.
+        if url.username().starts_with('-') || url.host_str().is_some_and(|it| it.starts_with('-')) {
+            return Err("the host or the user in the source begins with a dash".to_owned());
+        }
+
+        Ok(match (forced.unwrap_or(url.scheme()), url.scheme()) {
+            ("git", "https" | "http" | "ssh" | "git" | "file") => Self::Git(url),
+            ("git", scheme) => return Err(format!("pravo does not use git with {scheme}")),
+            ("https" | "http", _) => Self::Http(url),
+            (kind, _) => Self::Other(kind.to_owned(), url),
+        })
+    }
+}
+
+/// Returns some provider on a host, since hosts mean the same for modules as they do for providers.
+fn provider_of(host: Option<&str>) -> Result<Provider, String> {
+    let text = host.map_or_else(|| "any".to_owned(), |host| format!("{host}/any/any"));
+    Provider::parse(&text).map_err(|_| "the host in the source is not valid".to_owned())
+}
+
+fn is_name(text: &str) -> bool {
+    text.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && text
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+}
+
+/// Removes a parameter from the query of a URL, and returns its value. The rest stays as it is
+/// written.
+pub(super) fn take_parameter(url: &mut Url, name: &str) -> Option<String> {
+    let value = url
+        .query_pairs()
+        .find(|(key, _)| key == name)?
+        .1
+        .into_owned();
+    keep_parameters(url, |key| key != name);
+    Some(value)
+}
+
+fn keep_parameters(url: &mut Url, is_kept: impl Fn(&str) -> bool) {
+    let mut pairs = Vec::from_iter(url.query().unwrap_or_default().split('&'));
+    pairs.retain(|pair| is_kept(pair.split('=').next().unwrap_or_default()));
+    let query = pairs.join("&");
+    url.set_query(Some(query.as_str()).filter(|it| !it.is_empty()));
+}
+
+/// Writes it as Terraform does, but without anything that may be a credential.
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let inner = if self.subdirectory.is_empty() {
+            String::new()
+        } else {
+            format!("//{}", self.subdirectory)
+        };
+        let (kind, mut url) = match self.package.clone() {
+            Package::Registry { host, path } => return write!(f, "{host}/{path}{inner}"),
+            Package::Git(url) => ("git::".to_owned(), url),
+            Package::Http(url) => (String::new(), url),
+            Package::Other(kind, url) => (kind + "::", url),
+        };
+
+        let is_secret = |key: &str| {
+            ["key", "token", "sig", "secret", "pass", "credential"]
+                .iter()
+                .any(|it| key.to_lowercase().contains(it))
+        };
+        keep_parameters(&mut url, |key| !is_secret(key));
+        let user = match url.username() {
+            name if url.scheme() == "ssh" && !name.is_empty() => format!("{name}@"),
+            _ => String::new(),
+        };
+        let host = crate::web::host(&url).unwrap_or_default();
+        let query = url.query().map(|it| format!("?{it}")).unwrap_or_default();
+        write!(
+            f,
+            "{kind}{}://{user}{host}{}{inner}{query}",
+            url.scheme(),
+            url.path()
+        )
+    }
+}

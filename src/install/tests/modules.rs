@@ -1,0 +1,204 @@
+//! Modules from a registry, from archives and from git, all on this machine.
+
+use super::server::{Reply, Server};
+use super::shop::{Root, archive};
+use crate::Installer;
+use crate::modules::{LOCK_FILE, Modules, Wanted};
+use serde_json::json;
+use std::fs;
+use std::process::Command;
+use std::sync::{Arc, Mutex};
+
+const NET: &str = "modules.localhost/acme/net/aws";
+
+impl Root {
+    fn modules(&self) -> Modules {
+        Modules::read(&self.path("root"), ".terraform").unwrap()
+    }
+
+    /// Installs a module as `init` would, and returns the text of its `main.tf`.
+    fn get(&self, source: &str, version: Option<&str>) -> Result<String, String> {
+        let installer = Installer::new(self.options.clone(), &|_| {}).unwrap();
+        let directory = self.modules().install(&installer, call(source, version))?;
+        Ok(fs::read_to_string(self.path(&format!("root/{directory}/main.tf"))).unwrap())
+    }
+
+    /// Leaves only what a new checkout has.
+    fn remove_copies(&self) {
+        fs::remove_dir_all(self.path("root/.terraform")).unwrap();
+    }
+
+    /// Runs a script in a repository, commits the result, and moves the tag `v1` there.
+    fn commit(&self, script: &str) -> String {
+        let directory = self.path("repository");
+        fs::create_dir_all(&directory).unwrap();
+
+        let commit = "git -c user.name=test -c user.email=test@example.com commit -m change";
+        let output = Command::new("sh")
+            .arg("-ec")
+            .arg(format!(
+                "git init; {script}; git add .; {commit}; git tag -f v1"
+            ))
+            .current_dir(&directory)
+            .env_clear()
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+
+        format!("git::file://{}", directory.display())
+    }
+}
+
+fn call<'a>(source: &'a str, version: Option<&'a str>) -> Wanted<'a> {
+    Wanted {
+        key: "net",
+        source,
+        version,
+    }
+}
+
+/// Starts a registry. Each module has its version and then `suffix` as its text.
+fn registry(suffix: Arc<Mutex<&'static str>>) -> (Server, Root) {
+    let server = Server::start(None, move |request| {
+        match Vec::from_iter(request.path.split('/'))[1..] {
+            ["m", "acme", "net", "aws", "versions"] => {
+                let versions =
+                    ["1.0.0", "1.1.0", "2.0.0", "3.0.0-rc1"].map(|it| json!({"version": it}));
+                Reply::good(json!({"modules": [{"versions": versions}]}).to_string())
+            }
+            ["m", .., "2.0.0", "download"] => {
+                Reply::good(json!({"location": "/2.0.0/a.zip//top"}).to_string())
+            }
+            ["m", .., version, "download"] => {
+                Reply::status(204).with("x-terraform-get", format!("/{version}/a.zip//*"))
+            }
+            [version, "a.zip"] => {
+                let text = format!("{version}{}", suffix.lock().unwrap());
+                Reply::good(archive(&[
+                    ("top/main.tf", &text),
+                    ("top/part/main.tf", "part"),
+                ]))
+            }
+            ["outside.zip"] => Reply::good(archive(&[("../main.tf", "")])),
+            _ => Reply::status(404),
+        }
+    });
+
+    let host =
+        r#"host "modules.localhost" { services = { "modules.v1" = "http://127.0.0.1:PORT/m" } }"#;
+    let root = Root::new(server.port, host);
+    (server, root)
+}
+
+#[test]
+fn a_locked_version_stays_until_an_upgrade_or_an_edit() {
+    let (_, mut root) = registry(Arc::default());
+    assert_eq!(root.get(NET, Some("1.0.0")).unwrap(), "1.0.0");
+
+    root.remove_copies();
+    assert_eq!(root.get(NET, Some("~> 1.0")).unwrap(), "1.0.0");
+
+    root.options.upgrade = true;
+    assert_eq!(root.get(NET, Some("~> 1.0")).unwrap(), "1.1.0");
+
+    root.options.upgrade = false;
+    assert!(root.modules().find(call(NET, Some(">= 2"))).is_err());
+    assert_eq!(root.get(NET, Some(">= 2")).unwrap(), "2.0.0");
+    assert_eq!(root.get(&format!("{NET}//part"), None).unwrap(), "part");
+}
+
+#[test]
+fn an_installed_module_needs_no_network() {
+    let (server, root) = registry(Arc::default());
+    root.get(NET, None).unwrap();
+    let requests = server.asked().len();
+
+    root.get(NET, None).unwrap();
+    assert_eq!(
+        root.modules().find(call(NET, None)).unwrap(),
+        ".terraform/modules/net/top"
+    );
+    assert_eq!(server.asked().len(), requests);
+}
+
+#[test]
+fn a_release_whose_files_have_changed_is_refused() {
+    let suffix = Arc::default();
+    let (_, root) = registry(Arc::clone(&suffix));
+    root.get(NET, None).unwrap();
+
+    *suffix.lock().unwrap() = " changed";
+    root.remove_copies();
+    assert!(root.get(NET, None).unwrap_err().contains("files differ"));
+    assert!(!root.path("root/.terraform/modules/net").exists());
+}
+
+#[test]
+fn a_wrong_source_is_refused_with_its_cause() {
+    let (server, root) = registry(Arc::default());
+    for (source, version, cause) in [
+        (NET, Some("> 5"), "no version that meets"),
+        ("modules/net", None, "begins with ./"),
+        ("SERVER/1/a.zip", Some("1"), "only a module from a registry"),
+        ("SERVER/1/a.zip//../..", None, "leaves the package"),
+        ("SERVER/1/a.zip//other", None, "no directory other"),
+        ("SERVER/1/a.zip?checksum=sha256:00", None, "checksum"),
+        ("SERVER/outside.zip", None, "../main.tf"),
+        ("hg::SERVER/net", None, "can't download from hg"),
+    ] {
+        let source = source.replace("SERVER", &format!("http://127.0.0.1:{}", server.port));
+        let error = root.get(&source, version).unwrap_err();
+        assert!(error.contains(cause), "{source}: {error}");
+    }
+}
+
+#[test]
+fn credentials_in_a_source_are_not_written_down() {
+    let (server, root) = registry(Arc::default());
+    let source = format!("http://me:zq7731@127.0.0.1:{}/1/a.zip//top", server.port);
+    root.get(&source, None).unwrap();
+
+    for name in [LOCK_FILE, ".terraform/modules/modules.json"] {
+        let text = fs::read_to_string(root.path("root").join(name)).unwrap();
+        assert!(!text.contains("zq7731"), "{text}");
+    }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn git_refuses_a_moved_tag() {
+    let mut root = Root::new(0, "");
+    let source = root.commit("printf one > main.tf") + "?ref=v1";
+    assert_eq!(root.get(&source, None).unwrap(), "one");
+
+    root.commit("printf two > main.tf");
+    root.remove_copies();
+    assert!(
+        root.get(&source, None)
+            .unwrap_err()
+            .contains("the tag v1 has moved")
+    );
+
+    root.options.upgrade = true;
+    assert_eq!(root.get(&source, None).unwrap(), "two");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn git_keeps_a_branch_at_its_locked_commit() {
+    let root = Root::new(0, "");
+    let source = root.commit("mkdir net; printf one > net/main.tf") + "//net";
+    root.get(&source, None).unwrap();
+
+    root.commit("printf two > net/main.tf");
+    root.remove_copies();
+    assert_eq!(root.get(&source, None).unwrap(), "one");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn git_refuses_a_link_that_leaves_the_package() {
+    let root = Root::new(0, "");
+    let source = root.commit(&format!("ln -s {} main.tf", root.path("rc").display()));
+    assert!(root.get(&source, None).unwrap_err().contains("its link"));
+}

@@ -1,0 +1,349 @@
+//! Makes a plain Terraform folder a [`Language`].
+//!
+//! `pravo_terraform` evaluates the folder. This module adds the settings, and says the results in
+//! the terms that the planner has for CUE.
+
+mod backend;
+mod declare;
+mod opinion;
+mod settings;
+mod watched;
+
+pub use backend::{Backend, Tfstate};
+pub use pravo_terraform::{Assignment, Fate, parse_address};
+pub use settings::{SETTINGS_FILE, settings};
+
+use crate::fingerprint::Fingerprint;
+use crate::{
+    Declarations, Language, LoadOptions, OutputValue, Position, Reference, SensitiveInputs,
+    SpecErrors,
+};
+use pravo_state::{
+    Address, AttributePath, Data, Diagnostic, Entries, PathStep, Schema, SecretOrigins,
+};
+use pravo_terraform::{Configuration, Evaluation, Host, Inputs, Installation, Moves};
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+use watched::Watched;
+
+/// The options for loading a folder.
+#[derive(Clone)]
+pub struct Options {
+    /// Its files and its environment.
+    pub host: Arc<dyn Host>,
+    /// Its providers and its remote modules.
+    pub installation: Arc<dyn Installation>,
+    /// Its variables and its workspace.
+    pub inputs: Inputs,
+    /// The settings of its backend that an `init` was given.
+    pub initialised: Option<Initialised>,
+    /// If false, a variable without a value is unknown, and not an error.
+    pub needs_values: bool,
+}
+
+/// The settings that complete a `backend` block.
+#[derive(Clone)]
+pub struct Initialised {
+    /// The type of the backend that they were given for.
+    pub kind: String,
+    /// The settings.
+    pub settings: Entries,
+    /// True if Terraform has saved them. They then repeat the block as it was at that time.
+    pub is_of_terraform: bool,
+}
+
+/// The declarations that only a Terraform folder has.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Extras {
+    /// The rules for records that are not declared.
+    pub moves: Arc<Moves>,
+    /// The nodes that [`Evaluation::check`] reads, or `None` if it has nothing to do.
+    pub checked: Option<Vec<Address>>,
+    /// The IDs of the imports into open containers. One that is not known is `None`.
+    pub waiting_imports: Vec<Option<String>>,
+    /// The types of all blocks, also of those that have no instances yet.
+    pub types: BTreeSet<String>,
+}
+
+/// A loaded and evaluated folder.
+pub struct Folder {
+    evaluation: Evaluation,
+    declared: Declarations,
+    /// The index of each resource and data source in `declared`.
+    indexes: FxHashMap<Address, usize>,
+    /// The label of each output and its sensitivity, by the name that it is recorded under.
+    outputs: BTreeMap<String, (String, bool)>,
+    /// The secrets in the last configuration of each node that had any.
+    secrets: FxHashMap<Address, Vec<(AttributePath, Data)>>,
+}
+
+/// Returns true if a root is in Terraform's language. One with a file that CUE would read is not,
+/// since an adopted folder keeps its `.tf` files.
+pub fn is_folder(root: &Path) -> bool {
+    let entries = std::fs::read_dir(root).into_iter().flatten().flatten();
+    let names = Vec::from_iter(entries.map(|it| it.file_name().to_string_lossy().into_owned()));
+
+    let is_cue = |name: &String| name.ends_with(".cue") && !name.starts_with(['_', '.']);
+    !names.iter().any(is_cue)
+        && names
+            .iter()
+            .any(|name| pravo_terraform::is_configuration_file(name))
+}
+
+impl Folder {
+    /// Reads and evaluates a folder.
+    ///
+    /// # Errors
+    /// Returns the mistakes of the first stage that has any.
+    pub fn load(options: &LoadOptions, own: &Options) -> Result<Self, SpecErrors> {
+        // The files of variables stay out of the fingerprint, because a saved plan has their
+        // values.
+        let host = Arc::new(Watched::new(Arc::clone(&own.host)));
+        let root = Configuration::read_root(host.clone(), own.inputs.clone())?;
+        host.keep_only_configuration();
+        if own.needs_values {
+            root.require_values()?;
+        }
+
+        let declared = settings::declare(&root, &*host, options, own)?;
+        let configuration = root.with_modules(&mut |it| own.installation.module_directory(it))?;
+        let mut folder = Self {
+            evaluation: Evaluation::new(configuration, Arc::clone(&own.installation))?,
+            declared,
+            indexes: FxHashMap::default(),
+            outputs: BTreeMap::new(),
+            secrets: FxHashMap::default(),
+        };
+
+        folder.declare()?;
+        folder.declared.fingerprint = Fingerprint::of_digests(host.finish());
+        Ok(folder)
+    }
+
+    /// Returns its evaluation.
+    pub fn evaluation(&mut self) -> &mut Evaluation {
+        &mut self.evaluation
+    }
+
+    fn node(&self, address: &Address) -> Result<usize, SpecErrors> {
+        self.evaluation
+            .find_node(address)
+            .ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))
+    }
+
+    fn provider(&self, key: &str) -> Result<usize, SpecErrors> {
+        let found = self.declared.providers.iter().position(|it| it.key == key);
+        found.ok_or_else(|| SpecErrors::one(format!("there is no provider {key}")))
+    }
+}
+
+impl Language for Folder {
+    fn declarations(&self) -> Declarations {
+        self.declared.clone()
+    }
+
+    fn declare_again(mut self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors> {
+        self.declare()?;
+        Ok(self)
+    }
+
+    fn warnings(&self) -> Vec<Diagnostic> {
+        self.evaluation.configuration().warnings().to_vec()
+    }
+
+    fn evaluate_config(&mut self, address: &Address, _: &Schema) -> Result<Data, SpecErrors> {
+        let config = self.evaluation.config(self.node(address)?)?;
+
+        let secrets = config.secrets();
+        if secrets.is_empty() {
+            self.secrets.remove(address);
+        } else {
+            self.secrets.insert(address.clone(), secrets);
+        }
+        Ok(config.data)
+    }
+
+    fn provider_config(&mut self, key: &str, _: &Schema) -> Result<Data, SpecErrors> {
+        let provider = self.provider(key)?;
+        let config = self.evaluation.provider_config(provider)?;
+        self.secrets.insert(
+            self.declared.providers[provider].address.clone(),
+            config.secrets(),
+        );
+        Ok(config.data)
+    }
+
+    fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
+        let (label, sensitive) = self
+            .outputs
+            .get(name)
+            .ok_or_else(|| SpecErrors::one(format!("there is no output {name}")))?;
+        let (value, _) = self.evaluation.output(label)?;
+        Ok(OutputValue {
+            value,
+            sensitive: *sensitive,
+        })
+    }
+
+    fn import(&mut self, address: &Address) -> Result<Data, SpecErrors> {
+        Ok(self.evaluation.import_id(self.node(address)?)?)
+    }
+
+    fn fill(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+        object: &Data,
+    ) -> Result<(), SpecErrors> {
+        Ok(self.evaluation.fill(address, &schema.block, object)?)
+    }
+
+    fn forget(&mut self, address: &Address) {
+        self.evaluation.forget(address);
+    }
+
+    fn forget_values(&mut self) {
+        self.evaluation.forget_all();
+    }
+
+    fn has_open_constraints(&self, address: &Address) -> bool {
+        self.node(address)
+            .is_ok_and(|node| self.evaluation.has_postconditions(node))
+    }
+
+    fn check_answer(
+        &mut self,
+        address: &Address,
+        schema: &Schema,
+        object: &Data,
+    ) -> Result<(), SpecErrors> {
+        self.fill(address, schema, object)?;
+        Ok(self.evaluation.check_postconditions(self.node(address)?)?)
+    }
+
+    fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {
+        self.evaluation.suspect(address, &paths);
+    }
+
+    fn sensitive_inputs(&mut self, address: &Address) -> SensitiveInputs {
+        let mut inputs = SensitiveInputs::default();
+        for (path, value) in self.secrets.get(address).into_iter().flatten() {
+            inputs.paths.push(path.clone());
+            add_scalars(value, path, &mut inputs.values);
+        }
+        inputs.paths.sort();
+        inputs
+    }
+
+    fn sensitive_provider_inputs(&mut self, key: &str) -> SensitiveInputs {
+        match self.provider(key) {
+            Ok(provider) => {
+                self.sensitive_inputs(&self.declared.providers[provider].address.clone())
+            }
+            Err(_) => SensitiveInputs::default(),
+        }
+    }
+
+    fn provider_secrets(&mut self, key: &str) -> Vec<AttributePath> {
+        self.sensitive_provider_inputs(key).paths
+    }
+
+    /// The references are not followed through locals, so they never prove two secrets equal.
+    fn secret_origins(&mut self, key: &str, secrets: &[AttributePath]) -> SecretOrigins {
+        let mut found = SecretOrigins {
+            is_computed: !secrets.is_empty(),
+            ..SecretOrigins::default()
+        };
+        if let Ok(provider) = self.provider(key) {
+            for path in secrets {
+                let names =
+                    BTreeSet::from_iter(self.evaluation.provider_references(provider, path));
+                found
+                    .origins
+                    .insert(path.to_string(), names.into_iter().collect());
+            }
+        }
+        found
+    }
+
+    fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
+        let mut scalars = Vec::new();
+        for secret in self.evaluation.configuration().secrets() {
+            add_scalars(&secret, &AttributePath::default(), &mut scalars);
+        }
+        Ok(scalars
+            .iter()
+            .filter_map(|(_, it)| it.as_str())
+            .map(str::to_owned)
+            .collect())
+    }
+
+    fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
+        Some(
+            self.evaluation
+                .position_of(self.evaluation.find_node(address)?, path),
+        )
+    }
+
+    fn references(&mut self, address: &Address) -> Vec<Reference> {
+        let Some((node, index)) = self
+            .evaluation
+            .find_node(address)
+            .zip(self.indexes.get(address))
+        else {
+            return Vec::new();
+        };
+        let dependencies = self.declared.dependencies_at(*index);
+
+        let mut all = Vec::new();
+        for written in self.evaluation.references(node) {
+            let instances = dependencies
+                .iter()
+                .filter(|it| it.is_in(written.block.as_str()));
+            all.extend(instances.map(|to| Reference {
+                from: AttributePath::attribute(&written.argument),
+                to: to.clone(),
+                attribute: written.attribute.clone(),
+            }));
+        }
+        all
+    }
+
+    fn as_terraform(&mut self) -> Option<&mut Self> {
+        Some(self)
+    }
+}
+
+/// Adds the known scalars of a value to a list, each with its path.
+fn add_scalars(value: &Data, path: &AttributePath, found: &mut Vec<(AttributePath, Data)>) {
+    match value {
+        Data::Null | Data::Unknown => {}
+        Data::Dynamic(_, inner) => add_scalars(inner, path, found),
+        Data::List(items) => {
+            for (at, item) in items.iter().enumerate() {
+                add_scalars(item, &path.then(PathStep::Index(at)), found);
+            }
+        }
+        Data::Map(entries) => {
+            for (key, entry) in entries {
+                add_scalars(entry, &path.then(PathStep::Key(key.to_owned())), found);
+            }
+        }
+        Data::Bool(_) | Data::Number(_) | Data::String(_) => {
+            found.push((path.clone(), value.clone()))
+        }
+    }
+}
+
+/// Leaves out the values, which may be secrets.
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("workspace", &self.inputs.workspace)
+            .finish_non_exhaustive()
+    }
+}

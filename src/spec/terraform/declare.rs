@@ -1,0 +1,295 @@
+//! Turns the outline of a folder into [`Declarations`].
+
+use super::{Extras, Folder};
+use crate::{
+    Counts, Declarations, Ephemeral, EphemeralDecl, Ignored, Lifecycle, Needs, NodeDecl,
+    NodeExtras, OpenContainer, OutputDecl, ProviderDecl, ResourceType, SpecErrors, Undecided,
+};
+use pravo_state::{Address, Mode, Step};
+use pravo_terraform::Category;
+use pravo_terraform::evaluation::{Edges, Node, Outline};
+use rustc_hash::FxHashMap;
+use std::sync::Arc;
+
+/// An outline whose nodes are numbered as the planner does it: those with records apart from the
+/// others.
+struct Numbered {
+    outline: Outline,
+    /// For each node, its index among those of its sort.
+    indexes: Vec<usize>,
+}
+
+impl Folder {
+    /// Finds the nodes again. The settings, the policies and the fingerprint stay.
+    pub(super) fn declare(&mut self) -> Result<(), SpecErrors> {
+        let found = Numbered::new(self.evaluation.declare()?);
+        let outline = &found.outline;
+        let configuration = self.evaluation.configuration();
+        let requirements = configuration.requirements();
+
+        let providers = outline.providers.iter().map(|it| ProviderDecl {
+            address: Address::from_steps(&[Step::Field(format!("${}", it.key))]),
+            key: it.key.clone(),
+            source: it.source.clone(),
+            version: Some(requirements[&it.source].constraint()).filter(|it| !it.is_empty()),
+            position: it.position.clone(),
+        });
+        let outputs = outline.outputs.iter().map(|it| OutputDecl {
+            address: output_address(&it.name),
+            sensitive: it.is_sensitive,
+            dependencies: found.addresses(&it.edges.nodes),
+            position: Some(it.position.clone()),
+        });
+        let extras = Extras {
+            moves: Arc::clone(&outline.moves),
+            checked: outline.checked.as_ref().map(|nodes| found.addresses(nodes)),
+            waiting_imports: outline.waiting_imports.clone(),
+            types: requirements
+                .values()
+                .flat_map(|it| it.types.clone())
+                .collect(),
+        };
+
+        self.declared = Declarations {
+            providers: providers.collect(),
+            provider_dependencies: outline
+                .providers
+                .iter()
+                .map(|it| found.addresses(&it.edges.nodes))
+                .collect(),
+            nodes: found.node_declarations(),
+            dependencies: found
+                .recorded()
+                .map(|it| found.dependencies(&it.edges))
+                .collect(),
+            ephemerals: found.ephemeral_declarations(),
+            needs: found.needs(),
+            open: self.containers(&found),
+            warnings: configuration
+                .warnings()
+                .iter()
+                .map(|it| it.summary.clone())
+                .collect(),
+            outputs: outputs.collect(),
+            counts: found.counts(self.declared.rules.len()),
+            terraform: Some(extras.into()),
+            ..std::mem::take(&mut self.declared)
+        };
+        self.indexes = found
+            .recorded()
+            .map(|it| it.address.clone())
+            .zip(0..)
+            .collect();
+        self.outputs = outline
+            .outputs
+            .iter()
+            .map(|it| {
+                (
+                    output_address(&it.name).to_string(),
+                    (it.name.clone(), it.is_sensitive),
+                )
+            })
+            .collect();
+        Ok(())
+    }
+
+    fn containers(&self, found: &Numbered) -> Vec<OpenContainer> {
+        let mut containers =
+            Vec::from_iter(
+                self.evaluation
+                    .undecided()
+                    .iter()
+                    .map(|block| OpenContainer {
+                        undecided: Undecided::Resources,
+                        path: Some(block.address.clone()),
+                        waits_for: found.addresses(&block.waits_for),
+                        readers: Vec::new(),
+                        outputs: Vec::new(),
+                        position: Some(block.position.clone()),
+                    }),
+            );
+
+        for node in found.recorded() {
+            for block in &node.edges.undecided {
+                containers[*block].readers.push(node.address.clone());
+            }
+        }
+        for output in &found.outline.outputs {
+            for block in &output.edges.undecided {
+                containers[*block]
+                    .outputs
+                    .push(output_address(&output.name));
+            }
+        }
+        for container in &mut containers {
+            container.readers.sort();
+            container.outputs.sort();
+        }
+        containers
+    }
+}
+
+impl Numbered {
+    fn new(outline: Outline) -> Self {
+        let mut recorded = 0..;
+        let mut ephemeral = 0..;
+        let next = |node: &Node| {
+            if has_record(node) {
+                recorded.next()
+            } else {
+                ephemeral.next()
+            }
+        };
+        Self {
+            indexes: outline.nodes.iter().filter_map(next).collect(),
+            outline,
+        }
+    }
+
+    fn recorded(&self) -> impl Iterator<Item = &Node> {
+        self.outline.nodes.iter().filter(|node| has_record(node))
+    }
+
+    /// Returns those of some nodes that have records, sorted by address.
+    fn sorted(&self, nodes: &[usize]) -> impl Iterator<Item = usize> {
+        let mut nodes = nodes.to_vec();
+        nodes.retain(|node| has_record(&self.outline.nodes[*node]));
+        nodes.sort_by_key(|node| &self.outline.nodes[*node].address);
+        nodes.into_iter()
+    }
+
+    fn addresses(&self, nodes: &[usize]) -> Vec<Address> {
+        self.sorted(nodes)
+            .map(|node| self.outline.nodes[node].address.clone())
+            .collect()
+    }
+
+    fn dependencies(&self, edges: &Edges) -> Vec<u32> {
+        self.sorted(&edges.nodes)
+            .map(|node| self.indexes[node] as u32)
+            .collect()
+    }
+
+    fn needs(&self) -> Needs {
+        let ephemerals = |edges: &Edges| {
+            let read = edges
+                .nodes
+                .iter()
+                .filter(|node| !has_record(&self.outline.nodes[**node]));
+            read.map(|node| self.indexes[*node]).collect()
+        };
+        Needs {
+            nodes: self.recorded().map(|it| ephemerals(&it.edges)).collect(),
+            providers: self
+                .outline
+                .providers
+                .iter()
+                .map(|it| ephemerals(&it.edges))
+                .collect(),
+            outputs: self
+                .outline
+                .outputs
+                .iter()
+                .map(|it| ephemerals(&it.edges))
+                .collect(),
+        }
+    }
+
+    fn node_declarations(&self) -> Vec<Arc<NodeDecl>> {
+        let mut types = FxHashMap::default();
+        let declare = |node: &Node| {
+            let shared = types
+                .entry((node.kind.clone(), node.provider))
+                .or_insert_with(|| Arc::new(self.resource_type(node)));
+            let extras = NodeExtras {
+                lifecycle: lifecycle(node),
+                awaited: node.awaited.clone(),
+                may_fail: node.is_in_check,
+                ..NodeExtras::default()
+            };
+            Arc::new(NodeDecl {
+                address: node.address.clone(),
+                mode: if node.category == Category::Data {
+                    Mode::Data
+                } else {
+                    Mode::Managed
+                },
+                resource_type: Arc::clone(shared),
+                imports: node.is_imported,
+                position: Some(node.position.clone()),
+                extras: extras.into(),
+            })
+        };
+        self.recorded().map(declare).collect()
+    }
+
+    fn ephemeral_declarations(&self) -> Vec<EphemeralDecl> {
+        let declare = |node: &Node| EphemeralDecl {
+            address: node.address.clone(),
+            what: Ephemeral::Ephemeral(self.resource_type(node)),
+            dependencies: self.addresses(&node.edges.nodes),
+            position: Some(node.position.clone()),
+        };
+        self.outline
+            .nodes
+            .iter()
+            .filter(|node| !has_record(node))
+            .map(declare)
+            .collect()
+    }
+
+    fn resource_type(&self, node: &Node) -> ResourceType {
+        let provider = &self.outline.providers[node.provider];
+        ResourceType {
+            type_name: node.kind.clone(),
+            source: provider.source.as_str().into(),
+            provider_key: provider.key.as_str().into(),
+        }
+    }
+
+    fn counts(&self, policies: usize) -> Counts {
+        let count = |category| {
+            self.outline
+                .nodes
+                .iter()
+                .filter(|it| it.category == category)
+                .count()
+        };
+        Counts {
+            managed: count(Category::Managed),
+            data: count(Category::Data),
+            ephemeral: count(Category::Ephemeral),
+            outputs: self.outline.outputs.len(),
+            providers: self.outline.providers.len(),
+            imports: self.recorded().filter(|it| it.is_imported).count(),
+            policies,
+            ..Counts::default()
+        }
+    }
+}
+
+fn has_record(node: &Node) -> bool {
+    node.category != Category::Ephemeral
+}
+
+fn output_address(label: &str) -> Address {
+    Address::from_steps(&[Step::Field(label.to_owned())])
+}
+
+/// Unlike in CUE, a line that is absent means false, whatever the record says.
+fn lifecycle(node: &Node) -> Lifecycle {
+    let written = &node.lifecycle;
+    let ignores_all = written.ignored.iter().any(|path| path.0.is_empty());
+    Lifecycle {
+        prevent_destroy: Some(written.prevent_destroy),
+        destroy: Some(true),
+        create_before_destroy: Some(written.create_before_destroy),
+        ignored: if ignores_all {
+            Ignored::All
+        } else {
+            Ignored::Parts(written.ignored.clone())
+        },
+        triggers: Vec::new(),
+        watched: written.triggers.clone(),
+    }
+}

@@ -1,0 +1,106 @@
+//! Finds the settings and policies of a folder, in its backend and its optional `_pravo.cue`.
+
+use super::Options;
+use super::backend::Backend;
+use crate::specification::load_file;
+use crate::{Declarations, LoadOptions, Settings, SpecErrors, Specification};
+use pravo_state::Diagnostic;
+use pravo_terraform::{Configuration, Host};
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The file with `$settings` and the policies. CUE skips such a name, so the root stays
+/// Terraform's.
+pub const SETTINGS_FILE: &str = "_pravo.cue";
+
+/// Returns the settings of a folder. That needs no module, no provider, and no variable that they
+/// don't read.
+///
+/// # Errors
+/// Fails if the root's own files are wrong.
+pub fn settings(options: &LoadOptions, own: &Options) -> Result<Settings, SpecErrors> {
+    let root = Configuration::read_root(Arc::clone(&own.host), own.inputs.clone())?;
+    Ok(declare(&root, &*own.host, options, own)?.settings)
+}
+
+/// Returns declarations that have only the settings and the policies.
+pub(super) fn declare(
+    root: &Configuration,
+    host: &dyn Host,
+    options: &LoadOptions,
+    own: &Options,
+) -> Result<Declarations, SpecErrors> {
+    let mut cue = read_file(host, options, &own.inputs.workspace)?;
+    let mut declared = cue.as_ref().map(Specification::summary).unwrap_or_default();
+    let opens_state = options.environment.reads_outputs;
+    let backend = Backend::of(root, own, opens_state)?;
+
+    if opens_state && !cue.as_mut().is_some_and(Specification::sets_state) {
+        match &backend.tfstate {
+            Some(tfstate) => declared.settings.state = tfstate.state_beside(),
+            None => {
+                let error = Diagnostic::error(format!(
+                    "pravo does not support the backend {} yet",
+                    backend.kind
+                ));
+                let help = format!(
+                    "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the state to \
+                     \"pravo state import-tfstate\""
+                );
+                return Err(error
+                    .with_code("unsupported")
+                    .at(backend.position.as_ref())
+                    .with_help(help)
+                    .into());
+            }
+        }
+    }
+    declared.settings.backend = Some(backend);
+    Ok(declared)
+}
+
+fn read_file(
+    host: &dyn Host,
+    options: &LoadOptions,
+    workspace: &str,
+) -> Result<Option<Specification>, SpecErrors> {
+    let bytes = match host.read(SETTINGS_FILE) {
+        Ok(bytes) => bytes,
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            return Err(SpecErrors::outside(
+                format!("cannot read {SETTINGS_FILE}: {error}"),
+                None,
+            ));
+        }
+        Err(_) if options.tags.is_empty() => return Ok(None),
+        Err(_) => {
+            return Err(SpecErrors::outside(
+                "-t is for CUE; give a variable its value with -var NAME=VALUE",
+                None,
+            ));
+        }
+    };
+
+    // CUE refuses a tag that no field takes.
+    let mut options = options.clone();
+    let text = crate::decode(bytes).text;
+    if text
+        .lines()
+        .any(|line| !line.trim_start().starts_with("//") && line.contains("@tag(workspace"))
+    {
+        options.tags.push(format!("workspace={workspace}"));
+    }
+
+    let cue = load_file(
+        &options.root.join(SETTINGS_FILE),
+        Path::new(SETTINGS_FILE),
+        options,
+    )?;
+    if !(cue.nodes().is_empty() && cue.providers().is_empty() && cue.outputs().is_empty()) {
+        return Err(SpecErrors::one(format!(
+            "{SETTINGS_FILE} may declare only $settings and policies"
+        )));
+    }
+    Ok(Some(cue))
+}

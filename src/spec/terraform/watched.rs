@@ -1,0 +1,97 @@
+//! Notes the digest of each file that the first evaluation of a folder reads, for its fingerprint.
+//!
+//! Later reads are not noted: their paths come from nodes, so an apply may write these files.
+
+use pravo_state::Time;
+use pravo_state::hash::sha256_hex;
+use pravo_terraform::{FileKind, Host, is_configuration_file};
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The digests by path, or `None` once the first evaluation is over.
+type Digests = Option<BTreeMap<String, String>>;
+
+pub(super) struct Watched {
+    inner: Arc<dyn Host>,
+    digests: Mutex<Digests>,
+}
+
+impl Watched {
+    pub(super) fn new(inner: Arc<dyn Host>) -> Self {
+        Self {
+            inner,
+            digests: Mutex::new(Some(BTreeMap::new())),
+        }
+    }
+
+    pub(super) fn keep_only_configuration(&self) {
+        if let Some(digests) = &mut *self.digests() {
+            digests.retain(|path, _| is_configuration_file(path));
+        }
+    }
+
+    /// Stops watching, and returns the digests.
+    pub(super) fn finish(&self) -> BTreeMap<String, String> {
+        self.digests().take().unwrap_or_default()
+    }
+
+    fn digests(&self) -> MutexGuard<'_, Digests> {
+        self.digests.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// An absolute path outside of the root is left out. Such a file, a token for example, belongs
+    /// to the machine and not to the checkout.
+    fn note(&self, path: &str, prefix: &str, content: &[u8]) {
+        let path = Path::new(path);
+        let path = path.strip_prefix(self.inner.root()).unwrap_or(path);
+        if let Some(digests) = &mut *self.digests()
+            && path.is_relative()
+        {
+            digests
+                .entry(format!("{prefix}{}", path.display()))
+                .or_insert_with(|| sha256_hex(content));
+        }
+    }
+}
+
+impl Host for Watched {
+    fn root(&self) -> String {
+        self.inner.root()
+    }
+
+    fn start_directory(&self) -> String {
+        self.inner.start_directory()
+    }
+
+    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+        self.inner
+            .read(path)
+            .inspect(|bytes| self.note(path, "", bytes))
+    }
+
+    fn kind(&self, path: &str) -> io::Result<FileKind> {
+        self.inner.kind(path)
+    }
+
+    fn list(&self, directory: &str) -> io::Result<Vec<String>> {
+        self.inner.list(directory)
+    }
+
+    fn note_found(&self, path: &str) {
+        self.note(path, "the name ", &[]);
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        self.inner.variable(name)
+    }
+
+    fn now(&self) -> Time {
+        self.inner.now()
+    }
+
+    fn random(&self) -> [u8; 16] {
+        self.inner.random()
+    }
+}

@@ -1,0 +1,113 @@
+//! Maps Terraform's provider configurations to the keys of pravo's provider instances, and back.
+
+use super::names::key_text;
+use super::{module_calls, source};
+use crate::address::parse_quoted;
+use crate::{Address, Step};
+use std::fmt;
+
+/// A provider configuration in Terraform, such as `module.m.provider["SOURCE"].west["k"]`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ProviderName {
+    /// The calls that lead to the module with its block.
+    pub modules: Vec<String>,
+    /// The source, with its host.
+    pub source: String,
+    /// The `alias` of its block.
+    pub alias: Option<String>,
+    /// Its key, if the block has `for_each`.
+    pub each: Option<String>,
+}
+
+impl ProviderName {
+    /// Parses the text that a state file has for it.
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        let (modules, rest) = text.split_once("provider[\"")?;
+        let modules = module_calls(modules.trim_end_matches('.'))?;
+        let (_, rest) = rest.split_once("\"]")?;
+        let (alias, each) = match rest.split_once("[\"") {
+            Some((alias, key)) => (alias, Some(parse_quoted(key)?.0)),
+            None => (rest, None),
+        };
+
+        Some(Self {
+            modules: modules.into_iter().map(|(call, _)| call).collect(),
+            source: full_source(source(text)),
+            alias: alias.strip_prefix('.').map(str::to_owned),
+            each,
+        })
+    }
+
+    /// Reverses [`ProviderName::key`]. Any other key stands for the default configuration.
+    pub(super) fn of_key(source: &str, key: &str) -> Self {
+        let default = Self {
+            source: source.to_owned(),
+            ..Self::default()
+        };
+        let steps = Address::parse(key).map(|it| it.steps()).unwrap_or_default();
+
+        let mut name = default.clone();
+        let mut rest = &steps[..];
+        while let [Step::Field(first), Step::Field(call), inner @ ..] = rest
+            && first == "module"
+        {
+            name.modules.push(call.clone());
+            rest = inner;
+        }
+        if let [Step::Field(label), each @ ..] = rest {
+            let alias = label.strip_prefix(&format!("{}_", default.key()));
+            name.alias = alias
+                .filter(|it| !it.starts_with(char::is_numeric))
+                .map(str::to_owned);
+            if let ([Step::Field(each)], Some(_)) = (each, &name.alias) {
+                name.each = Some(each.clone());
+            }
+        }
+
+        if name.key() == key { name } else { default }
+    }
+
+    /// Returns the key that records have for it, such as `aws`, `aws_west` or
+    /// `module.m.aws_west.k`.
+    pub fn key(&self) -> String {
+        let mut label = self
+            .source
+            .rsplit('/')
+            .next()
+            .unwrap_or_default()
+            .replace('-', "_");
+        if let Some(alias) = &self.alias {
+            label = format!("{label}_{alias}");
+        }
+
+        let modules = self
+            .modules
+            .iter()
+            .flat_map(|call| ["module".to_owned(), call.clone()]);
+        let labels = modules.chain([label]).chain(self.each.clone());
+        Address::from_steps(&Vec::from_iter(labels.map(Step::Field))).to_string()
+    }
+}
+
+impl fmt::Display for ProviderName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for call in &self.modules {
+            write!(f, "module.{call}.")?;
+        }
+        write!(f, "provider[{:?}]", self.source)?;
+        if let Some(alias) = &self.alias {
+            write!(f, ".{alias}")?;
+        }
+        f.write_str(&key_text(&self.each.clone().map(Step::Field)))
+    }
+}
+
+/// Returns a provider's source with its host. The two public registries count as one.
+pub fn full_source(source: &str) -> String {
+    let source = source.to_lowercase().replace("registry.terraform.io/", "");
+    match source.matches('/').count() {
+        0 => format!("registry.opentofu.org/hashicorp/{source}"),
+        1 => format!("registry.opentofu.org/{source}"),
+        _ => source,
+    }
+}

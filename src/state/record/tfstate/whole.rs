@@ -1,0 +1,164 @@
+//! Reads a state file for a Terraform folder that takes it over. Every instance comes in at its own
+//! address, declared or not, with its provider and its dependencies.
+
+use super::{File, ProviderName, TAKEN_OVER, Tfstate, check_format, path, source, unreadable};
+use crate::hash::sha256_hex;
+use crate::{Address, Mode, Outputs, Record};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, HashMap};
+
+/// A block with more instances than this is not taken whole as a dependency of a declared node.
+const MAX_WHOLE_BLOCK: usize = 16;
+
+/// Identifies one version of a state file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stamp {
+    /// Its lineage.
+    pub lineage: String,
+    /// Its serial number.
+    pub serial: u64,
+    /// The digest of its text.
+    pub sha256: String,
+    /// The sources of providers that it spells differently, by pravo's spelling.
+    pub sources: BTreeMap<String, String>,
+}
+
+/// All that a state file holds.
+#[derive(Debug, Default)]
+pub struct Whole {
+    /// Its version.
+    pub stamp: Stamp,
+    /// The records of its resources and data sources, without their dependencies.
+    pub records: BTreeMap<Address, Record>,
+    /// Its outputs.
+    pub outputs: Outputs,
+    /// The blocks that each record depends on.
+    used_blocks: HashMap<Address, Vec<String>>,
+    /// The records of each block.
+    instances: HashMap<String, Vec<Address>>,
+}
+
+impl Whole {
+    /// Reads the text of a state file.
+    ///
+    /// # Errors
+    /// Returns the rest of a sentence that begins with the file's name. It quotes no value.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        check_format(text)?;
+        let file: File = serde_json::from_str(text).map_err(unreadable)?;
+        let mut state = Tfstate::of_file(&file)?;
+        let stamp = Stamp {
+            lineage: file.lineage.clone(),
+            serial: file.serial,
+            sha256: sha256_hex(text.as_bytes()),
+            sources: BTreeMap::new(),
+        };
+        let mut whole = Self {
+            stamp,
+            outputs: std::mem::take(&mut state.outputs),
+            ..Self::default()
+        };
+        let mut records = state.into_records()?;
+
+        for resource in file
+            .resources
+            .iter()
+            .flatten()
+            .filter(|it| it.mode != "ephemeral")
+        {
+            let mode = if resource.mode == "data" {
+                Mode::Data
+            } else {
+                Mode::Managed
+            };
+            for object in resource.instances.iter().filter(|it| it.deposed.is_none()) {
+                let name = resource.name_of(object, mode);
+                let mut record = records
+                    .remove(&name)
+                    .ok_or_else(|| format!("holds {name} twice"))?;
+
+                let written = object.provider.as_ref().unwrap_or(&resource.provider);
+                let provider = ProviderName::parse(written).ok_or_else(|| format!("names the provider of {name} in an old form; apply once with a newer Terraform"))?;
+                if provider.source != source(written) {
+                    whole
+                        .stamp
+                        .sources
+                        .insert(provider.source.clone(), source(written).to_owned());
+                }
+
+                record.addr = name.record_address();
+                record.name = record.addr.name().into();
+                record.config_hash = TAKEN_OVER.to_owned();
+                record.extras.imported = None;
+                record.extras.sensitive = object
+                    .sensitive_attributes
+                    .iter()
+                    .flatten()
+                    .map(|it| path(it).to_string())
+                    .collect();
+                record.origin_mut().provider_key = provider.key().into();
+                record.origin_mut().provider = provider.source.into();
+
+                whole
+                    .instances
+                    .entry(name.block())
+                    .or_default()
+                    .push(record.addr.clone());
+                whole.used_blocks.insert(
+                    record.addr.clone(),
+                    object.dependencies.clone().unwrap_or_default(),
+                );
+                whole.records.insert(record.addr.clone(), record);
+            }
+        }
+        Ok(whole)
+    }
+
+    /// Gives the records their dependencies.
+    ///
+    /// The file names only blocks, and two large ones would have an edge for each pair of
+    /// instances. So between nodes that are in `declared`, a large block counts as far as their
+    /// edges there say.
+    pub fn link(&mut self, declared: &HashMap<Address, Vec<Address>>) {
+        let mut undeclared = HashMap::<&String, Vec<&Address>>::new();
+        let mut block_of = HashMap::new();
+        for (block, instances) in &self.instances {
+            undeclared.insert(
+                block,
+                instances
+                    .iter()
+                    .filter(|it| !declared.contains_key(*it))
+                    .collect(),
+            );
+            block_of.extend(instances.iter().map(|address| (address, block)));
+        }
+
+        for (address, record) in &mut self.records {
+            let mut dependencies: Vec<&Address> = Vec::new();
+            for (block, all) in self.used_blocks[address]
+                .iter()
+                .filter_map(|it| self.instances.get_key_value(it))
+            {
+                match declared
+                    .get(address)
+                    .filter(|_| all.len() > MAX_WHOLE_BLOCK)
+                {
+                    Some(edges) => {
+                        dependencies
+                            .extend(edges.iter().filter(|it| block_of.get(it) == Some(&block)));
+                        dependencies.extend(&undeclared[block]);
+                    }
+                    None => dependencies.extend(all),
+                }
+            }
+
+            dependencies.sort();
+            dependencies.dedup();
+            record.dependencies = dependencies
+                .into_iter()
+                .filter(|it| *it != address)
+                .cloned()
+                .collect();
+        }
+    }
+}

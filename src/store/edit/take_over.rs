@@ -1,0 +1,159 @@
+//! Makes a state equal to a state file of Terraform, and keeps the link between the two in
+//! `meta.json`.
+
+use super::Edit;
+use crate::{Error, LockError, Locker, META, State, Written};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use pravo_state::meta::TakeOver;
+use pravo_state::record::tfstate::{Stamp, Whole};
+use pravo_state::{
+    Action, Address, Meta, OutputChanges, Record, Step, Transaction, TransactionId, TransactionKind,
+};
+use std::time::Duration;
+
+/// The number of records that are written at once.
+const AT_ONCE: usize = 32;
+/// The time to wait for another command that is importing the same file.
+const PATIENCE: Duration = Duration::from_secs(600);
+/// The maximum number of retries after losing a race for `meta.json`.
+const ROUNDS: usize = 100;
+
+impl State {
+    /// Changes the link to Terraform's state. `change` gets the stored link, and returns false to
+    /// leave it. Returns the last result of `change`.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read or written.
+    pub async fn change_link(
+        &self,
+        mut change: impl FnMut(&mut TakeOver) -> bool,
+    ) -> Result<bool, Error> {
+        for _ in 0..ROUNDS {
+            let stored = self
+                .objects()
+                .get(META)
+                .await?
+                .ok_or_else(|| self.broken(META, "is missing"))?;
+            let before = Meta::parse(&stored.bytes).map_err(|_| self.broken(META, "is damaged"))?;
+
+            let mut meta = before.clone();
+            if !change(meta.terraform.get_or_insert_default()) {
+                return Ok(false);
+            }
+            if meta == before
+                || self
+                    .put(META, meta.to_text(), Some(&stored.version))
+                    .await?
+                    != Written::Refused
+            {
+                return Ok(true);
+            }
+        }
+        Err(Error::Busy {
+            file: self.shown(META),
+        })
+    }
+}
+
+impl Locker {
+    /// Replaces all records and outputs by those of a state file. `is_due` gets the stored link
+    /// under a lock, since another command may have been faster. Returns false if it said no.
+    ///
+    /// The link gets the file's digest last, so an import that is killed is done again.
+    ///
+    /// # Errors
+    /// Fails if the state can't be written.
+    pub async fn import_tfstate(
+        &self,
+        file: &Whole,
+        is_due: impl Fn(&TakeOver) -> bool,
+    ) -> Result<bool, LockError> {
+        let lock = Address::from_steps(&[Step::Field("$tfstate".to_owned())]);
+        let txn = TransactionId::make(self.clock.as_ref());
+        let mut edit = Edit::hold(self, &[lock.clone()].into(), txn.clone(), PATIENCE).await?;
+        edit.done.insert(lock);
+
+        let begun = async {
+            let has_begun = self.state().change_link(|link| {
+                let is_due = is_due(link);
+                *link = TakeOver {
+                    workspace: link.workspace.clone(),
+                    tfstate: Some(Stamp::default()),
+                    ..TakeOver::default()
+                };
+                is_due
+            });
+            if !has_begun.await? {
+                return Ok(None);
+            }
+            let transaction = Transaction::new(
+                txn,
+                TransactionKind::Import,
+                self.holder().clone(),
+                self.clock.now(),
+            );
+            self.state().begin(transaction).await.map(Some)
+        };
+        let open = match begun.await {
+            Ok(Some(open)) => open,
+            other => return Ok(other.and(edit.release().await).map(|()| false)?),
+        };
+
+        let done = edit.replace_all(file).await;
+        edit.end(open, done, "taken over").await?;
+        Ok(true)
+    }
+}
+
+impl Edit {
+    async fn replace_all(&mut self, file: &Whole) -> Result<usize, Error> {
+        let state = self.locker.state().clone();
+        let old = state.records().await?;
+
+        let writes = file.records.values().map(async |record| {
+            let before = old.get(&record.addr);
+            let revision = before.map_or(0, |it| it.revision);
+            let next = Record {
+                revision: revision + 1,
+                generation: Some(self.txn.clone()),
+                ..self.next(record)
+            };
+            state
+                .put_record(&next, before.map(|it| &it.version))
+                .await
+                .map(|_| (next.addr, revision))
+        });
+        let written: Vec<_> = stream::iter(writes).buffered(AT_ONCE).try_collect().await?;
+        for (address, before) in written {
+            self.note(&address, Action::Import, before, before + 1);
+        }
+
+        let others = old
+            .values()
+            .filter(|it| !file.records.contains_key(&it.addr));
+        self.remove(&Vec::from_iter(others.map(|it| it.as_ref().clone())))
+            .await?;
+
+        let removed = state
+            .outputs()
+            .await?
+            .unwrap_or_default()
+            .0
+            .into_keys()
+            .collect();
+        state
+            .merge_outputs(&OutputChanges {
+                set: file.outputs.0.clone(),
+                removed,
+            })
+            .await?;
+
+        state
+            .change_link(|link| {
+                link.tfstate = Some(file.stamp.clone());
+                true
+            })
+            .await?;
+        Ok(file.records.len())
+    }
+}

@@ -1,0 +1,274 @@
+//! A root with the values of its variables, and the tree of the modules that it calls.
+//!
+//! This is as far as `pravo init` gets before any provider is installed. The next stage is
+//! [`Program`](crate::program::Program).
+
+mod backend;
+mod constants;
+mod inputs;
+
+pub use backend::Backend;
+pub use inputs::{Assignment, Inputs};
+
+use crate::error::{Error, Errors, Result};
+use crate::functions::files::clean;
+use crate::host::{Host, RemoteModule, Requirement};
+use crate::limits::{MAX_CALLS, MAX_MODULE_DEPTH};
+use crate::module::call::Call;
+use crate::module::names::Item;
+use crate::module::statement::Segment;
+use crate::module::{Module, files};
+use crate::value::Value;
+use constants::Constants;
+use pravo_state::{Diagnostic, Position};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+/// The index of the root, among the modules and among their instances.
+pub(crate) const ROOT: usize = 0;
+
+/// Returns the directory of a module that is not local, or a sentence about why there is none.
+type Locate<'a> = dyn FnMut(&RemoteModule) -> Result<String, String> + 'a;
+
+/// The text of a folder.
+pub struct Configuration {
+    pub(crate) host: Arc<dyn Host>,
+    pub(crate) inputs: Inputs,
+    /// The value that each variable of the root was given.
+    values: Vec<Option<Value>>,
+    /// The root and one module for each path of calls. Each comes after its caller.
+    pub(crate) modules: Vec<Called>,
+    pub(crate) warnings: Vec<Diagnostic>,
+}
+
+/// A module at one place in the tree of calls.
+pub(crate) struct Called {
+    pub(crate) text: Arc<Module>,
+    /// The names of the calls that lead to it.
+    pub(crate) path: Vec<String>,
+    /// The calling module, and the index of the call in it.
+    pub(crate) caller: Option<(usize, usize)>,
+    /// The module of each of its calls.
+    pub(crate) children: Vec<usize>,
+}
+
+impl Configuration {
+    /// Reads the root alone, which is enough to find its state.
+    ///
+    /// # Errors
+    /// Returns each mistake in its files and in the values of its variables.
+    pub fn read_root(host: Arc<dyn Host>, inputs: Inputs) -> Result<Self, Vec<Diagnostic>> {
+        let mut errors = Errors::default();
+        let root = Module::read(
+            &*host,
+            ".",
+            &files::configuration(&*host, ".")?,
+            &mut errors,
+        );
+        errors.check()?;
+
+        let root = Called {
+            text: root.into(),
+            path: Vec::new(),
+            caller: None,
+            children: Vec::new(),
+        };
+        let mut configuration = Self {
+            host,
+            inputs,
+            values: Vec::new(),
+            modules: vec![root],
+            warnings: Vec::new(),
+        };
+        configuration.assign_variables()?;
+        Ok(configuration)
+    }
+
+    /// Reads the modules that the root calls, directly or not.
+    ///
+    /// # Errors
+    /// Returns the mistakes in the first module that has any, or in its call.
+    pub fn with_modules(mut self, locate: &mut Locate<'_>) -> Result<Self, Vec<Diagnostic>> {
+        let mut by_directory: HashMap<String, Arc<Module>> = HashMap::new();
+        let mut parent = ROOT;
+
+        while parent < self.modules.len() {
+            let text = Arc::clone(&self.modules[parent].text);
+            for (index, call) in text.calls.iter().enumerate() {
+                let mut path = self.modules[parent].path.clone();
+                path.push(call.name.clone());
+                self.check_limits(&path)
+                    .map_err(|error| error.at(call.span.clone()))?;
+
+                let directory = self.directory_of(parent, call, &path, locate)?;
+                let text = match by_directory.get(&directory) {
+                    Some(text) => Arc::clone(text),
+                    None => self.read_called(&directory, call)?.into(),
+                };
+                by_directory.insert(directory, Arc::clone(&text));
+
+                let child = self.modules.len();
+                self.modules[parent].children.push(child);
+                self.modules.push(Called {
+                    text,
+                    path,
+                    caller: Some((parent, index)),
+                    children: Vec::new(),
+                });
+            }
+            parent += 1;
+        }
+        Ok(self)
+    }
+
+    fn check_limits(&self, path: &[String]) -> Result<()> {
+        if path.len() > MAX_MODULE_DEPTH {
+            return Err(Error::limit(format!(
+                "modules may call each other at most {MAX_MODULE_DEPTH} deep"
+            )));
+        }
+        if self.modules.len() > MAX_CALLS {
+            return Err(Error::limit(format!(
+                "a root may call at most {MAX_CALLS} modules"
+            )));
+        }
+        Ok(())
+    }
+
+    fn directory_of(
+        &self,
+        parent: usize,
+        call: &Call,
+        path: &[String],
+        locate: &mut Locate<'_>,
+    ) -> Result<String> {
+        let constants = Constants::new(self, parent);
+        let wrong = |problem: String| {
+            call.source
+                .span()
+                .invalid(problem)
+                .about(&format!("module.{}", call.name))
+        };
+        let source = constants
+            .text(&call.source)?
+            .ok_or_else(|| wrong("the source is null".into()))?;
+        let version = call
+            .version
+            .as_ref()
+            .map(|it| constants.text(it))
+            .transpose()?
+            .flatten();
+
+        let local = source.replace('\\', "/");
+        let directory = match local.split('/').next() {
+            Some("" | "." | "..") if version.is_some() => {
+                return Err(wrong("a local module has no version".into()));
+            }
+            Some("." | "..") => format!("{}/{local}", self.modules[parent].text.directory),
+            Some("") if !local.is_empty() => local,
+            _ => locate(&RemoteModule {
+                key: path.join("."),
+                source,
+                version,
+            })
+            .map_err(wrong)?,
+        };
+        Ok(clean(&directory))
+    }
+
+    fn read_called(&self, directory: &str, call: &Call) -> Result<Module, Vec<Diagnostic>> {
+        let files = files::configuration(&*self.host, directory)
+            .map_err(|error| error.at(call.source.span()))?;
+
+        let mut errors = Errors::default();
+        let module = Module::read(&*self.host, directory, &files, &mut errors);
+        for import in &module.imports {
+            errors.add(import.span.invalid("only the root may have import blocks"));
+        }
+        errors.check()?;
+        Ok(module)
+    }
+
+    /// Returns the providers that any module needs, by their sources.
+    pub fn requirements(&self) -> BTreeMap<String, Requirement> {
+        let mut all = BTreeMap::<String, Requirement>::new();
+        for Called { text, .. } in &self.modules {
+            let required = text
+                .required_providers
+                .iter()
+                .map(|(name, it)| (name, &it.version));
+            let configured = text
+                .providers
+                .iter()
+                .map(|it| (&it.name.provider, &it.version));
+            for (name, version) in required.chain(configured) {
+                all.entry(text.source_of(name))
+                    .or_default()
+                    .versions
+                    .extend(version.clone());
+            }
+
+            for resource in &text.resources {
+                let source = text.source_of(&resource.provider.name.provider);
+                all.entry(source)
+                    .or_default()
+                    .types
+                    .insert(resource.kind.clone());
+            }
+        }
+        all
+    }
+
+    /// Returns each distinct `required_version`, with one place that has it.
+    pub fn required_versions(&self) -> BTreeMap<&str, Position> {
+        let all = self
+            .modules
+            .iter()
+            .rev()
+            .flat_map(|it| &it.text.required_versions);
+        all.map(|(version, span)| (version.as_str(), span.start()))
+            .collect()
+    }
+
+    /// Returns warnings about text that is valid, but probably not meant.
+    pub fn warnings(&self) -> &[Diagnostic] {
+        &self.warnings
+    }
+
+    pub(crate) fn text(&self, module: usize) -> &Module {
+        &self.modules[module].text
+    }
+
+    /// Returns the block that calls a module, and the module that this block is in.
+    pub(crate) fn call_of(&self, module: usize) -> Option<(usize, &Call)> {
+        let (parent, call) = self.modules[module].caller?;
+        Some((parent, &self.text(parent).calls[call]))
+    }
+
+    /// Returns the block that an address names when it is written in a module, and that block's
+    /// module.
+    pub(crate) fn find_block<K>(
+        &self,
+        mut module: usize,
+        address: &[Segment<K>],
+    ) -> Option<(usize, Item)> {
+        let (last, calls) = address.split_last()?;
+        for segment in calls {
+            let Item::Call(call) = self.text(module).names.get(&segment.block())? else {
+                return None;
+            };
+            module = self.modules[module].children[call];
+        }
+        Some((module, self.text(module).names.get(&last.block())?))
+    }
+}
+
+impl Called {
+    /// Returns the text that the addresses in it begin with, such as `module.net.`.
+    pub(crate) fn prefix(&self) -> String {
+        self.path
+            .iter()
+            .map(|call| format!("module.{call}."))
+            .collect()
+    }
+}

@@ -1,0 +1,223 @@
+//! Gives the variables of the root their values.
+
+use super::{Configuration, ROOT};
+use crate::data::{from_data, to_data, to_plain};
+use crate::error::{Error, Errors, Result};
+use crate::eval::{constant, unknown_name};
+use crate::module::files;
+use crate::module::variable::Variable;
+use crate::source::Source;
+use crate::syntax::Expression;
+use crate::value::{Value, equals};
+use pravo_state::{Data, Diagnostic, Time, Type};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+/// All that an evaluation is given beside its files and its environment.
+#[derive(Clone)]
+pub struct Inputs {
+    /// The flags `-var` and `-var-file`, in their order.
+    pub assignments: Vec<Assignment>,
+    /// The result of [`Configuration::given_values`] when a saved plan was made.
+    pub planned_values: Option<BTreeMap<String, Data>>,
+    /// The name of the workspace.
+    pub workspace: String,
+    /// The result of `plantimestamp`.
+    pub plan_time: Time,
+}
+
+/// Gives values to the variables of a Terraform folder, or to the settings of its backend.
+#[derive(Clone, PartialEq, Eq)]
+pub enum Assignment {
+    /// A name and the text of its value.
+    Value(String, String),
+    /// The path of a file of values, from the root.
+    File(String),
+}
+
+/// Leaves out the value, which may be a secret.
+impl fmt::Debug for Assignment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Value(name, _) | Self::File(name)) = self;
+        f.write_str(name)
+    }
+}
+
+/// A value as it was given. Only the one that wins is evaluated.
+enum Given {
+    /// The text of a flag or of an environment variable.
+    Text(Source),
+    Expression(Expression),
+}
+
+impl Configuration {
+    /// Assigns values from the environment, the `.tfvars` files and the flags. The later one wins.
+    pub(super) fn assign_variables(&mut self) -> Result<(), Vec<Diagnostic>> {
+        let root = Arc::clone(&self.modules[ROOT].text);
+        let from_files = self.collect(&self.automatic_files()?)?;
+        let from_flags = self.collect(&self.inputs.assignments.clone())?;
+
+        let mut errors = Errors::default();
+        for variable in &root.variables {
+            let name = format!("TF_VAR_{}", variable.name);
+            let from_environment = self
+                .host
+                .variable(&name)
+                .map(|text| Given::Text(Source::new(&name, &text)));
+            let from_flag = from_flags.get(&variable.name);
+            let given = from_flag
+                .or(from_files.get(&variable.name))
+                .or(from_environment.as_ref());
+
+            let value = match &self.inputs.planned_values {
+                Some(planned) if !variable.marks.ephemeral => {
+                    as_planned(variable, planned.get(&variable.name), from_flag).map(Some)
+                }
+                _ => given.map(|it| it.value_for(variable)).transpose(),
+            };
+            self.values.push(errors.keep(value).flatten());
+        }
+        errors.check()
+    }
+
+    fn automatic_files(&self) -> Result<Vec<Assignment>> {
+        let names = files::names(&*self.host, ".")?;
+        let default = names
+            .iter()
+            .filter(|it| it.trim_end_matches(".json") == "terraform.tfvars");
+        let further = names
+            .iter()
+            .filter(|it| it.trim_end_matches(".json").ends_with(".auto.tfvars"));
+        Ok(default
+            .chain(further)
+            .cloned()
+            .map(Assignment::File)
+            .collect())
+    }
+
+    fn collect(&mut self, assignments: &[Assignment]) -> Result<BTreeMap<String, Given>> {
+        let mut given = BTreeMap::new();
+        for assignment in assignments {
+            match assignment {
+                Assignment::Value(name, text) => {
+                    self.check_declared(name)
+                        .map_err(|error| error.about("-var"))?;
+                    given.insert(
+                        name.clone(),
+                        Given::Text(Source::new(&format!("-var {name}"), text)),
+                    );
+                }
+                Assignment::File(path) => {
+                    for argument in files::parse(&*self.host, path)?.into_arguments()? {
+                        if let Err(error) = self.check_declared(&argument.name) {
+                            self.warnings.push(error.about(path).into_warning());
+                        }
+                        given.insert(argument.name, Given::Expression(argument.value));
+                    }
+                }
+            }
+        }
+        Ok(given)
+    }
+
+    fn check_declared(&self, name: &str) -> Result<()> {
+        let root = self.text(ROOT);
+        let reference = format!("var.{name}");
+        match root.names.get(&reference) {
+            Some(_) => Ok(()),
+            None => Err(unknown_name(&reference)
+                .suggesting(name, root.variables.iter().map(|it| it.name.as_str()))),
+        }
+    }
+
+    /// Returns the value of a variable of the root, which is unknown if it has none.
+    pub(crate) fn root_value(&self, index: usize) -> Value {
+        self.values[index]
+            .clone()
+            .unwrap_or_else(|| self.text(ROOT).variables[index].fallback())
+    }
+
+    /// Checks that each variable of the root has a value.
+    ///
+    /// # Errors
+    /// Names those that have none.
+    pub fn require_values(&self) -> Result<(), Vec<Diagnostic>> {
+        let mut errors = Errors::default();
+        for (index, Variable { name, span, .. }) in self.text(ROOT).variables.iter().enumerate() {
+            if self.root_value(index).is_unknown() {
+                let help = format!(
+                    "give it one with -var {name}=VALUE, with TF_VAR_{name} or in terraform.tfvars"
+                );
+                errors.add(
+                    span.invalid(format!("var.{name} has no value"))
+                        .with_help(help),
+                );
+            }
+        }
+        errors.check()
+    }
+
+    /// Returns the values that a saved plan has to keep: all that were given and are not ephemeral.
+    ///
+    /// # Errors
+    /// Fails if one can't be stored.
+    pub fn given_values(&self) -> Result<BTreeMap<String, Data>, Vec<Diagnostic>> {
+        let mut given = BTreeMap::new();
+        for (variable, value) in self.text(ROOT).variables.iter().zip(&self.values) {
+            if let Some(value) = value
+                && !variable.marks.ephemeral
+            {
+                let data = to_data(value, &Type::Dynamic)
+                    .map_err(|error| error.at(variable.span.clone()))?;
+                given.insert(variable.name.clone(), data);
+            }
+        }
+        Ok(given)
+    }
+
+    /// Returns the values of the root's sensitive and ephemeral variables.
+    pub fn secrets(&self) -> Vec<Data> {
+        let values = (0..self.values.len()).map(|index| self.root_value(index));
+        values
+            .filter(|it| !it.marks().is_empty())
+            .filter_map(|it| to_plain(&it).ok())
+            .collect()
+    }
+}
+
+/// Returns the value that a variable had in a saved plan. A flag may repeat it, but not change it.
+fn as_planned(
+    variable: &Variable,
+    planned: Option<&Data>,
+    from_flag: Option<&Given>,
+) -> Result<Value> {
+    let value = match planned {
+        Some(data) => from_data(data, &Type::Dynamic)?.marked(variable.marks),
+        None => variable.fallback(),
+    };
+
+    if let Some(given) = from_flag
+        && equals(&given.value_for(variable)?, &value) != Some(true)
+    {
+        let error = Error::invalid(format!(
+            "var.{} has another value in the saved plan",
+            variable.name
+        ));
+        return Err(error.with_help("leave the flag out, or make a new plan"));
+    }
+    Ok(value)
+}
+
+impl Given {
+    fn value_for(&self, variable: &Variable) -> Result<Value> {
+        let (value, span) = match self {
+            Self::Text(source) if variable.takes_plain_text() => {
+                (source.text().into(), source.span(&(0..0)))
+            }
+            Self::Text(source) => (constant(&Expression::parse(source)?)?, source.span(&(0..0))),
+            Self::Expression(expression) => (constant(expression)?, expression.span()),
+        };
+        variable.accept(&value).map_err(|error| error.at(span))
+    }
+}

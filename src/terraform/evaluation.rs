@@ -1,0 +1,358 @@
+//! Evaluates a folder with the objects that its nodes have so far. `pravo_spec` drives it.
+//!
+//! [`Evaluation::declare`] finds the instances and their edges. After that, the caller fills in the
+//! objects that a node depends on and asks for its configuration. A node without an object is
+//! unknown.
+//!
+//! Evaluation is lazy. Each variable, local and output of a module's instance is a *cell* that is
+//! computed once, until an object that it has read changes. So two modules may read each other's
+//! outputs.
+
+mod cells;
+mod checks;
+mod decode;
+mod edges;
+mod expand;
+mod frame;
+mod imports;
+mod items;
+mod outline;
+mod provider_functions;
+mod tree;
+
+pub use decode::Config;
+pub use edges::Edges;
+pub use outline::{Lifecycle, Node, Outline, Output, Provider};
+pub use tree::Undecided;
+
+use crate::configuration::{Configuration, ROOT};
+use crate::data::{from_data, mark_at, to_plain};
+use crate::error::{Error, Result};
+use crate::eval::references::{self, Step};
+use crate::eval::trace::Trace;
+use crate::eval::{Evaluator, Site, evaluate};
+use crate::host::Installation;
+use crate::module::names::{Item, Target};
+use crate::module::resource::{Category, Resource};
+use crate::program::{Linked, Program, uses};
+use crate::syntax::Expression;
+use crate::value::{Marks, Value};
+use cells::{Cell, Cells};
+use decode::{Ephemerals, decode};
+use frame::{Frame, Owner};
+use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, Position, Type};
+use rustc_hash::{FxHashMap, FxHashSet};
+use std::cell::RefCell;
+use std::sync::Arc;
+use tree::Tree;
+
+/// An evaluation of a folder. Nodes, providers and outputs are named by their indexes in the last
+/// [`Outline`].
+pub struct Evaluation {
+    program: Arc<Program>,
+    tree: Tree,
+    /// The objects that are filled in.
+    objects: FxHashMap<Address, Value>,
+    /// The marked parts of each node's last configuration. Its object gets the same marks.
+    marks: FxHashMap<Address, Vec<(AttributePath, Marks)>>,
+    cells: Cells,
+    /// The cells that fail while the nodes are unknown, and are tried again at the end.
+    doubtful: FxHashSet<(usize, Item)>,
+    /// The trace, while the edges are being found.
+    trace: Option<Trace>,
+    /// During an apply, the result of each call such as `uuid()`.
+    impure: Option<RefCell<FxHashMap<(Owner, Site), Value>>>,
+}
+
+/// A reference in an argument of a node to a resource of the same module.
+pub struct Reference {
+    /// The name of the argument.
+    pub argument: String,
+    /// The address of the resource's block.
+    pub block: Address,
+    /// The attribute that is read.
+    pub attribute: Option<String>,
+}
+
+impl Evaluation {
+    /// Checks a folder against the schemas of its providers. It has no instances yet.
+    ///
+    /// # Errors
+    /// Returns the mistakes that show without any value.
+    pub fn new(
+        configuration: Configuration,
+        installation: Arc<dyn Installation>,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        Ok(Self::of(Program::link(configuration, installation)?.into()))
+    }
+
+    /// Starts another evaluation of the same text, which shares no value with this one.
+    #[must_use]
+    pub fn afresh(&self) -> Self {
+        Self::of(Arc::clone(&self.program))
+    }
+
+    fn of(program: Arc<Program>) -> Self {
+        Self {
+            program,
+            tree: Tree::default(),
+            objects: FxHashMap::default(),
+            marks: FxHashMap::default(),
+            cells: Cells::default(),
+            doubtful: FxHashSet::default(),
+            trace: None,
+            impure: None,
+        }
+    }
+
+    /// Returns the text that it evaluates.
+    pub fn configuration(&self) -> &Configuration {
+        &self.program.configuration
+    }
+
+    /// Finds the instances that the objects so far decide, and their edges.
+    ///
+    /// # Errors
+    /// Returns the mistakes that no further object can change.
+    pub fn declare(&mut self) -> Result<Outline, Vec<Diagnostic>> {
+        self.expand().check()?;
+        self.outline()
+    }
+
+    /// Finds only the instances, and returns their addresses. A block whose keys are wrong is
+    /// undecided.
+    pub fn instances(&mut self) -> Vec<Address> {
+        self.expand();
+
+        let recorded = (0..self.tree.nodes.len())
+            .filter(|node| self.resource_of(*node).category != Category::Ephemeral);
+        recorded
+            .map(|node| self.tree.nodes[node].address.clone())
+            .collect()
+    }
+
+    /// Returns the blocks whose instances are not known yet.
+    pub fn undecided(&self) -> &[Undecided] {
+        &self.tree.undecided
+    }
+
+    /// Returns the index of a node.
+    pub fn find_node(&self, address: &Address) -> Option<usize> {
+        self.tree.by_address.get(address).copied()
+    }
+
+    /// Gives `timestamp`, `uuid` and `bcrypt` their values from now on.
+    pub fn begin_apply(&mut self) {
+        self.impure = Some(RefCell::default());
+        self.cells.clear();
+    }
+
+    /// Checks the preconditions of a node, and returns its configuration.
+    ///
+    /// # Errors
+    /// Fails if a condition is false, or a value is wrong.
+    pub fn config(&mut self, node: usize) -> Result<Config, Diagnostic> {
+        self.check_conditions(node, &self.resource_of(node).preconditions)?;
+        Ok(self.config_with_marks(node)?)
+    }
+
+    fn config_with_marks(&mut self, node: usize) -> Result<Config> {
+        let config =
+            self.decode_node(node, &mut Evaluator::new(Some(&Frame::of_node(self, node))))?;
+        self.marks
+            .insert(self.tree.nodes[node].address.clone(), config.marks());
+        Ok(config)
+    }
+
+    fn decode_node<'a>(&'a self, node: usize, evaluator: &mut Evaluator<'a>) -> Result<Config> {
+        let resource = self.resource_of(node);
+        let linked = self.linked_of(node);
+        let ephemerals = match resource.category {
+            Category::Ephemeral => Ephemerals::Anywhere,
+            Category::Managed | Category::Data => Ephemerals::WriteOnly,
+        };
+
+        let config = decode(evaluator, &linked.content, &linked.schema.block, ephemerals);
+        config.map_err(|error| {
+            error
+                .inside(|| self.name_of(node).to_string())
+                .at(resource.span.clone())
+        })
+    }
+
+    /// Returns the configuration of a provider instance.
+    ///
+    /// # Errors
+    /// Fails if a value is wrong.
+    pub fn provider_config(&self, provider: usize) -> Result<Config, Diagnostic> {
+        let instance = &self.tree.providers[provider];
+        let block = &self.program.providers[instance.block];
+        let schema = &self.program.schemas[&block.name.source].provider.block;
+
+        let frame = instance.owner.clone().map(|owner| Frame::new(self, owner));
+        let mut evaluator = Evaluator::new(frame.as_ref().map(|it| it as _));
+        decode(&mut evaluator, &block.content, schema, Ephemerals::Anywhere).map_err(|error| {
+            let error = error.inside(|| format!("provider {}", instance.key));
+            match &block.written {
+                Some((_, span)) => error.at(span.clone()).into(),
+                None => error.with_help("add a provider block").into(),
+            }
+        })
+    }
+
+    /// Returns the text of the references that set an argument of a provider instance.
+    pub fn provider_references(&self, provider: usize, path: &AttributePath) -> Vec<String> {
+        let content = &self.program.providers[self.tree.providers[provider].block].content;
+        let Some(span) = content.span_of(&path.0) else {
+            return Vec::new();
+        };
+
+        let mut found = Vec::new();
+        content.visit(&[], &mut |expression, _| {
+            if span.contains(&expression.span()) {
+                found.extend(
+                    references::find(&expression.expr)
+                        .iter()
+                        .map(references::Reference::names),
+                );
+            }
+        });
+        found
+    }
+
+    /// Returns the value of an output of the root, with its type.
+    ///
+    /// # Errors
+    /// Fails if it is wrong, or would reveal a sensitive value.
+    pub fn output(&self, name: &str) -> Result<(Data, Type), Diagnostic> {
+        let item = self.configuration().text(ROOT).names.output(name);
+        let value = self.item(
+            ROOT,
+            item.ok_or_else(|| Error::invalid(format!("there is no output {name}")))?,
+        )?;
+        Ok((
+            to_plain(&value).map_err(|error| error.about(&format!("output {name}")))?,
+            value.kind(),
+        ))
+    }
+
+    /// Fills in the object of a node, in place of any earlier one. Its dependencies have to come
+    /// first, because it gets the marks of its configuration. The node need not be declared yet.
+    ///
+    /// # Errors
+    /// Fails if the object has a number that is out of range.
+    pub fn fill(
+        &mut self,
+        address: &Address,
+        schema: &Block,
+        object: &Data,
+    ) -> Result<(), Diagnostic> {
+        let node = self.find_node(address);
+        let kind = node.map_or_else(
+            || schema.implied_type().into(),
+            |node| Arc::clone(&self.linked_of(node).schema.kind),
+        );
+        if let Some(node) = node
+            && !self.marks.contains_key(address)
+        {
+            // The plan of that node reports its errors.
+            self.config_with_marks(node).ok();
+        }
+
+        let mut value = from_data(object, &kind).map_err(|error| error.about(address.as_str()))?;
+        for path in pravo_state::sensitive(schema, object) {
+            value = mark_at(&value, &path.0, Marks::SENSITIVE);
+        }
+        for (path, marks) in self.marks.get(address).into_iter().flatten() {
+            value = mark_at(&value, &path.0, *marks);
+        }
+
+        self.objects.insert(address.clone(), value);
+        self.invalidate(address);
+        Ok(())
+    }
+
+    /// Hides the parts of a node's object that seem to repeat a secret, wherever they go from
+    /// there.
+    pub fn suspect(&mut self, address: &Address, paths: &[AttributePath]) {
+        if let Some(object) = self.objects.get_mut(address).filter(|_| !paths.is_empty()) {
+            for path in paths {
+                *object = mark_at(object, &path.0, Marks::SUSPECTED);
+            }
+            self.invalidate(address);
+        }
+    }
+
+    /// Removes the object of a node.
+    pub fn forget(&mut self, address: &Address) {
+        self.objects.remove(address);
+        self.invalidate(address);
+    }
+
+    /// Removes the objects of all resources and data sources. The instances stay as they are.
+    pub fn forget_all(&mut self) {
+        for node in 0..self.tree.nodes.len() {
+            if self.resource_of(node).category != Category::Ephemeral {
+                self.objects.remove(&self.tree.nodes[node].address);
+            }
+        }
+        self.cells.clear();
+    }
+
+    fn invalidate(&mut self, address: &Address) {
+        if let Some(node) = self.find_node(address) {
+            self.cells.invalidate(Cell::Object(node));
+        }
+    }
+
+    /// Returns the position of the text that sets a path of a node, or else that of its block.
+    pub fn position_of(&self, node: usize, path: &AttributePath) -> Position {
+        self.linked_of(node)
+            .content
+            .span_of(&path.0)
+            .unwrap_or(&self.resource_of(node).span)
+            .start()
+    }
+
+    /// Returns the references in the arguments of a node.
+    pub fn references(&self, node: usize) -> Vec<Reference> {
+        let instance = self.tree.nodes[node].instance;
+        let mut found = Vec::new();
+
+        for argument in &self.linked_of(node).content.arguments {
+            for reference in references::find(&argument.value.expr) {
+                let target = self
+                    .text_of(instance)
+                    .names
+                    .find(reference.root, &reference.literal_keys());
+                if let Ok((Target::Item(Item::Resource(index)), taken)) = target {
+                    found.push(Reference {
+                        argument: argument.name.clone(),
+                        block: self.address_of(instance, index, None),
+                        attribute: reference.steps[taken..]
+                            .iter()
+                            .find_map(Step::name)
+                            .map(str::to_owned),
+                    });
+                }
+            }
+        }
+        found
+    }
+
+    /// Evaluates an expression in the root that is not part of the text.
+    pub(crate) fn evaluate(&self, expression: &Expression) -> Result<Value, Vec<Diagnostic>> {
+        uses::check(&self.program, expression)?;
+        Ok(evaluate(expression, &Frame::of_console(self))?)
+    }
+
+    fn resource_of(&self, node: usize) -> &Resource {
+        let node = &self.tree.nodes[node];
+        &self.text_of(node.instance).resources[node.resource]
+    }
+
+    fn linked_of(&self, node: usize) -> &Linked {
+        let node = &self.tree.nodes[node];
+        &self.program.resources[self.tree.instances[node.instance].module][node.resource]
+    }
+}

@@ -1,0 +1,180 @@
+//! Checks the conditions, also those of parts that no changed node reads.
+
+use super::Evaluation;
+use super::frame::{Frame, Owner};
+use crate::configuration::ROOT;
+use crate::error::{Errors, Result};
+use crate::module::condition::Condition;
+use crate::module::names::Item;
+use crate::program::graph::{Reached, Symbol};
+use pravo_state::Diagnostic;
+
+impl Evaluation {
+    /// Checks all conditions that the objects so far decide. Returns the warnings of the `check`
+    /// blocks.
+    ///
+    /// # Errors
+    /// Returns the other conditions that are false.
+    pub fn check(&self) -> Result<Vec<Diagnostic>, Vec<Diagnostic>> {
+        let mut errors = Errors::default();
+        let mut warnings = Vec::new();
+
+        for (instance, item) in self.checked_items() {
+            match item {
+                Item::Check(index) => {
+                    let frame = Frame::new(
+                        self,
+                        Owner {
+                            instance,
+                            item,
+                            key: None,
+                        },
+                    );
+                    let failures = self.text_of(instance).checks[index]
+                        .iter()
+                        .filter_map(|it| it.check(&frame).err());
+                    warnings.extend(failures.map(|error| {
+                        error
+                            .inside(|| self.describe(instance, item))
+                            .into_warning()
+                    }));
+                }
+                Item::Resource(index) => {
+                    let resource = &self.text_of(instance).resources[index];
+                    let nodes = self
+                        .tree
+                        .decided(instance, Item::ResourceKeys(index))
+                        .unwrap_or_default();
+                    for node in
+                        nodes.filter(|it| self.objects.contains_key(&self.tree.nodes[*it].address))
+                    {
+                        match self.check_conditions(node, resource.conditions()) {
+                            Ok(()) => {}
+                            Err(error) if resource.check.is_some() => {
+                                warnings.push(error.into_warning())
+                            }
+                            Err(error) => errors.add(error),
+                        }
+                    }
+                }
+                _ => drop(errors.keep(self.item(instance, item))),
+            }
+        }
+        errors.check().map(|()| warnings)
+    }
+
+    /// Returns true if a node's object has to pass conditions before anything may depend on it.
+    pub fn has_postconditions(&self, node: usize) -> bool {
+        let resource = self.resource_of(node);
+        !resource.postconditions.is_empty() && resource.check.is_none()
+    }
+
+    /// Checks the postconditions of a node against the object that is filled in.
+    ///
+    /// # Errors
+    /// Returns the first that is false.
+    pub fn check_postconditions(&self, node: usize) -> Result<(), Diagnostic> {
+        Ok(self.check_conditions(node, &self.resource_of(node).postconditions)?)
+    }
+
+    pub(super) fn check_conditions<'a>(
+        &self,
+        node: usize,
+        conditions: impl IntoIterator<Item = &'a Condition>,
+    ) -> Result<()> {
+        for condition in conditions {
+            condition
+                .check(&Frame::of_node(self, node))
+                .map_err(|error| error.inside(|| self.name_of(node).to_string()))?;
+        }
+        Ok(())
+    }
+
+    /// Returns the nodes that [`Evaluation::check`] reads, or `None` if it has nothing to do.
+    pub(super) fn checked_nodes(&self) -> Option<Vec<usize>> {
+        let mut symbols = Vec::from_iter(
+            self.checked_items()
+                .map(|(instance, item)| self.symbol(instance, item)),
+        );
+        symbols.dedup();
+
+        let mut blocks = Vec::from_iter(
+            symbols
+                .iter()
+                .copied()
+                .filter(|it| matches!(it.item, Item::Resource(_))),
+        );
+        blocks.extend(
+            symbols
+                .iter()
+                .flat_map(|it| self.program.graph.reach(*it))
+                .map(|it| it.block),
+        );
+        blocks.sort_unstable();
+        blocks.dedup();
+
+        let reach = Vec::from_iter(blocks.into_iter().map(|block| Reached {
+            block,
+            depth: 0,
+            is_whole: true,
+        }));
+        (!symbols.is_empty()).then(|| self.edges(ROOT, &reach, &[]).nodes)
+    }
+
+    /// Evaluates every variable, local and output in the trace. The error of one that reads a node
+    /// is put off, because it may go away once that node is known.
+    pub(super) fn try_all_cells(&mut self, errors: &mut Errors) {
+        let mut doubtful = Vec::new();
+        for (instance, item) in self.all_items() {
+            if let Item::Variable(_) | Item::Local(_) | Item::Output(_) = item
+                && let Err(error) = self.item(instance, item)
+            {
+                if self.reads_nodes(self.symbol(instance, item)) {
+                    doubtful.push((instance, item));
+                } else {
+                    errors.add(error);
+                }
+            }
+        }
+        self.doubtful = doubtful.into_iter().collect();
+    }
+
+    fn checked_items(&self) -> impl Iterator<Item = (usize, Item)> {
+        self.all_items().filter(|&(instance, item)| {
+            let text = self.text_of(instance);
+            let reads_nodes = || self.reads_nodes(self.symbol(instance, item));
+            match item {
+                // A plan evaluates those that it covers anyway.
+                Item::Output(_) if instance == ROOT => false,
+                _ if self.doubtful.contains(&(instance, item)) => true,
+                Item::Check(_) => true,
+                Item::Resource(index) => text.resources[index].conditions().next().is_some(),
+                Item::Variable(index) => {
+                    !text.variables[index].validations.is_empty() && reads_nodes()
+                }
+                Item::Output(index) => {
+                    !text.outputs[index].preconditions.is_empty() && reads_nodes()
+                }
+                _ => false,
+            }
+        })
+    }
+
+    /// Returns the items of all instances of modules, each after those that it uses.
+    fn all_items(&self) -> impl Iterator<Item = (usize, Item)> {
+        let symbols = self.program.graph.order.iter();
+        symbols.flat_map(|symbol| {
+            self.tree.by_module[symbol.module]
+                .iter()
+                .map(|instance| (*instance, symbol.item))
+        })
+    }
+
+    fn reads_nodes(&self, symbol: Symbol) -> bool {
+        self.program
+            .graph
+            .reach(symbol)
+            .iter()
+            .any(|it| matches!(it.block.item, Item::Resource(_)))
+    }
+}

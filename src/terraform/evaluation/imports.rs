@@ -1,0 +1,152 @@
+//! Evaluates `import` blocks.
+
+use super::Evaluation;
+use super::frame::Frame;
+use crate::configuration::ROOT;
+use crate::convert::require;
+use crate::data::to_plain;
+use crate::error::Result;
+use crate::eval::{Evaluator, pairs};
+use crate::module::names::Item;
+use crate::module::statement::{Import, Segment, instance_key};
+use crate::moves::record_address;
+use crate::value::{Entries, Value};
+use pravo_state::{Address, Data, Diagnostic, Type};
+use rustc_hash::FxHashSet;
+
+/// Returns the IDs of an import as an object, by their addresses. It is unknown if one of these is.
+pub(super) fn ids(import: &Import, frame: &Frame<'_>) -> Result<Value> {
+    let mut evaluator = Evaluator::new(Some(frame));
+    let collection = match &import.for_each {
+        Some(for_each) => evaluator.evaluate(for_each)?,
+        None => Value::tuple([Value::null(Type::Dynamic)]),
+    };
+    if collection.has_unknown_shape() {
+        return Ok(Value::unknown(Type::Dynamic));
+    }
+
+    let mut ids = Entries::new();
+    let elements =
+        pairs(&collection).map_err(|error| error.about("for_each").at(import.span.clone()))?;
+    for (turn, (key, value)) in elements.into_iter().enumerate() {
+        let each = Value::iterator(key, value).marked(collection.marks());
+        let Some((address, id)) =
+            evaluator.in_turn(turn, [("each", each)], |it| target(import, it))?
+        else {
+            return Ok(Value::unknown(Type::Dynamic));
+        };
+        if ids.insert(address.to_string(), id).is_some() {
+            return Err(import.span.invalid(format!("{address} is imported twice")));
+        }
+    }
+    Ok(Value::object(ids))
+}
+
+/// Returns one address with its ID, if the address is known.
+fn target<'a>(
+    import: &'a Import,
+    evaluator: &mut Evaluator<'a>,
+) -> Result<Option<(Address, Value)>> {
+    let mut segments = Vec::new();
+    for Segment { kind, name, key } in &import.to {
+        let key = key.as_ref().map(|it| evaluator.evaluate(it)).transpose()?;
+        if key.as_ref().is_some_and(Value::is_unknown) {
+            return Ok(None);
+        }
+        let key = key
+            .as_ref()
+            .map(instance_key)
+            .transpose()
+            .map_err(|error| error.at(import.span.clone()))?;
+        segments.push(Segment {
+            kind: kind.clone(),
+            name: name.clone(),
+            key,
+        });
+    }
+
+    let id = require(&evaluator.evaluate(&import.id)?, &Type::String)
+        .map_err(|error| error.at(import.id.span()))?;
+    if id.marks().sensitive || id.marks().ephemeral || id.as_str() == Some("") {
+        return Err(import
+            .id
+            .span()
+            .invalid("an ID can't be empty, sensitive or ephemeral"));
+    }
+    Ok(Some((record_address(&segments), id)))
+}
+
+impl Evaluation {
+    /// Returns the ID under which a node is imported. It may be unknown, and is null without an
+    /// import.
+    ///
+    /// # Errors
+    /// Fails if the `import` block is wrong.
+    pub fn import_id(&self, node: usize) -> Result<Data, Diagnostic> {
+        for import in &self.linked_of(node).imports {
+            let ids = self.item(ROOT, Item::Import(*import))?;
+            let Some(ids) = ids.entries() else {
+                return Ok(Data::Unknown);
+            };
+            if let Some(id) = ids.get(self.tree.nodes[node].address.as_str()) {
+                return Ok(to_plain(id)?);
+            }
+        }
+        Ok(Data::Null)
+    }
+
+    /// Returns true if it is known which instances of a resource are imported. Until then none is
+    /// declared, or it would be created.
+    pub(super) fn are_imports_decided(&self, instance: usize, resource: usize) -> Result<bool> {
+        for import in
+            &self.program.resources[self.tree.instances[instance].module][resource].imports
+        {
+            if self.item(ROOT, Item::Import(*import))?.is_unknown() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Returns the nodes that are imported, and the IDs of the imports into undecided blocks. An ID
+    /// that is not known is `None`.
+    pub(super) fn imports(&self) -> Result<(FxHashSet<usize>, Vec<Option<String>>)> {
+        let mut nodes = FxHashSet::default();
+        let mut waiting = Vec::new();
+
+        for (index, import) in self.text_of(ROOT).imports.iter().enumerate() {
+            let ids = match self.item(ROOT, Item::Import(index)) {
+                Err(error) if self.tree.undecided.is_empty() => return Err(error),
+                other => other.ok(),
+            };
+            let Some(ids) = ids.as_ref().and_then(Value::entries) else {
+                waiting.push(None);
+                continue;
+            };
+
+            for (address, id) in ids {
+                let may_appear = || {
+                    Address::parse(address).is_ok_and(|it| {
+                        self.tree
+                            .undecided
+                            .iter()
+                            .any(|block| it.is_in(block.address.as_str()))
+                    })
+                };
+                match self.tree.by_address.get(address.as_str()) {
+                    Some(node) if nodes.insert(*node) => {}
+                    Some(_) => {
+                        return Err(import.span.invalid(format!("{address} is imported twice")));
+                    }
+                    None if may_appear() => waiting.push(id.as_str().map(str::to_owned)),
+                    None => {
+                        return Err(import.span.invalid(format!(
+                            "the target of this import, {address}, is not declared"
+                        )));
+                    }
+                }
+            }
+        }
+        Ok((nodes, waiting))
+    }
+}

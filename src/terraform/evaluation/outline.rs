@@ -1,0 +1,334 @@
+//! Describes the instances of a folder for the planner: their edges, providers and lifecycles.
+
+use super::Evaluation;
+use super::edges::{Edges, Search};
+use super::frame::{Frame, plain_key};
+use crate::configuration::ROOT;
+use crate::convert::require;
+use crate::error::{Errors, Result};
+use crate::eval::evaluate;
+use crate::eval::references::{Key, Reference, Step as WrittenStep};
+use crate::eval::trace::Trace;
+use crate::module::names::{Item, Target};
+use crate::module::resource::{Category, attribute_path};
+use crate::module::statement::instance_key;
+use crate::moves::Moves;
+use crate::syntax::Expression;
+use pravo_state::{Address, AttributePath, Diagnostic, Name, Position, Type};
+use std::sync::Arc;
+
+/// All that a folder declares with the objects so far.
+pub struct Outline {
+    /// The instances of resources of all categories. Each comes after those that it depends on.
+    pub nodes: Vec<Node>,
+    /// The instances of providers.
+    pub providers: Vec<Provider>,
+    /// The outputs of the root.
+    pub outputs: Vec<Output>,
+    /// The nodes that [`Evaluation::check`] reads, or `None` if it has nothing to do.
+    pub checked: Option<Vec<usize>>,
+    /// The IDs of the imports into undecided blocks. One that is not known is `None`.
+    pub waiting_imports: Vec<Option<String>>,
+    /// The rules for the records that are not declared.
+    pub moves: Arc<Moves>,
+}
+
+/// An instance of a resource, a data source or an ephemeral resource.
+pub struct Node {
+    /// The address of its record.
+    pub address: Address,
+    /// The type of its block.
+    pub category: Category,
+    /// Its type, such as `aws_vpc`.
+    pub kind: Name,
+    /// The index of its provider instance.
+    pub provider: usize,
+    /// The position of its block.
+    pub position: Position,
+    /// Its dependencies, with those of its provider.
+    pub edges: Edges,
+    /// Its `lifecycle`.
+    pub lifecycle: Lifecycle,
+    /// True if an `import` block names it.
+    pub is_imported: bool,
+    /// For a data source, the blocks whose changes defer its read. `None` stands for all
+    /// dependencies.
+    pub awaited: Option<Vec<Address>>,
+    /// True for the data source of a `check` block, whose failure is only a warning.
+    pub is_in_check: bool,
+}
+
+/// The `lifecycle` of one instance.
+pub struct Lifecycle {
+    /// The value of `prevent_destroy`.
+    pub prevent_destroy: bool,
+    /// The value of `create_before_destroy`.
+    pub create_before_destroy: bool,
+    /// The paths in `ignore_changes`. The empty path stands for `all`.
+    pub ignored: Vec<AttributePath>,
+    /// The instances in `replace_triggered_by`, each with a path into it that may be empty.
+    pub triggers: Vec<(Address, AttributePath)>,
+}
+
+/// An instance of a provider configuration.
+pub struct Provider {
+    /// The key that records have for it.
+    pub key: String,
+    /// Its source, with the host.
+    pub source: String,
+    /// The position of its block, if it has one.
+    pub position: Option<Position>,
+    /// Its dependencies.
+    pub edges: Edges,
+}
+
+/// An output of the root.
+pub struct Output {
+    /// Its name.
+    pub name: String,
+    /// The value of `sensitive`.
+    pub is_sensitive: bool,
+    /// The position of its block.
+    pub position: Position,
+    /// Its dependencies.
+    pub edges: Edges,
+}
+
+impl Evaluation {
+    pub(super) fn outline(&mut self) -> Result<Outline, Vec<Diagnostic>> {
+        let (imported, waiting_imports) = self.imports()?;
+        let mut errors = Errors::default();
+        let described = (0..self.tree.nodes.len())
+            .map(|node| self.describe_node(node, imported.contains(&node)));
+        let mut nodes = Vec::from_iter(described.filter_map(|node| errors.keep(node)));
+        errors.check()?;
+
+        self.cells.clear();
+        self.trace = Some(Trace::default());
+        self.try_all_cells(&mut errors);
+        for (index, node) in nodes.iter_mut().enumerate() {
+            // The plan of a node reports its errors, if they are still there with known values.
+            let origins = self.origins(index).unwrap_or_default();
+            let place = &self.tree.nodes[index];
+            node.edges = self.edges_of(place.instance, Item::Resource(place.resource), &origins);
+        }
+        self.trace = None;
+        self.cells.clear();
+        errors.check()?;
+
+        Ok(Outline {
+            nodes,
+            providers: self.providers(),
+            outputs: self.outputs(),
+            checked: self.checked_nodes(),
+            waiting_imports,
+            moves: Arc::clone(&self.program.moves),
+        })
+    }
+
+    pub(super) fn edges_of(&self, instance: usize, item: Item, origins: &[usize]) -> Edges {
+        self.edges(
+            instance,
+            self.program.graph.reach(self.symbol(instance, item)),
+            origins,
+        )
+    }
+
+    /// Describes a node, without its edges.
+    fn describe_node(&self, node: usize, is_imported: bool) -> Result<Node> {
+        let resource = self.resource_of(node);
+        if let Some(provisioner) = &resource.provisioner {
+            return Err(provisioner.unsupported("provisioners"));
+        }
+        if resource.category == Category::Managed {
+            self.check_not_moved(node)?;
+        }
+
+        let mut triggers = Vec::new();
+        for entry in &resource.lifecycle.replace_triggered_by {
+            triggers.extend(
+                self.triggers(node, entry)
+                    .map_err(|error| error.at(entry.span()))?,
+            );
+        }
+        let lifecycle = Lifecycle {
+            prevent_destroy: resource.lifecycle.prevent_destroy,
+            create_before_destroy: resource.lifecycle.create_before_destroy,
+            ignored: resource
+                .lifecycle
+                .ignored
+                .iter()
+                .map(|(path, _)| path.clone())
+                .collect(),
+            triggers,
+        };
+
+        let is_plain_read =
+            resource.category == Category::Data && resource.conditions().next().is_none();
+        Ok(Node {
+            address: self.tree.nodes[node].address.clone(),
+            category: resource.category,
+            kind: resource.kind.as_str().into(),
+            provider: self.provider_of(node)?,
+            position: resource.span.start(),
+            edges: Edges::default(),
+            lifecycle,
+            is_imported,
+            awaited: is_plain_read.then(|| self.awaited(node)),
+            is_in_check: resource.check.is_some(),
+        })
+    }
+
+    fn check_not_moved(&self, node: usize) -> Result<()> {
+        let name = self.name_of(node);
+        let Some(rule) = self.program.moves.rule_moving(&name) else {
+            return Ok(());
+        };
+
+        let (module, index) = rule.place;
+        let error = self.configuration().text(module).moved[index]
+            .span
+            .invalid(format!("{name} has moved, but is still declared"));
+        Err(error.through(self.resource_of(node).span.clone()))
+    }
+
+    /// Returns the instances that an entry of `replace_triggered_by` names.
+    fn triggers(&self, node: usize, entry: &Expression) -> Result<Vec<(Address, AttributePath)>> {
+        let instance = self.tree.nodes[node].instance;
+        let wrong = || {
+            entry
+                .span()
+                .invalid("want a managed resource, an instance of it, or an attribute")
+        };
+        let reference = Reference::of(&entry.expr).ok_or_else(wrong)?;
+
+        let mut keys = Vec::new();
+        for step in &reference.steps {
+            keys.push(match step {
+                WrittenStep::Name(name) => Key::Name(name),
+                WrittenStep::Index(key) => {
+                    Key::Value(evaluate(&entry.part(key), &Frame::of_node(self, node))?)
+                }
+            });
+        }
+        let text = self.text_of(instance);
+        let (index, mut rest) = match text.names.find(reference.root, &keys)? {
+            (Target::Item(Item::Resource(index)), taken)
+                if text.resources[index].category == Category::Managed =>
+            {
+                (index, &keys[taken..])
+            }
+            _ => return Err(wrong()),
+        };
+
+        // The node waits with a block that is undecided.
+        let Some(mut nodes) = self.tree.decided(instance, Item::ResourceKeys(index)) else {
+            return Ok(Vec::new());
+        };
+        let repeat = &text.resources[index].repeat;
+        if repeat.has_keys()
+            && let Some(key) = rest.split_off_first()
+        {
+            let key = instance_key(&plain_key(key, repeat)?.ok_or_else(wrong)?)?;
+            let only = self
+                .tree
+                .find(Item::ResourceKeys(index), nodes, &key)
+                .ok_or_else(|| entry.span().invalid("there is no such instance"))?;
+            nodes = only..only + 1;
+        }
+
+        let path = attribute_path(rest).ok_or_else(wrong)?;
+        Ok(self.tree.nodes[nodes]
+            .iter()
+            .map(|it| (it.address.clone(), path.clone()))
+            .collect())
+    }
+
+    fn provider_of(&self, node: usize) -> Result<usize> {
+        let choice = &self.linked_of(node).provider;
+        let mut key = None;
+        if let Some((expression, symbol)) = &choice.key
+            && let Some(owner) = self
+                .tree
+                .owners(node)
+                .find(|it| self.symbol(it.instance, it.item) == *symbol)
+        {
+            let value = require(
+                &evaluate(expression, &Frame::new(self, owner))?,
+                &Type::String,
+            )
+            .map_err(|error| error.at(expression.span()))?;
+            if value.is_unknown() {
+                return Err(expression
+                    .span()
+                    .unsupported("a key of a provider that is not known before a plan"));
+            }
+            key = Some(instance_key(&value).map_err(|error| error.at(expression.span()))?);
+        }
+
+        let mut all = self.tree.providers.iter();
+        let found = all.position(|it| {
+            it.block == choice.block
+                && it.owner.as_ref().and_then(|owner| owner.key.as_ref()) == key.as_ref()
+        });
+        found.ok_or_else(|| {
+            self.resource_of(node).provider.span.invalid(format!(
+                "{}: its provider has no instance with this key",
+                self.name_of(node)
+            ))
+        })
+    }
+
+    fn awaited(&self, node: usize) -> Vec<Address> {
+        let place = &self.tree.nodes[node];
+        let mut blocks = Vec::new();
+        for reached in self
+            .program
+            .graph
+            .awaited(self.symbol(place.instance, Item::Resource(place.resource)))
+        {
+            if let Item::Resource(index) = reached.block.item {
+                let instances = Search::new(self, &[]).modules(place.instance, *reached);
+                blocks.extend(
+                    instances
+                        .into_iter()
+                        .map(|instance| self.address_of(instance, index, None)),
+                );
+            }
+        }
+        blocks.sort();
+        blocks
+    }
+
+    fn providers(&self) -> Vec<Provider> {
+        let providers = self.tree.providers.iter().map(|instance| {
+            let block = &self.program.providers[instance.block];
+            Provider {
+                key: instance.key.clone(),
+                source: block.name.source.clone(),
+                position: block.written.as_ref().map(|(_, span)| span.start()),
+                edges: instance
+                    .owner
+                    .as_ref()
+                    .map(|it| self.edges_of(it.instance, it.item, &[]))
+                    .unwrap_or_default(),
+            }
+        });
+        providers.collect()
+    }
+
+    fn outputs(&self) -> Vec<Output> {
+        let outputs = self
+            .text_of(ROOT)
+            .outputs
+            .iter()
+            .enumerate()
+            .map(|(index, output)| Output {
+                name: output.name.clone(),
+                is_sensitive: output.is_sensitive,
+                position: output.span.start(),
+                edges: self.edges_of(ROOT, Item::Output(index), &[]),
+            });
+        outputs.collect()
+    }
+}

@@ -1,0 +1,163 @@
+//! Reads `provider` blocks, `required_providers`, and the references to configurations.
+
+use super::Module;
+use crate::error::Result;
+use crate::eval::references::{Reference, Step};
+use crate::source::Span;
+use crate::syntax::{Argument, Block, Body, Expression};
+use pravo_hcl::Kind;
+use pravo_state::record::tfstate::full_source;
+use std::fmt;
+
+/// The source of the provider that has `terraform_data`.
+pub(crate) const BUILT_IN: &str = "terraform.io/builtin/terraform";
+
+pub(crate) struct Provider {
+    pub(crate) name: LocalName,
+    pub(crate) span: Span,
+    pub(crate) version: Option<String>,
+    pub(crate) for_each: Option<Expression>,
+    pub(crate) body: Body,
+}
+
+/// The name that one module has for a configuration, such as `aws.west`.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct LocalName {
+    pub(crate) provider: String,
+    pub(crate) alias: Option<String>,
+}
+
+/// A reference such as `aws.by_region[each.key]`.
+pub(crate) struct ProviderRef {
+    pub(crate) name: LocalName,
+    pub(crate) key: Option<Expression>,
+    pub(crate) span: Span,
+}
+
+#[derive(Default)]
+pub(crate) struct RequiredProvider {
+    source: Option<String>,
+    pub(crate) version: Option<String>,
+    /// The configurations that a caller has to pass.
+    pub(crate) aliases: Vec<ProviderRef>,
+}
+
+impl Module {
+    /// Returns the source of the provider that it calls by a name.
+    pub(crate) fn source_of(&self, provider: &str) -> String {
+        match self
+            .required_providers
+            .get(provider)
+            .and_then(|it| it.source.as_ref())
+        {
+            Some(source) => source.clone(),
+            None if provider == "terraform" => BUILT_IN.to_owned(),
+            None => full_source(provider),
+        }
+    }
+}
+
+impl Provider {
+    pub(super) fn read(block: Block) -> Result<Self> {
+        let mut body = block.body;
+        let alias = body.take_text("alias")?;
+        let for_each = body.take_value("for_each")?;
+        if let (Some(for_each), None) = (&for_each, &alias) {
+            return Err(for_each
+                .span()
+                .invalid("a provider with for_each needs an alias"));
+        }
+
+        Ok(Self {
+            name: LocalName {
+                provider: block.labels.concat(),
+                alias,
+            },
+            span: block.span,
+            version: body.take_text("version")?,
+            for_each,
+            body,
+        })
+    }
+
+    /// Returns true if it sets nothing. In a called module, such a block only stands for the
+    /// caller's.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.body.arguments.is_empty() && self.body.blocks.is_empty() && self.for_each.is_none()
+    }
+}
+
+impl ProviderRef {
+    pub(super) fn read(expression: &Expression) -> Result<Self> {
+        let expression = expression.unquoted()?;
+        let wrong = || {
+            expression
+                .span()
+                .invalid("want a provider, such as aws or aws.west")
+        };
+        let reference = Reference::of(&expression.expr).ok_or_else(wrong)?;
+
+        let (alias, key) = match reference.steps[..] {
+            [] => (None, None),
+            [Step::Name(alias)] => (Some(alias.to_owned()), None),
+            [Step::Name(alias), Step::Index(key)] => {
+                (Some(alias.to_owned()), Some(expression.part(key)))
+            }
+            _ => return Err(wrong()),
+        };
+        Ok(Self {
+            name: LocalName {
+                provider: reference.root.to_owned(),
+                alias,
+            },
+            key,
+            span: expression.span(),
+        })
+    }
+
+    /// Returns the default configuration of the provider that the first word of a type names.
+    pub(super) fn implied_by(kind: &str, span: &Span) -> Self {
+        let provider = kind.split('_').next().unwrap_or(kind).to_owned();
+        Self {
+            name: LocalName {
+                provider,
+                alias: None,
+            },
+            key: None,
+            span: span.clone(),
+        }
+    }
+}
+
+impl RequiredProvider {
+    pub(super) fn read(argument: &Argument) -> Result<Self> {
+        if !matches!(*argument.value.expr.kind, Kind::Object(_)) {
+            return Ok(Self {
+                version: Some(argument.value.text()?),
+                ..Self::default()
+            });
+        }
+
+        let mut body = argument.value.as_body()?;
+        let required = Self {
+            source: body.take_text("source")?.map(|it| full_source(&it)),
+            version: body.take_text("version")?,
+            aliases: body
+                .take_addresses("configuration_aliases")?
+                .iter()
+                .map(ProviderRef::read)
+                .collect::<Result<_>>()?,
+        };
+        body.finish()?;
+        Ok(required)
+    }
+}
+
+impl fmt::Display for LocalName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.alias {
+            Some(alias) => write!(f, "{}.{alias}", self.provider),
+            None => f.write_str(&self.provider),
+        }
+    }
+}

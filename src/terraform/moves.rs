@@ -1,0 +1,279 @@
+//! Decides what becomes of a record whose address is no longer declared: the rules of `moved` and
+//! `removed`, and the moves that adding or removing `count` implies.
+
+use crate::configuration::Configuration;
+use crate::error::{Error, Result};
+use crate::module::resource::{Category, Repeat};
+use crate::module::statement::{Segment, constant_address};
+use crate::source::Source;
+use crate::syntax::Expression;
+use pravo_state::record::tfstate::InstanceName;
+use pravo_state::{Address, Mode, RecordedLifecycle, Step};
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::collections::HashMap;
+
+/// The rules of a folder for its records. All maps are by addresses without keys.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Moves {
+    /// The `moved` blocks, by their `from`.
+    moved: HashMap<String, Vec<Rule>>,
+    /// The value of `destroy` in each `removed` block.
+    removed: HashMap<String, bool>,
+    /// The managed resources and the calls.
+    blocks: HashMap<String, Declared>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Rule {
+    /// The module with its block, and its index among the `moved` blocks there.
+    pub(crate) place: (usize, usize),
+    /// The number of calls that lead to that module. The rule holds in each of its instances.
+    depth: usize,
+    from: Vec<Segment>,
+    to: Vec<Segment>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Declared {
+    /// The key that a single instance had before, and the one that it gets.
+    implied_move: Option<(Option<Step>, Option<Step>)>,
+    lifecycle: RecordedLifecycle,
+}
+
+/// The future of a record.
+pub struct Fate {
+    /// Its address after all moves, which may be the same and need not be declared.
+    pub address: Address,
+    /// The settings that decide about its object if that address is not declared. Without any,
+    /// those in the record do.
+    pub lifecycle: Option<RecordedLifecycle>,
+}
+
+impl Moves {
+    pub(crate) fn of(configuration: &Configuration) -> Result<Self> {
+        let mut moves = Self::default();
+        for called in &configuration.modules {
+            let prefix = called.prefix();
+            for resource in called
+                .text
+                .resources
+                .iter()
+                .filter(|it| it.category == Category::Managed)
+            {
+                let lifecycle = RecordedLifecycle {
+                    prevent_destroy: resource.lifecycle.prevent_destroy,
+                    create_before_destroy: resource.lifecycle.create_before_destroy,
+                    forget: false,
+                };
+                moves.declare(format!("{prefix}{resource}"), &resource.repeat, lifecycle);
+            }
+            for call in &called.text.calls {
+                moves.declare(
+                    format!("{prefix}module.{}", call.name),
+                    &call.repeat,
+                    RecordedLifecycle::default(),
+                );
+            }
+        }
+
+        for (module, called) in configuration.modules.iter().enumerate() {
+            for removed in &called.text.removed {
+                let block = called.prefix() + &without_keys(&removed.from);
+                if moves.blocks.contains_key(&block) {
+                    return Err(removed
+                        .span
+                        .invalid(format!("{block} is still declared"))
+                        .with_help("delete its block, or this one"));
+                }
+                *moves.removed.entry(block).or_insert(true) &= removed.destroy;
+            }
+            for (index, moved) in called.text.moved.iter().enumerate() {
+                let rule = Rule {
+                    place: (module, index),
+                    depth: called.path.len(),
+                    from: moved.from.clone(),
+                    to: moved.to.clone(),
+                };
+                moves
+                    .add(&called.prefix(), rule)
+                    .map_err(|error| error.at(moved.span.clone()))?;
+            }
+        }
+        Ok(moves)
+    }
+
+    fn declare(&mut self, block: String, repeat: &Repeat, lifecycle: RecordedLifecycle) {
+        let first = Some(Step::Index(0));
+        let implied_move = match repeat {
+            Repeat::Once | Repeat::Enabled(_) => Some((first, None)),
+            Repeat::Count(_) => Some((None, first)),
+            Repeat::ForEach(_) => None,
+        };
+        self.blocks.insert(
+            block,
+            Declared {
+                implied_move,
+                lifecycle,
+            },
+        );
+    }
+
+    fn add(&mut self, prefix: &str, rule: Rule) -> Result<()> {
+        // A block that names an instance takes the place of the implied move.
+        for address in [&rule.from, &rule.to] {
+            if !rule.keeps_key()
+                && let Some(block) = self
+                    .blocks
+                    .get_mut(&(prefix.to_owned() + &without_keys(address)))
+            {
+                block.implied_move = None;
+            }
+        }
+
+        let others = self
+            .moved
+            .entry(prefix.to_owned() + &without_keys(&rule.from))
+            .or_default();
+        if others.iter().any(|it| {
+            it.from == rule.from && it.keeps_key() == rule.keeps_key() && it.to != rule.to
+        }) {
+            return Err(Error::invalid(
+                "another moved block takes the same object elsewhere",
+            ));
+        }
+        others.push(rule);
+        Ok(())
+    }
+
+    /// Returns the future of the resource that is recorded under a name.
+    pub fn fate(&self, name: &InstanceName) -> Fate {
+        let mut address = segments(name);
+        let mut used = Vec::new();
+        while let Some(rule) = self.rule_for(&address, &used) {
+            rule.apply(&mut address);
+            used.push(rule.place);
+        }
+
+        let mut lifecycle = None;
+        for end in 0..address.len() {
+            let block = without_keys(&address[..=end]);
+            if let Some(destroy) = self.removed.get(&block) {
+                lifecycle = Some(RecordedLifecycle {
+                    forget: !destroy,
+                    ..RecordedLifecycle::default()
+                });
+            }
+
+            let Some(declared) = self.blocks.get(&block) else {
+                continue;
+            };
+            if let Some((old, new)) = &declared.implied_move
+                && address[end].key == *old
+            {
+                address[end].key.clone_from(new);
+            }
+            if !address[end].is_module() {
+                lifecycle = Some(declared.lifecycle);
+            }
+        }
+        Fate {
+            address: record_address(&address),
+            lifecycle,
+        }
+    }
+
+    /// Returns a rule that would move an instance away.
+    pub(crate) fn rule_moving(&self, name: &InstanceName) -> Option<&Rule> {
+        if self.moved.is_empty() {
+            return None;
+        }
+        self.rule_for(&segments(name), &[])
+    }
+
+    /// Returns the most specific rule for an address, among those that are not used yet.
+    fn rule_for(&self, address: &[Segment], used: &[(usize, usize)]) -> Option<&Rule> {
+        let candidates = (1..=address.len())
+            .filter_map(|length| self.moved.get(&without_keys(&address[..length])));
+        let fitting = candidates
+            .flatten()
+            .filter(|rule| rule.fits(address) && !used.contains(&rule.place));
+        fitting.min_by_key(|rule| (Reverse(rule.depth + rule.from.len()), rule.keeps_key()))
+    }
+}
+
+impl Rule {
+    /// Returns true if it moves a whole block, whose instances keep their keys.
+    fn keeps_key(&self) -> bool {
+        self.from
+            .last()
+            .into_iter()
+            .chain(self.to.last())
+            .all(|it| it.key.is_none())
+    }
+
+    /// Compares the keys of an address whose names are those of `from`.
+    fn fits(&self, address: &[Segment]) -> bool {
+        let compared = self.from.len() - usize::from(self.keeps_key());
+        address[self.depth..].starts_with(&self.from[..compared])
+    }
+
+    fn apply(&self, address: &mut Vec<Segment>) {
+        let old = self.depth..self.depth + self.from.len();
+        let mut new = self.to.clone();
+        if self.keeps_key()
+            && let Some(last) = new.last_mut()
+        {
+            last.key = address[old.end - 1].key.clone();
+        }
+        address.splice(old, new);
+    }
+}
+
+fn without_keys(address: &[Segment]) -> String {
+    Vec::from_iter(address.iter().map(Segment::block)).join(".")
+}
+
+fn segments(name: &InstanceName) -> Vec<Segment> {
+    let calls = name.modules.iter().cloned().map(|(name, key)| Segment {
+        kind: "module".to_owned(),
+        name,
+        key,
+    });
+    calls
+        .chain([Segment {
+            kind: name.kind.clone(),
+            name: name.name.clone(),
+            key: name.key.clone(),
+        }])
+        .collect()
+}
+
+/// Returns the address of a record, or the one that the records of a module begin with.
+pub(crate) fn record_address(address: &[Segment]) -> Address {
+    let Some((last, calls)) = address.split_last() else {
+        return Address::from_steps(&[]);
+    };
+    let (mode, kind) = match last.kind.strip_prefix("data.") {
+        Some(kind) => (Mode::Data, kind),
+        None => (Mode::Managed, last.kind.as_str()),
+    };
+
+    let name = InstanceName {
+        modules: calls
+            .iter()
+            .map(|it| (it.name.clone(), it.key.clone()))
+            .collect(),
+        mode,
+        kind: kind.to_owned(),
+        name: last.name.clone(),
+        key: last.key.clone(),
+    };
+    name.record_address()
+}
+
+/// Reads an address in Terraform's spelling, such as `module.site["eu"].aws_vpc.main`.
+pub fn parse_address(text: &str) -> Option<Address> {
+    let expression = Expression::parse(&Source::new("", text)).ok()?;
+    Some(record_address(&constant_address(&expression).ok()?))
+}

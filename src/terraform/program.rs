@@ -1,0 +1,214 @@
+//! Joins the text of a folder with the schemas of its providers, and checks all that needs no
+//! value.
+//!
+//! Afterwards each body fits its schema, each resource has its provider, each reference names
+//! something, and there is no cycle. That holds even for a block without instances. The next stage
+//! is [`Evaluation`](crate::Evaluation).
+
+pub(crate) mod content;
+pub(crate) mod graph;
+pub(crate) mod providers;
+pub(crate) mod uses;
+
+use crate::codes;
+use crate::configuration::{Configuration, ROOT};
+use crate::error::{Error, Errors, Result};
+use crate::host::Installation;
+use crate::module::names::Item;
+use crate::module::provider::BUILT_IN;
+use crate::module::resource::{Category, Resource};
+use crate::moves::Moves;
+use content::Content;
+use graph::{Graph, Symbol};
+use pravo_state::schema::Misplaced;
+use pravo_state::{Block, Diagnostic, ProviderSchema, Type};
+use providers::{Choice, ProviderBlock};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+/// A folder that is ready to be evaluated. It never changes.
+pub(crate) struct Program {
+    pub(crate) configuration: Configuration,
+    pub(crate) installation: Arc<dyn Installation>,
+    /// The schemas of the providers, by source.
+    pub(crate) schemas: BTreeMap<String, Arc<ProviderSchema>>,
+    pub(crate) providers: Vec<ProviderBlock>,
+    /// The resources of each module.
+    pub(crate) resources: Vec<Vec<Linked>>,
+    pub(crate) graph: Graph,
+    pub(crate) moves: Arc<Moves>,
+}
+
+/// The parts of a resource that depend on its provider.
+pub(crate) struct Linked {
+    pub(crate) schema: Arc<Typed>,
+    pub(crate) content: Content,
+    pub(crate) provider: Choice,
+    /// The indexes of the root's `import` blocks that name it.
+    pub(crate) imports: Vec<usize>,
+}
+
+/// A schema, and the type of its objects.
+pub(crate) struct Typed {
+    pub(crate) block: Block,
+    pub(crate) kind: Arc<Type>,
+}
+
+/// The schemas that are in use, by source, category and type.
+type Types = HashMap<(String, Category, String), Arc<Typed>>;
+
+impl Program {
+    pub(crate) fn link(
+        configuration: Configuration,
+        installation: Arc<dyn Installation>,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let mut schemas = BTreeMap::new();
+        for (source, requirement) in configuration.requirements() {
+            let schema = installation
+                .schema(&source, &requirement)
+                .map_err(Error::invalid)?;
+            schemas.insert(source, schema);
+        }
+        let mut program = Self {
+            moves: Moves::of(&configuration)?.into(),
+            providers: providers::blocks(&configuration, &schemas)?,
+            configuration,
+            installation,
+            schemas,
+            resources: Vec::new(),
+            graph: Graph::default(),
+        };
+
+        let mut errors = Errors::default();
+        let mut types = Types::new();
+        for (module, called) in program.configuration.modules.iter().enumerate() {
+            errors.keep(program.check_arguments(module));
+            errors.keep(program.check_passed_providers(module));
+            let resources = 0..called.text.resources.len();
+            let linked = resources
+                .filter_map(|it| errors.keep(program.link_resource(module, it, &mut types)));
+            program.resources.push(Vec::from_iter(linked));
+        }
+        errors.check()?;
+        program.link_imports()?;
+
+        let found = uses::find(&program)?;
+        program.graph = Graph::new(&program.configuration, &found.uses)?;
+        program.configuration.warnings.extend(found.warnings);
+        Ok(program)
+    }
+
+    /// Checks that the call of a module sets all required variables, and no others than it has.
+    fn check_arguments(&self, module: usize) -> Result<()> {
+        let Some((_, call)) = self.configuration.call_of(module) else {
+            return Ok(());
+        };
+        let text = self.configuration.text(module);
+
+        for (name, argument) in &call.arguments {
+            if text.names.get(&format!("var.{name}")).is_none() {
+                let error = Error::new(
+                    codes::UNDEFINED_FIELD,
+                    format!("module.{} has no variable {name}", call.name),
+                );
+                return Err(error
+                    .at(argument.span.clone())
+                    .suggesting(name, text.variables.iter().map(|it| it.name.as_str())));
+            }
+        }
+        for variable in &text.variables {
+            if variable.default.is_none() && !call.arguments.contains_key(&variable.name) {
+                let error = call.span.invalid(format!(
+                    "module.{} needs the argument {}",
+                    call.name, variable.name
+                ));
+                return Err(error.through(variable.span.clone()));
+            }
+        }
+        Ok(())
+    }
+
+    fn link_resource(&self, module: usize, index: usize, types: &mut Types) -> Result<Linked> {
+        let resource = &self.configuration.text(module).resources[index];
+        let provider = self.choose_provider(
+            Symbol::new(module, Item::ResourceKeys(index)),
+            &resource.provider,
+        )?;
+        let source = &self.providers[provider.block].name.source;
+
+        let key = (source.clone(), resource.category, resource.kind.clone());
+        let schema = match types.get(&key) {
+            Some(schema) => Arc::clone(schema),
+            None => self.schema_of(source, resource)?.into(),
+        };
+        types.insert(key, Arc::clone(&schema));
+
+        for (path, span) in &resource.lifecycle.ignored {
+            if let Err(why @ (Misplaced::Missing | Misplaced::InSet)) = schema.block.locate(path) {
+                return Err(span.invalid(format!("ignore_changes: {path}: {why}")));
+            }
+        }
+
+        let content = Content::read(resource.body.clone(), &schema.block);
+        let content = content
+            .map_err(|error| error.about(&resource.to_string()).at(resource.span.clone()))?;
+        Ok(Linked {
+            schema,
+            content,
+            provider,
+            imports: Vec::new(),
+        })
+    }
+
+    fn schema_of(&self, source: &str, resource: &Resource) -> Result<Typed> {
+        let offer = &self.schemas[source];
+        let (types, noun) = match resource.category {
+            Category::Managed => (&offer.resources, "resource"),
+            Category::Data => (&offer.data_sources, "data source"),
+            Category::Ephemeral => (&offer.ephemerals, "ephemeral resource"),
+        };
+
+        let kind = &resource.kind;
+        match types.get(kind) {
+            Some(schema) => Ok(Typed {
+                block: schema.block.clone(),
+                kind: schema.block.implied_type().into(),
+            }),
+            None if source == BUILT_IN && kind == "terraform_remote_state" => {
+                Err(resource.span.unsupported(kind))
+            }
+            None => Err(resource
+                .span
+                .invalid(format!("the provider {source} has no {noun} {kind}"))
+                .with_help("\"pravo schema WORD\" searches its types")),
+        }
+    }
+
+    fn link_imports(&mut self) -> Result<()> {
+        for (index, import) in self.configuration.text(ROOT).imports.iter().enumerate() {
+            let Some((module, Item::Resource(target))) =
+                self.configuration.find_block(ROOT, &import.to)
+            else {
+                return Err(import
+                    .span
+                    .invalid("the target of this import is not a declared resource"));
+            };
+
+            let resource = &self.configuration.text(module).resources[target];
+            if resource.category != Category::Managed {
+                return Err(import
+                    .span
+                    .invalid("only a managed resource can be imported"));
+            }
+            if let Some(provider) = &import.provider
+                && provider.name != resource.provider.name
+            {
+                return Err(provider
+                    .span
+                    .invalid(format!("{resource} has another provider")));
+            }
+            self.resources[module][target].imports.push(index);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,219 @@
+//! The edges between blocks, as the text has them.
+//!
+//! An item *reaches* each resource that it uses, directly or through variables, locals and outputs.
+//! As in Terraform, that includes text which is never evaluated, because modules rely on it for
+//! their order.
+
+use super::uses::items;
+use crate::codes;
+use crate::configuration::Configuration;
+use crate::error::{Error, Result};
+use crate::module::names::Item;
+use crate::module::resource::Category;
+use crate::source::Span;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+/// The most items that the message about a cycle names.
+const MAX_NAMED: usize = 10;
+
+/// An item of one module in the tree of calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct Symbol {
+    pub(crate) module: usize,
+    pub(crate) item: Item,
+}
+
+pub(super) type Uses = FxHashMap<Symbol, Vec<Use>>;
+
+pub(super) struct Use {
+    pub(super) symbol: Symbol,
+    pub(super) need: Need,
+    /// The reference, if one is written.
+    pub(super) span: Option<Span>,
+}
+
+/// The reason why one item uses another.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Need {
+    /// It reads the value, so it needs only the instances that this is made from.
+    Value,
+    /// It needs all instances.
+    Whole,
+    /// It needs all instances, and a data source is not read before their changes are applied.
+    Changes,
+}
+
+/// A block that an item reaches: a resource, or the keys of a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct Reached {
+    pub(crate) block: Symbol,
+    /// The way there stays inside the instance of the module that is so many calls below the root.
+    pub(crate) depth: usize,
+    /// True if all its instances are needed, whichever of them are read.
+    pub(crate) is_whole: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Graph {
+    /// All items, each after those that it uses.
+    pub(crate) order: Vec<Symbol>,
+    reach: FxHashMap<Symbol, Vec<Reached>>,
+    /// For each data source and call, the resources whose changes defer a read.
+    awaited: FxHashMap<Symbol, Vec<Reached>>,
+}
+
+impl Symbol {
+    pub(crate) fn new(module: usize, item: Item) -> Self {
+        Self { module, item }
+    }
+
+    pub(crate) fn category(self, configuration: &Configuration) -> Option<Category> {
+        match self.item {
+            Item::Resource(index) => {
+                Some(configuration.text(self.module).resources[index].category)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Graph {
+    pub(super) fn new(configuration: &Configuration, uses: &Uses) -> Result<Self> {
+        let order = sorted(configuration, uses)?;
+        let mut graph = Self::default();
+
+        for symbol in order.iter().copied() {
+            let reach = graph.reached_by(configuration, symbol, uses[&symbol].iter());
+            if !reach.is_empty() {
+                graph.reach.insert(symbol, reach);
+            }
+
+            if matches!(symbol.item, Item::CallKeys(_))
+                || symbol.category(configuration) == Some(Category::Data)
+            {
+                let named = uses[&symbol].iter().filter(|it| it.need == Need::Changes);
+                let mut awaited = graph.reached_by(configuration, symbol, named);
+                awaited.retain(|it| it.block.category(configuration) == Some(Category::Managed));
+                if let Some((parent, call)) = configuration.modules[symbol.module].caller {
+                    awaited.extend(graph.awaited(Symbol::new(parent, Item::CallKeys(call))));
+                }
+                graph.awaited.insert(symbol, awaited);
+            }
+        }
+        Ok(Self { order, ..graph })
+    }
+
+    pub(crate) fn reach(&self, symbol: Symbol) -> &[Reached] {
+        self.reach.get(&symbol).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn awaited(&self, symbol: Symbol) -> &[Reached] {
+        self.awaited.get(&symbol).map_or(&[], Vec::as_slice)
+    }
+
+    fn reached_by<'a>(
+        &self,
+        configuration: &Configuration,
+        user: Symbol,
+        uses: impl Iterator<Item = &'a Use>,
+    ) -> Vec<Reached> {
+        let depth_of = |symbol: Symbol| configuration.modules[symbol.module].path.len();
+        let mut all = FxHashSet::default();
+
+        for Use { symbol, need, .. } in uses {
+            let depth = depth_of(user).min(depth_of(*symbol));
+            let mut is_whole = *need != Need::Value;
+            if matches!(symbol.item, Item::Resource(_) | Item::CallKeys(_)) {
+                all.insert(Reached {
+                    block: *symbol,
+                    depth,
+                    is_whole,
+                });
+            }
+
+            // An ephemeral resource has no record, so its readers take over its edges.
+            match symbol.category(configuration) {
+                Some(Category::Managed | Category::Data) => continue,
+                Some(Category::Ephemeral) => is_whole = true,
+                None => {}
+            }
+            all.extend(self.reach(*symbol).iter().map(|further| Reached {
+                block: further.block,
+                depth: depth.min(further.depth),
+                is_whole: is_whole || further.is_whole,
+            }));
+        }
+        all.into_iter().collect()
+    }
+}
+
+/// Returns all items, each after those that it uses, and otherwise in the order of the text.
+fn sorted(configuration: &Configuration, uses: &Uses) -> Result<Vec<Symbol>> {
+    let modules = configuration.modules.iter().enumerate();
+    let all =
+        modules.flat_map(|(module, it)| items(&it.text).map(move |item| Symbol::new(module, item)));
+    let mut order = Vec::with_capacity(uses.len());
+    let mut is_done = FxHashMap::default();
+
+    for first in all {
+        if *is_done.entry(first).or_insert(false) {
+            continue;
+        }
+
+        // Each item on the way, with the number of its uses that were followed.
+        let mut way = vec![(first, 0)];
+        while let Some((symbol, followed)) = way.pop() {
+            let Some(next) = uses[&symbol].get(followed) else {
+                is_done.insert(symbol, true);
+                order.push(symbol);
+                continue;
+            };
+
+            way.push((symbol, followed + 1));
+            match is_done.get(&next.symbol) {
+                Some(true) => {}
+                Some(false) => {
+                    let ring = way.iter().skip_while(|(it, _)| *it != next.symbol);
+                    return Err(cycle(
+                        configuration,
+                        ring.map(|(it, followed)| (*it, &uses[it][followed - 1])),
+                    ));
+                }
+                None => {
+                    is_done.insert(next.symbol, false);
+                    way.push((next.symbol, 0));
+                }
+            }
+        }
+    }
+    Ok(order)
+}
+
+/// Returns the error for a ring of items, each with its use of the next.
+fn cycle<'a>(
+    configuration: &Configuration,
+    ring: impl Iterator<Item = (Symbol, &'a Use)>,
+) -> Error {
+    let written =
+        Vec::from_iter(ring.filter_map(|(symbol, next)| Some((symbol, next.span.clone()?))));
+    let mut names = Vec::from_iter(written.iter().take(MAX_NAMED).map(|(symbol, _)| {
+        let called = &configuration.modules[symbol.module];
+        called.prefix() + called.text.names.describe(symbol.item)
+    }));
+    if written.len() > MAX_NAMED {
+        names.push(format!("and {} more", written.len() - MAX_NAMED));
+    }
+
+    let message = match &names[..] {
+        [only] => format!("{only} depends on itself"),
+        _ => format!(
+            "these depend on each other in a cycle: {}",
+            names.join(", ")
+        ),
+    };
+    written
+        .into_iter()
+        .fold(Error::new(codes::CYCLE, message), |error, (_, span)| {
+            error.through(span)
+        })
+}

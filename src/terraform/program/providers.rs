@@ -1,0 +1,225 @@
+//! Decides which provider configuration each resource uses.
+//!
+//! A module has its own blocks and those that its call passes. It also inherits each default
+//! configuration of its caller, by source. A source without a block has an empty one in the root.
+
+use super::Program;
+use super::content::Content;
+use super::graph::Symbol;
+use crate::configuration::{Configuration, ROOT};
+use crate::error::{Error, Result};
+use crate::module::names::Item;
+use crate::module::provider::{LocalName, ProviderRef};
+use crate::source::Span;
+use crate::syntax::Expression;
+use pravo_state::ProviderSchema;
+use pravo_state::record::tfstate::ProviderName;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+/// A provider configuration, with one instance or one for each key of its `for_each`.
+#[derive(Default)]
+pub(crate) struct ProviderBlock {
+    pub(crate) name: ProviderName,
+    /// Its block, unless it is an empty default that nobody wrote.
+    pub(crate) written: Option<(Symbol, Span)>,
+    pub(crate) has_keys: bool,
+    pub(crate) content: Content,
+}
+
+/// The configuration that a resource uses.
+pub(crate) struct Choice {
+    /// Its index in [`Program::providers`].
+    pub(crate) block: usize,
+    /// The expression that picks its instance, and the keys of the resource or call that has it.
+    pub(crate) key: Option<(Expression, Symbol)>,
+}
+
+/// Returns all configurations of a folder.
+pub(super) fn blocks(
+    configuration: &Configuration,
+    schemas: &BTreeMap<String, Arc<ProviderSchema>>,
+) -> Result<Vec<ProviderBlock>> {
+    let mut all = Vec::new();
+    for (module, called) in configuration.modules.iter().enumerate() {
+        for (index, provider) in called.text.providers.iter().enumerate() {
+            if module != ROOT && provider.is_empty() {
+                continue;
+            }
+            check_single_instance(configuration, module)
+                .map_err(|error| error.through(provider.span.clone()))?;
+
+            let source = called.text.source_of(&provider.name.provider);
+            let content = Content::read(provider.body.clone(), &schemas[&source].provider.block);
+            all.push(ProviderBlock {
+                name: ProviderName {
+                    modules: called.path.clone(),
+                    source,
+                    alias: provider.name.alias.clone(),
+                    each: None,
+                },
+                written: Some((
+                    Symbol::new(module, Item::Provider(index)),
+                    provider.span.clone(),
+                )),
+                has_keys: provider.for_each.is_some(),
+                content: content
+                    .map_err(|error| error.about(&format!("provider {}", provider.name)))?,
+            });
+        }
+    }
+
+    for source in schemas.keys() {
+        let name = ProviderName {
+            source: source.clone(),
+            ..ProviderName::default()
+        };
+        if all.iter().all(|it| it.name != name) {
+            all.push(ProviderBlock {
+                name,
+                ..ProviderBlock::default()
+            });
+        }
+    }
+
+    let mut by_key = HashMap::new();
+    for ProviderBlock { name, .. } in &all {
+        if let Some(other) = by_key.insert(name.key(), name) {
+            return Err(Error::unsupported("two providers of the same name")
+                .about(&format!("{other} and {name}")));
+        }
+    }
+    Ok(all)
+}
+
+fn check_single_instance(configuration: &Configuration, mut module: usize) -> Result<()> {
+    while let Some((parent, call)) = configuration.call_of(module) {
+        if let Some(repeat) = call.repeat.expression() {
+            return Err(repeat.span().invalid(
+                "a module that configures a provider can't have count, for_each or enabled",
+            ));
+        }
+        module = parent;
+    }
+    Ok(())
+}
+
+impl Program {
+    /// Resolves a reference in a resource or a call. `owner` stands for the keys of that block.
+    pub(super) fn choose_provider(&self, owner: Symbol, reference: &ProviderRef) -> Result<Choice> {
+        let name = &reference.name;
+        let source = self
+            .configuration
+            .text(owner.module)
+            .source_of(&name.provider);
+        let Some(mut choice) = self.find_provider(owner.module, &source, name.alias.as_deref())?
+        else {
+            let error = reference
+                .span
+                .invalid(format!("there is no provider configuration {name}"));
+            return Err(
+                error.with_help("add its provider block, or pass it to the module in providers")
+            );
+        };
+
+        let needs_key = self.providers[choice.block].has_keys && choice.key.is_none();
+        match (&reference.key, needs_key) {
+            (Some(key), true) => choice.key = Some((key.clone(), owner)),
+            (None, false) => {}
+            (None, true) => {
+                return Err(reference
+                    .span
+                    .invalid(format!("{name} has for_each, so it needs a key")));
+            }
+            (Some(key), false) => {
+                return Err(key.span().invalid(format!("{name} has no for_each")));
+            }
+        }
+        Ok(choice)
+    }
+
+    fn find_provider(
+        &self,
+        module: usize,
+        source: &str,
+        alias: Option<&str>,
+    ) -> Result<Option<Choice>> {
+        let called = &self.configuration.modules[module];
+        let is_own = |it: &ProviderBlock| {
+            it.name.source == source
+                && it.name.alias.as_deref() == alias
+                && it.name.modules == called.path
+        };
+        if let Some(block) = self.providers.iter().position(is_own) {
+            return Ok(Some(Choice { block, key: None }));
+        }
+        let Some((parent, call)) = called.caller else {
+            return Ok(None);
+        };
+
+        let is_wanted = |name: &LocalName| {
+            name.alias.as_deref() == alias && called.text.source_of(&name.provider) == source
+        };
+        let passed = &self.configuration.text(parent).calls[call].providers;
+        match passed.iter().find(|(inner, _)| is_wanted(inner)) {
+            Some((_, outer)) => {
+                let choice =
+                    self.choose_provider(Symbol::new(parent, Item::CallKeys(call)), outer)?;
+                let found = &self.providers[choice.block].name.source;
+                if found != source {
+                    return Err(outer.span.invalid(format!(
+                        "the module wants the provider {source}, and this is {found}"
+                    )));
+                }
+                Ok(Some(choice))
+            }
+            None if alias.is_none() => self.find_provider(parent, source, None),
+            None => Ok(None),
+        }
+    }
+
+    /// Checks that the call of a module passes all its `configuration_aliases`, and none that it
+    /// ignores.
+    pub(super) fn check_passed_providers(&self, module: usize) -> Result<()> {
+        let Some((_, call)) = self.configuration.call_of(module) else {
+            return Ok(());
+        };
+        let text = self.configuration.text(module);
+        let is_passed = |name: &LocalName| call.providers.iter().any(|(inner, _)| inner == name);
+
+        for ProviderRef { name, span, .. } in
+            text.required_providers.values().flat_map(|it| &it.aliases)
+        {
+            if self
+                .find_provider(
+                    module,
+                    &text.source_of(&name.provider),
+                    name.alias.as_deref(),
+                )?
+                .is_none()
+            {
+                return Err(call
+                    .span
+                    .invalid(format!(
+                        "module.{} needs {name} in its providers",
+                        call.name
+                    ))
+                    .through(span.clone()));
+            }
+        }
+        if let Some(own) = text
+            .providers
+            .iter()
+            .find(|it| !it.is_empty() && is_passed(&it.name))
+        {
+            return Err(call
+                .span
+                .invalid(format!(
+                    "module.{} configures {} itself",
+                    call.name, own.name
+                ))
+                .through(own.span.clone()));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,385 @@
+//! Resolves every reference, and lists the items that each item uses.
+
+use super::Program;
+use super::graph::{Need, Symbol, Use, Uses};
+use crate::codes;
+use crate::configuration::ROOT;
+use crate::error::{Error, Errors, Result};
+use crate::eval::references::{self, Key, Reference, Step};
+use crate::module::Module;
+use crate::module::condition::Condition;
+use crate::module::names::{Item, Target};
+use crate::module::resource::Category;
+use crate::syntax::Expression;
+use pravo_state::{Diagnostic, Type};
+
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) uses: Uses,
+    /// A warning for each use of a deprecated variable or output.
+    pub(super) warnings: Vec<Diagnostic>,
+    errors: Errors,
+}
+
+/// Returns the uses of all items.
+pub(super) fn find(program: &Program) -> Result<Found, Vec<Diagnostic>> {
+    let mut found = Found::default();
+    for (module, called) in program.configuration.modules.iter().enumerate() {
+        for item in items(&called.text) {
+            let mut finder = Finder {
+                program,
+                module,
+                uses: Vec::new(),
+                found: &mut found,
+            };
+            if let Some((parent, call)) = called.caller {
+                finder.add(parent, Item::CallKeys(call), Need::Value);
+            }
+            finder.item(item);
+
+            let uses = finder.uses;
+            found.uses.insert(Symbol::new(module, item), uses);
+        }
+    }
+    found.errors.check()?;
+    Ok(found)
+}
+
+/// Checks the references of an expression that is typed into the console.
+pub(crate) fn check(program: &Program, expression: &Expression) -> Result<(), Vec<Diagnostic>> {
+    let mut found = Found::default();
+    Finder {
+        program,
+        module: ROOT,
+        uses: Vec::new(),
+        found: &mut found,
+    }
+    .read([expression], &[], Need::Value);
+    found.errors.check()
+}
+
+/// Returns all items of a module, its resources and calls first.
+pub(super) fn items(module: &Module) -> impl Iterator<Item = Item> {
+    let each = |count: usize, item: fn(usize) -> Item| (0..count).map(item);
+    [
+        each(module.resources.len(), Item::Resource),
+        each(module.resources.len(), Item::ResourceKeys),
+        each(module.calls.len(), Item::Call),
+        each(module.calls.len(), Item::CallKeys),
+        each(module.variables.len(), Item::Given),
+        each(module.variables.len(), Item::Variable),
+        each(module.locals.len(), Item::Local),
+        each(module.outputs.len(), Item::Output),
+        each(module.providers.len(), Item::Provider),
+        each(module.checks.len(), Item::Check),
+        each(module.imports.len(), Item::Import),
+    ]
+    .into_iter()
+    .flatten()
+}
+
+/// Collects the uses of one item.
+struct Finder<'a> {
+    program: &'a Program,
+    /// The module in which references are resolved.
+    module: usize,
+    uses: Vec<Use>,
+    found: &'a mut Found,
+}
+
+impl<'a> Finder<'a> {
+    fn item(&mut self, item: Item) {
+        let text = self.text();
+        match item {
+            Item::Given(index) => self.argument(index),
+            Item::Variable(index) => self.validation(index),
+            Item::Local(index) => self.read([&text.locals[index]], &[], Need::Value),
+            Item::Output(index) => {
+                let output = &text.outputs[index];
+                self.read([&output.value], &[], Need::Value);
+                self.read(expressions(&output.preconditions), &[], Need::Whole);
+                self.depends_on(&output.depends_on);
+            }
+            Item::ResourceKeys(index) => {
+                self.read(text.resources[index].repeat.expression(), &[], Need::Value);
+                for import in &self.program.resources[self.module][index].imports {
+                    self.add(ROOT, Item::Import(*import), Need::Whole);
+                }
+            }
+            Item::Resource(index) => self.resource(index),
+            Item::CallKeys(index) => {
+                self.read(text.calls[index].repeat.expression(), &[], Need::Value);
+                self.depends_on(&text.calls[index].depends_on);
+            }
+            Item::Call(index) => self.whole_call(index),
+            Item::Provider(index) => self.provider(index),
+            Item::Check(index) => self.read(expressions(&text.checks[index]), &[], Need::Value),
+            Item::Import(index) => {
+                let import = &text.imports[index];
+                let keys = import.to.iter().filter_map(|it| it.key.as_ref());
+                self.read(&import.for_each, &[], Need::Value);
+                self.read(
+                    keys.chain([&import.id]),
+                    import.for_each.as_ref().map(|_| "each").as_slice(),
+                    Need::Value,
+                );
+            }
+        }
+        self.refuse_scoped_data(item);
+    }
+
+    fn argument(&mut self, variable: usize) {
+        let variable = &self.text().variables[variable];
+        if let Some((parent, call)) = self.program.configuration.call_of(self.module)
+            && let Some(argument) = call.arguments.get(&variable.name)
+        {
+            self.module = parent;
+            self.read(
+                [&argument.value],
+                call.repeat.variable().as_slice(),
+                Need::Value,
+            );
+            self.warn_if_deprecated(
+                variable.deprecated.as_deref(),
+                &variable.name,
+                &argument.value,
+            );
+        }
+    }
+
+    /// A validation reads variables as they were given, so that two may check each other.
+    fn validation(&mut self, variable: usize) {
+        self.read(
+            expressions(&self.text().variables[variable].validations),
+            &[],
+            Need::Whole,
+        );
+        self.uses
+            .retain(|it| it.symbol.item != Item::Variable(variable));
+        for Use { symbol, .. } in &mut self.uses {
+            if let Item::Variable(other) = symbol.item {
+                symbol.item = Item::Given(other);
+            }
+        }
+        self.add(self.module, Item::Given(variable), Need::Value);
+    }
+
+    fn resource(&mut self, index: usize) {
+        let resource = &self.text().resources[index];
+        let linked = &self.program.resources[self.module][index];
+        let mut bound = Vec::from_iter(resource.repeat.variable());
+
+        self.read(resource.repeat.expression(), &[], Need::Value);
+        linked.content.visit(&bound, &mut |expression, bound| {
+            self.read([expression], bound, Need::Value)
+        });
+        self.read(
+            &resource.lifecycle.replace_triggered_by,
+            &bound,
+            Need::Value,
+        );
+        self.read(expressions(&resource.preconditions), &bound, Need::Value);
+        bound.push("self");
+        self.read(expressions(&resource.postconditions), &bound, Need::Value);
+
+        // A data source waits for the changes of each resource that it names itself.
+        for named in self
+            .uses
+            .iter_mut()
+            .filter(|_| resource.category == Category::Data)
+        {
+            if named.symbol.category(&self.program.configuration) == Some(Category::Managed) {
+                named.need = Need::Changes;
+            }
+        }
+
+        self.depends_on(&resource.depends_on);
+        self.add(self.module, Item::ResourceKeys(index), Need::Value);
+        if let Some((provider, _)) = self.program.providers[linked.provider.block].written {
+            self.add(provider.module, provider.item, Need::Whole);
+        }
+        if let Some((key, owner)) = &linked.provider.key {
+            self.module = owner.module;
+            self.read([key], &["count", "each"], Need::Value);
+        }
+    }
+
+    fn whole_call(&mut self, index: usize) {
+        let configuration = &self.program.configuration;
+        let child = configuration.modules[self.module].children[index];
+        let text = configuration.text(child);
+
+        self.add(self.module, Item::CallKeys(index), Need::Value);
+        for item in items(text) {
+            match item {
+                Item::Check(_) => {}
+                Item::Resource(at) if text.resources[at].check.is_some() => {}
+                _ => self.add(child, item, Need::Value),
+            }
+        }
+    }
+
+    fn provider(&mut self, index: usize) {
+        let for_each = &self.text().providers[index].for_each;
+        self.read(for_each, &[], Need::Value);
+
+        let symbol = Symbol::new(self.module, Item::Provider(index));
+        let mut blocks = self.program.providers.iter();
+        if let Some(block) =
+            blocks.find(|it| it.written.as_ref().is_some_and(|(own, _)| *own == symbol))
+        {
+            let bound = for_each.as_ref().map(|_| "each");
+            block
+                .content
+                .visit(bound.as_slice(), &mut |expression, bound| {
+                    self.read([expression], bound, Need::Value)
+                });
+        }
+    }
+
+    fn depends_on(&mut self, entries: &[Expression]) {
+        for entry in entries {
+            if Reference::of(&entry.expr).is_none_or(|it| it.literal_keys().len() < it.steps.len())
+            {
+                self.found.errors.add(
+                    entry
+                        .span()
+                        .invalid("want the address of a resource or a module"),
+                );
+            }
+        }
+        self.read(entries, &[], Need::Changes);
+    }
+
+    /// Adds the references of some expressions, except those to the names that are bound there.
+    fn read<'e>(
+        &mut self,
+        all: impl IntoIterator<Item = &'e Expression>,
+        bound: &[&str],
+        need: Need,
+    ) {
+        for expression in all {
+            for reference in references::find(&expression.expr)
+                .iter()
+                .filter(|it| !bound.contains(&it.root))
+            {
+                let span = expression.source.span(&reference.expr.range);
+                match self.resolve(reference) {
+                    Ok(None) => {}
+                    Ok(Some(symbol)) => {
+                        if let Item::Output(index) = symbol.item {
+                            let output =
+                                &self.program.configuration.text(symbol.module).outputs[index];
+                            self.warn_if_deprecated(
+                                output.deprecated.as_deref(),
+                                &output.name,
+                                expression,
+                            );
+                        }
+                        self.uses.push(Use {
+                            symbol,
+                            need,
+                            span: Some(span),
+                        });
+                    }
+                    Err(error) => self.found.errors.add(error.at(span)),
+                }
+            }
+        }
+    }
+
+    fn resolve(&self, reference: &Reference<'_>) -> Result<Option<Symbol>> {
+        let keys = reference.literal_keys();
+        let (Target::Item(item), taken) = self.text().names.find(reference.root, &keys)? else {
+            return Ok(None);
+        };
+
+        if let Item::Resource(index) = item {
+            self.check_attribute(index, &reference.steps[taken..keys.len()])?;
+        }
+        if let Item::Call(index) = item
+            && let Some(name) = keys
+                .get(taken + usize::from(self.text().calls[index].repeat.has_keys()))
+                .and_then(Key::as_str)
+        {
+            let child = self.program.configuration.modules[self.module].children[index];
+            return Ok(Some(
+                match self.program.configuration.text(child).names.output(name) {
+                    Some(output) => Symbol::new(child, output),
+                    None => Symbol::new(self.module, Item::CallKeys(index)),
+                },
+            ));
+        }
+        Ok(Some(Symbol::new(self.module, item)))
+    }
+
+    /// Checks the steps after the name of a resource against its schema.
+    fn check_attribute(&self, index: usize, steps: &[Step<'_>]) -> Result<()> {
+        let resource = &self.text().resources[index];
+        let name = match (resource.repeat.has_keys(), steps) {
+            (true, [Step::Name(name), ..]) => {
+                let error = Error::invalid(format!(
+                    "{resource} has count or for_each, so it needs a key"
+                ));
+                return Err(error.with_help(format!("write {resource}[KEY].{name}")));
+            }
+            (true, [_, Step::Name(name), ..]) | (false, [Step::Name(name), ..]) => *name,
+            _ => return Ok(()),
+        };
+
+        match &*self.program.resources[self.module][index].schema.kind {
+            Type::Object(attributes, _) if !attributes.contains_key(name) => {
+                let error = Error::new(
+                    codes::UNDEFINED_FIELD,
+                    format!("{resource} has no attribute {name}"),
+                );
+                Err(error.suggesting(name, attributes.keys().map(String::as_str)))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses a use of the data source in a `check` block from outside of it, since its read may
+    /// fail.
+    fn refuse_scoped_data(&mut self, user: Item) {
+        for Use { symbol, span, .. } in &self.uses {
+            if let (Item::Resource(index), Some(span)) = (symbol.item, span)
+                && let Some(check) =
+                    self.program.configuration.text(symbol.module).resources[index].check
+                && user != Item::Check(check)
+            {
+                self.found
+                    .errors
+                    .add(span.invalid("only its own check block can read this data source"));
+            }
+        }
+    }
+
+    fn warn_if_deprecated(&mut self, advice: Option<&str>, name: &str, place: &Expression) {
+        if let Some(advice) = advice {
+            let warning = place
+                .span()
+                .invalid(format!("{name} is deprecated: {advice}"))
+                .into_warning();
+            if !self.found.warnings.contains(&warning) {
+                self.found.warnings.push(warning);
+            }
+        }
+    }
+
+    fn add(&mut self, module: usize, item: Item, need: Need) {
+        self.uses.push(Use {
+            symbol: Symbol::new(module, item),
+            need,
+            span: None,
+        });
+    }
+
+    fn text(&self) -> &'a Module {
+        self.program.configuration.text(self.module)
+    }
+}
+
+fn expressions(conditions: &[Condition]) -> impl Iterator<Item = &Expression> {
+    conditions.iter().flat_map(Condition::expressions)
+}

@@ -1,0 +1,100 @@
+//! Tests for the edges between instances.
+
+use super::Memory;
+use crate::evaluation::Outline;
+
+const PASSING_MODULE: &str = r#"
+    variable "in" {}
+    output "out" { value = var.in }
+"#;
+
+/// Declares `t.a` and `t.b` for the same keys, with `argument` in the second, beside `more`.
+fn outline(count: usize, more: &str, argument: &str) -> Outline {
+    let text = format!(
+        r#"
+        locals {{ keys = toset([for i in range({count}) : "k${{i}}"]) }}
+        resource "t" "a" {{ for_each = local.keys }}
+        resource "t" "b" {{
+          for_each = local.keys
+          {argument}
+        }}
+        {more}
+        "#
+    );
+    let host = Memory::new(&[("main.tf", &text), ("m/main.tf", PASSING_MODULE)]);
+    host.load().unwrap().declare().unwrap()
+}
+
+#[test]
+fn two_chained_loops_have_one_edge_for_each_key() {
+    for (more, value) in [
+        ("", "t.a[each.key].id"),
+        (
+            "locals { ids = {for k, v in t.a : k => upper(v.id)} }",
+            "local.ids[each.key]",
+        ),
+        (
+            "module \"m\" {\n source = \"./m\"\n in = t.a\n}",
+            "module.m.out[each.key].id",
+        ),
+        (
+            "module \"m\" {\n source = \"./m\"\n for_each = t.a\n in = each.value.id\n}",
+            "module.m[each.key].out",
+        ),
+    ] {
+        let nodes = outline(1000, more, &format!("name = {value}")).nodes;
+        assert_eq!(nodes.len(), 2000);
+        for (index, reader) in nodes[1000..].iter().enumerate() {
+            assert_eq!(reader.edges.nodes, [index], "{value}");
+        }
+    }
+}
+
+#[test]
+fn an_edge_stays_unless_no_plan_can_need_it() {
+    let other = r#"
+        resource "t" "c" {}
+        resource "t" "none" {
+          count = 0
+          name = t.c.id
+        }
+        locals { both = {a = t.a["k0"].id, c = t.c.id} }
+    "#;
+    for (argument, wanted) in [
+        ("depends_on = [t.a]", "t.a.k0 t.a.k1"),
+        ("depends_on = [t.none]", "t.c"),
+        ("name = local.both.a", "t.a.k0 t.c"),
+        ("name = true ? 1 : t.c.id", "t.c"),
+        ("name = t.a[t.c.name].id", "t.a.k0 t.a.k1 t.c"),
+        (
+            r#"name = t.a["k0"].id == "" ? t.a["k1"].id : """#,
+            "t.a.k0 t.a.k1",
+        ),
+        (
+            r#"name = try(t.a["k0"].tags.x, t.a["k1"].id)"#,
+            "t.a.k0 t.a.k1",
+        ),
+        (
+            r#"tags = {for k, v in t.a["k0"].tags : k => t.a[v].id}"#,
+            "t.a.k0 t.a.k1",
+        ),
+        (
+            "dynamic \"rule\" {\n for_each = t.a[\"k0\"].tags\n content { name = t.a[\"k1\"].id }\n}",
+            "t.a.k0 t.a.k1",
+        ),
+    ] {
+        let nodes = outline(2, other, argument).nodes;
+        let reader = nodes
+            .iter()
+            .find(|it| it.address.as_str() == "t.b.k0")
+            .unwrap();
+        let read = Vec::from_iter(
+            reader
+                .edges
+                .nodes
+                .iter()
+                .map(|it| nodes[*it].address.as_str()),
+        );
+        assert_eq!(read.join(" "), wanted, "{argument}");
+    }
+}
