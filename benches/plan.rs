@@ -1,6 +1,8 @@
 //! Whole commands on an estate, beside the peer in the same run: time, peak memory and calls of
 //! the provider. Then many applies at once on one state.
 //!
+//! pravo runs each case twice: in CUE, and on a copy of the peer's own `.tf` files.
+//!
 //! `cargo bench --bench plan [-- SIZE…]` (1,000 resources without sizes). The peer is `tofu` or
 //! `terraform` on the path, up to 10,000 resources. Without a peer the figures stand alone.
 //!
@@ -108,7 +110,11 @@ fn install(dir: &Path) -> Result<()> {
 fn beside_the_peer(dir: &Path, size: usize, peer: Option<&str>) -> Result<()> {
     estate::write(dir, size)?;
     once(&mut command(PRAVO, dir, "init"), &[0])?;
-    let earlier = earlier().filter(|_| size <= 10_000);
+    fs::create_dir(dir.join("folder"))?;
+fs::copy(dir.join("tf/main.tf"), dir.join("folder/main.tf"))?;
+once(&mut in_folder(dir, "init"), &[0])?;
+
+let earlier = earlier().filter(|_| size <= 10_000);
     if let Some(earlier) = &earlier {
         fs::create_dir(dir.join("earlier"))?;
         fs::copy(dir.join("pravo/main.cue"), dir.join("earlier/main.cue"))?;
@@ -125,13 +131,35 @@ fn beside_the_peer(dir: &Path, size: usize, peer: Option<&str>) -> Result<()> {
             let theirs = theirs.map_or_else(String::new, |calls| format!("{:>17} {calls:>9}", "|"));
             println!("{:<34} {calls:>9}{theirs}", "  calls of the provider");
         }
-        if let Some(earlier) = &earlier
+        folder_rows(dir, their_words, beside)?;
+if let Some(earlier) = &earlier
             && let Err(error) = rows("  the earlier build", earlier, dir, our_words, beside)
         {
             println!("  {error}");
         }
     }
     one_node(dir)
+}
+
+/// Prints what the peer's command takes when pravo runs it. A folder is evaluated anew each time, so
+/// these are also the figures after an edit.
+fn folder_rows(dir: &Path, words: &str, peer: Option<Figure>) -> Result<()> {
+    row("  the same .tf files", once(&mut in_folder(dir, words), &[0])?, peer);
+
+    if words.starts_with("plan") && !words.contains("-refresh") {
+        let settings = dir.join("folder/_pravo.cue");
+        fs::write(&settings, "$settings: refresh: \"24h\"\n")?;
+        let figure = median(RUNS.0, || Ok(()), || in_folder(dir, words))?;
+        row("    with a refresh age", figure, peer);
+        fs::remove_file(settings)?;
+    }
+    Ok(())
+}
+
+fn in_folder(dir: &Path, words: &str) -> Command {
+    let mut command = command(PRAVO, dir, words);
+    command.current_dir(dir.join("folder"));
+    command
 }
 
 /// Prints what a plan takes that reaches one node, and how much of that opens the state.

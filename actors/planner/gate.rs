@@ -200,14 +200,18 @@ impl Gate {
             _ => format!("{address}: would be destroyed, but {objection}"),
         });
         let advice = match objection {
-Objection::Protected if self.graph.is_terraform() => match self.graph.lifecycle_of_block(record) {
-Some(_) => "take prevent_destroy out of its block to allow that".to_owned(),
-None => "if it has a new name, add a moved block; to destroy it, add a removed block \
-                         with lifecycle { destroy = true }".to_owned(),
-},
+            Objection::Protected if self.graph.is_terraform() => {
+                match self.graph.lifecycle_of_block(record) {
+                    Some(_) => "take prevent_destroy out of its block to allow that".to_owned(),
+                    None => "if it has a new name, add a moved block; to destroy it, add a \
+                         removed block with lifecycle { destroy = true }"
+                        .to_owned(),
+                }
+            }
             Objection::Protected if self.nodes_naming(record).is_empty() => {
-                "if it has a new name, give that to its record with \"pravo state mv\"\n  to destroy it, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
-                 remove it"
+                "if it has a new name, give that to its record with \"pravo state mv\"\n  to \
+                 destroy it, put the resource back with $lifecycle: prevent_destroy: false, apply, \
+                 then remove it"
                     .to_owned()
             }
             _ => advice(address, objection),

@@ -2,6 +2,7 @@
 
 use crate::render::download::Progress;
 use crate::render::live::{self, Live};
+use crate::render::spelling::Spelling;
 use crate::render::{events, progress};
 use crate::system;
 use crate::ui::Ui;
@@ -19,6 +20,7 @@ pub(crate) struct Printer(Arc<Mutex<Terminal>>);
 struct Terminal {
     ui: Ui,
     downloads: Progress,
+    spelling: Spelling,
     /// True if a line of progress was printed since the last empty line.
     printed: bool,
     /// The running calls, where a terminal shows them.
@@ -32,6 +34,7 @@ impl Printer {
         Self(Arc::new(Mutex::new(Terminal {
             ui,
             downloads: Progress::new(ui),
+            spelling: Spelling::Cue,
             printed: false,
             live: None,
             drawn: false,
@@ -48,6 +51,7 @@ impl Printer {
                 let printer = self.clone();
                 std::thread::spawn(move || printer.draw_frames());
             }
+            Event::FolderLoaded { types } => terminal.spelling = Spelling::Terraform(types.clone()),
             Event::RunEnded => terminal.live = None,
             _ => {}
         }
@@ -112,7 +116,7 @@ impl Terminal {
         }
         if self.ui.events {
             self.ui.emit(events::of_run(event));
-        } else if let Some(line) = progress::line(event) {
+        } else if let Some(line) = progress::line(event, &self.spelling) {
             self.ui.progress(&line);
             self.printed = true;
         }
@@ -121,7 +125,7 @@ impl Terminal {
     fn draw(&mut self) {
         let view = self.live.as_ref().zip(system::window());
         let lines = view.map_or_else(Vec::new, |(live, (columns, rows))| {
-            live.lines(columns, rows, Instant::now())
+            live.lines(columns, rows, Instant::now(), &self.spelling)
         });
         if lines.is_empty() {
             self.erase();

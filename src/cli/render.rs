@@ -6,5 +6,6 @@ pub(crate) mod events;
 pub(crate) mod live;
 pub(crate) mod named;
 pub(crate) mod progress;
+pub(crate) mod spelling;
 
 pub(crate) use pravo_render::{paint, plan, text};

@@ -109,6 +109,12 @@ impl Run {
         mode: StartMode<'_>,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
+        if let Some(folder) = &specification.declarations().terraform {
+            context.emit(&Event::FolderLoaded {
+                types: folder.types.clone(),
+            });
+        }
+
         let clock = context.clock();
         let settings = specification.settings();
         let backend = settings.backend.clone();

@@ -180,7 +180,7 @@ impl fmt::Display for FindError {
                 constraint,
             } => write!(
                 f,
-                "{LOCK_FILE} holds {version} of the provider {source}, but $version asks for \
+                "{LOCK_FILE} holds {version} of the provider {source}, but the root asks for \
                  {constraint:?}; run \"pravo init -upgrade\" to choose another"
             ),
             Self::Override { source, directory } => write!(

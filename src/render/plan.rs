@@ -176,7 +176,12 @@ fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) 
     let Some(heading) = change.heading(kind.is_destroy) else {
         return;
     };
-    let heading = format!("# {subject} {heading}");
+    let lifecycle = if kind.is_terraform {
+        "lifecycle"
+    } else {
+        "$lifecycle"
+    };
+    let heading = format!("# {subject} {}", heading.replace("$lifecycle", lifecycle));
     out.push_str(&format!("  {}\n", paint.bold(&heading)));
     if let Some(author) = &change.extras.created {
         out.push_str(&format!("    // {} {author}\n", author.verb()));
@@ -184,7 +189,7 @@ fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) 
     push_body(out, change, &labels, style);
     for promise in change.lifecycle() {
         let glyph = paint.glyph("  ~");
-        out.push_str(&format!("{glyph} {labels} $lifecycle: {promise}\n"));
+        out.push_str(&format!("{glyph} {labels} {lifecycle}: {promise}\n"));
     }
     out.push('\n');
 }

@@ -35,6 +35,11 @@ pub enum Operation {
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Event {
+    /// A Terraform folder was loaded for a run.
+    FolderLoaded {
+        /// The types of its resources and data sources. They tell the keys in an address from its names.
+        types: std::collections::BTreeSet<String>,
+    },
     /// A plan, apply, import or drift check started, and can be cancelled from now on.
     RunStarted,
     /// The run ended, together with its provider processes.

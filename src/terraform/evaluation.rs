@@ -191,7 +191,11 @@ impl Evaluation {
 
         let frame = instance.owner.clone().map(|owner| Frame::new(self, owner));
         let mut evaluator = Evaluator::new(frame.as_ref().map(|it| it as _));
-        decode(&mut evaluator, &block.content, schema, Ephemerals::Anywhere).map_err(|error| {
+        let config = block
+            .content
+            .check_required(schema)
+            .and_then(|()| decode(&mut evaluator, &block.content, schema, Ephemerals::Anywhere));
+        config.map_err(|error| {
             let error = error.inside(|| format!("provider {}", instance.key));
             match &block.written {
                 Some((_, span)) => error.at(span.clone()).into(),

@@ -149,7 +149,7 @@ impl Program {
             }
         }
 
-        let content = Content::read(resource.body.clone(), &schema.block);
+        let content = Content::read_complete(resource.body.clone(), &schema.block);
         let content = content
             .map_err(|error| error.about(&resource.to_string()).at(resource.span.clone()))?;
         Ok(Linked {

@@ -33,6 +33,34 @@ fn specification() -> String {
     out
 }
 
+/// Returns the same resources in Terraform's language.
+fn folder() -> String {
+    format!(
+        r#"
+        variable "round" {{}}
+        resource "random_password" "secret" {{
+          count   = {SECRETS}
+          length  = 12
+          keepers = {{ round = var.round }}
+        }}
+        resource "local_file" "file" {{
+          count    = {FILES}
+          filename = "objects/local_file.file[${{count.index}}]-${{var.round}}.txt"
+          content  = random_password.secret[count.index % {SECRETS}].id
+        }}
+        "#
+    )
+}
+
+fn round_flag(world: &World, round: &str) -> String {
+    let flag = if world.dir.join("main.tf").exists() {
+        "-var"
+    } else {
+        "-t"
+    };
+    format!("{flag}=round={round}")
+}
+
 /// Where the process was when it was killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Moment {
@@ -57,7 +85,7 @@ fn lines(child: &mut std::process::Child) -> Receiver<(Instant, String)> {
 fn apply(world: &World, round: &str) -> std::process::Child {
     world
         .command(PRAVO)
-        .args(["apply", "-auto-approve", "-t", &format!("round={round}")])
+        .args(["apply", "-auto-approve", &round_flag(world, round)])
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
         .spawn()
@@ -65,19 +93,18 @@ fn apply(world: &World, round: &str) -> std::process::Child {
 }
 
 /// How long an apply takes until its first call.
-fn measure() -> Duration {
-    let world = fresh();
+fn measure(world: &World) -> Duration {
     let start = Instant::now();
-    let mut child = apply(&world, "1");
+    let mut child = apply(world, "1");
     let lines = lines(&mut child);
     child.wait().unwrap();
     let first = lines.iter().find(|(_, line)| line.contains("Creating..."));
     first.unwrap().0 - start
 }
 
-fn fresh() -> World {
+fn fresh(file: &str, text: &str) -> World {
     let world = World::new("crash");
-    world.write("main.cue", specification());
+    world.write(file, text);
     world.ok(&["init"]);
     world
 }
@@ -162,7 +189,7 @@ fn recorded(world: &World) -> BTreeSet<String> {
 fn check(world: &World, round: &str) {
     world.wait_for_silence();
     let records = recorded(world);
-    let plan = world.pravo(&["plan", "-t", &format!("round={round}")]);
+    let plan = world.pravo(&["plan", &round_flag(world, round)]);
     assert!(plan.status.success(), "{}", text(&plan.stderr));
     let reported = text(&plan.stderr);
     for entry in fs::read_dir(world.dir.join("objects"))
@@ -177,10 +204,10 @@ fn check(world: &World, round: &str) {
             "{name} is forgotten\n{reported}"
         );
     }
-    world.ok(&["apply", "-auto-approve", "-t", &format!("round={round}")]);
+    world.ok(&["apply", "-auto-approve", &round_flag(world, round)]);
     let locks = world.ok(&["state", "locks"]);
     assert_eq!(locks, "No locks or reservations held.\n");
-    let again = world.ok(&["plan", "-t", &format!("round={round}")]);
+    let again = world.ok(&["plan", &round_flag(world, round)]);
     assert!(again.contains("No changes."), "{again}");
     assert_eq!(recorded(world).len(), FILES + SECRETS);
     world.wait_for_silence();
@@ -188,15 +215,24 @@ fn check(world: &World, round: &str) {
 
 #[test]
 fn an_apply_that_is_killed_leaves_nothing_half_done() {
+    kill_applies("main.cue", &specification());
+}
+
+#[test]
+fn a_killed_apply_of_a_terraform_folder_leaves_nothing_half_done() {
+    kill_applies("main.tf", &folder());
+}
+
+fn kill_applies(file: &str, text: &str) {
     let runs: usize = std::env::var("PRAVO_CRASH_RUNS").map_or(12, |n| n.parse().unwrap());
-    let until_first = measure();
+    let until_first = measure(&fresh(file, text));
     let mut dice = Dice(runs as u64 ^ 0x9e37_79b9);
     let mut moments = Vec::new();
-    let mut world = fresh();
+    let mut world = fresh(file, text);
     for run in 0..runs {
         let round = format!("r{run}");
         if run % 2 == 0 {
-            world = fresh();
+            world = fresh(file, text);
         }
         moments.push(crash(&world, &round, &mut dice, until_first));
         check(&world, &round);

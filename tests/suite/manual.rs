@@ -117,6 +117,11 @@ fn the_tutorial_can_be_followed() {
 }
 
 #[test]
+fn the_way_in_from_terraform_can_be_followed() {
+    check("docs/start/terraform.md");
+}
+
+#[test]
 fn the_lesson_on_cue_can_be_followed() {
     check("docs/start/cue.md");
 }

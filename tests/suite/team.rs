@@ -21,6 +21,7 @@ mod review;
 mod rollback;
 mod sealed;
 mod stored;
+mod terraform;
 mod text;
 mod viewer;
 

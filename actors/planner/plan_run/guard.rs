@@ -210,6 +210,9 @@ impl PlanRun<'_> {
         }
         lines.dedup();
         lines.push(match why {
+            Objection::Protected if self.context.graph.is_terraform() => {
+                "  undo the change, or take prevent_destroy out of its block".to_owned()
+            }
             Objection::Protected => {
                 "  undo the change, or set $lifecycle: prevent_destroy: false".to_owned()
             }

@@ -4,6 +4,7 @@
 //! and a window that changes its width can't make pravo erase lines that it printed for good.
 
 use super::progress;
+use super::spelling::Spelling;
 use pravo_state::{Address, Event, Operation};
 use std::time::{Duration, Instant};
 
@@ -43,7 +44,13 @@ impl Live {
     }
 
     /// Returns the lines for a window of this size. They take at most half of it.
-    pub(crate) fn lines(&self, columns: usize, rows: usize, now: Instant) -> Vec<String> {
+    pub(crate) fn lines(
+        &self,
+        columns: usize,
+        rows: usize,
+        now: Instant,
+        spelling: &Spelling,
+    ) -> Vec<String> {
         let running = self.calls.len();
         let last = match self.apply {
             _ if rows < 2 => return Vec::new(),
@@ -58,7 +65,8 @@ impl Live {
         let line = |(address, operation, began): &(Address, Operation, Instant)| {
             let time = format!("{:>6} ", span(now - *began));
             // Addresses differ at their ends, so the start is cut off.
-            let address = end_of(address.as_str(), columns.saturating_sub(time.len() + 2));
+            let address = spelling.of(address);
+            let address = end_of(&address, columns.saturating_sub(time.len() + 2));
             format!("{time}{address}: {}", progress::running(*operation))
         };
         calls
@@ -139,12 +147,18 @@ mod tests {
             "30h05m größe.server0: Creating...",
             "7 of 500 done, 64 running, 30h05m",
         ];
-        assert_eq!(live.lines(80, 4, later), want);
-        assert_eq!(live.lines(28, 4, later)[0], "30h05m größe.server0: Crea…");
-        assert_eq!(live.lines(18, 4, later)[0], "30h05m ….server0…");
+        assert_eq!(live.lines(80, 4, later, &super::Spelling::Cue), want);
+        assert_eq!(
+            live.lines(28, 4, later, &super::Spelling::Cue)[0],
+            "30h05m größe.server0: Crea…"
+        );
+        assert_eq!(
+            live.lines(18, 4, later, &super::Spelling::Cue)[0],
+            "30h05m ….server0…"
+        );
         for (columns, rows) in (1..50).flat_map(|columns| (1..30).map(move |rows| (columns, rows)))
         {
-            let lines = live.lines(columns, rows, later);
+            let lines = live.lines(columns, rows, later, &super::Spelling::Cue);
             assert!(lines.len() <= rows / 2);
             assert!(lines.iter().all(|line| line.chars().count() <= columns));
         }

@@ -1,5 +1,6 @@
 //! Formats events as progress lines.
 
+use super::spelling::Spelling;
 use pravo_state::text::one_line;
 use pravo_state::{Event, Operation};
 
@@ -48,7 +49,7 @@ pub(super) fn running(operation: Operation) -> &'static str {
 }
 
 /// Returns the line of progress for an event; `None` for one that is not shown.
-pub(crate) fn line(event: &Event) -> Option<String> {
+pub(crate) fn line(event: &Event, spelling: &Spelling) -> Option<String> {
     let bracket = |id: &Option<String>| match id {
         Some(id) => format!(" [id={}]", one_line(id)),
         None => String::new(),
@@ -59,7 +60,8 @@ pub(crate) fn line(event: &Event) -> Option<String> {
             operation,
             id,
         } => Some(format!(
-            "{addr}: {}{}",
+            "{}: {}{}",
+            spelling.of(addr),
             words(*operation).running,
             bracket(id)
         )),
@@ -70,7 +72,8 @@ pub(crate) fn line(event: &Event) -> Option<String> {
         } => {
             let words = words(*operation);
             Some(format!(
-                "{addr}: {} [{}s elapsed]",
+                "{}: {} [{}s elapsed]",
+                spelling.of(addr),
                 words.still,
                 elapsed.as_secs()
             ))
@@ -87,8 +90,14 @@ pub(crate) fn line(event: &Event) -> Option<String> {
             } else {
                 bracket(id)
             };
-            (!words.done.is_empty())
-                .then(|| format!("{addr}: {} after {}s{id}", words.done, elapsed.as_secs()))
+            (!words.done.is_empty()).then(|| {
+                format!(
+                    "{}: {} after {}s{id}",
+                    spelling.of(addr),
+                    words.done,
+                    elapsed.as_secs()
+                )
+            })
         }
         _ => None,
     }

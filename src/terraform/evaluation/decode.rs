@@ -123,8 +123,6 @@ impl Decoder {
                 && let Some(nested) = nested_schema(schema, name)
             {
                 self.blocks(evaluator, content, &nested, path)?
-            } else if attribute.required {
-                return Err(Error::invalid(format!("the argument {name} is required")));
             } else {
                 Data::Null
             };

@@ -39,7 +39,7 @@ impl Evaluation {
     /// Returns the edges from the instance of a module to some blocks. `origins` narrows them.
     pub(super) fn edges(&self, instance: usize, reach: &[Reached], origins: &[usize]) -> Edges {
         let mut search = Search::new(self, origins);
-        let mut nodes = Vec::new();
+        let mut nodes = origins.to_vec();
         let mut passed = FxHashSet::default();
 
         let mut open = Vec::from_iter(reach.iter().map(|reached| (instance, *reached)));

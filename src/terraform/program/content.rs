@@ -50,8 +50,36 @@ impl Content {
         }
         for block in body.blocks {
             content.check_unset(block.generated_name(), &block.span)?;
-            content.blocks.push(Nested::read(block, schema)?);
+            let span = block.span.clone();
+            content
+                .blocks
+                .push(Nested::read(block, schema).map_err(|error| error.at(span))?);
         }
+        Ok(content)
+    }
+
+    /// Checks that each required argument is written. Nested blocks check their own.
+    pub(crate) fn check_required(&self, schema: &Schema) -> Result<()> {
+        let is_written = |name: &str| {
+            self.argument(name).is_some() || self.blocks.iter().any(|it| it.name == name)
+        };
+        match schema
+            .attributes
+            .iter()
+            .find(|it| it.required && !is_written(&it.name))
+        {
+            Some(missing) => Err(Error::invalid(format!(
+                "the argument {} is required",
+                missing.name
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// Like [`Content::read`], but also checks the required arguments.
+    pub(super) fn read_complete(body: Body, schema: &Schema) -> Result<Self> {
+        let content = Self::read(body, schema)?;
+        content.check_required(schema)?;
         Ok(content)
     }
 
@@ -159,7 +187,7 @@ impl Nested {
                 span,
                 label,
                 dynamic: None,
-                content: Content::read(block.body, &schema.block)?,
+                content: Content::read_complete(block.body, &schema.block)?,
             });
         }
 
@@ -192,7 +220,7 @@ impl Nested {
             span,
             label: labels.pop(),
             dynamic: Some(dynamic),
-            content: Content::read(inner.body, &schema.block)?,
+            content: Content::read_complete(inner.body, &schema.block)?,
         })
     }
 }

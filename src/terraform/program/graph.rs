@@ -28,6 +28,8 @@ pub(super) type Uses = FxHashMap<Symbol, Vec<Use>>;
 pub(super) struct Use {
     pub(super) symbol: Symbol,
     pub(super) need: Need,
+    /// The module in which it is written. For a variable's argument that is the caller.
+    pub(super) written_in: usize,
     /// The reference, if one is written.
     pub(super) span: Option<Span>,
 }
@@ -83,7 +85,7 @@ impl Graph {
         let mut graph = Self::default();
 
         for symbol in order.iter().copied() {
-            let reach = graph.reached_by(configuration, symbol, uses[&symbol].iter());
+            let reach = graph.reached_by(configuration, uses[&symbol].iter());
             if !reach.is_empty() {
                 graph.reach.insert(symbol, reach);
             }
@@ -92,7 +94,7 @@ impl Graph {
                 || symbol.category(configuration) == Some(Category::Data)
             {
                 let named = uses[&symbol].iter().filter(|it| it.need == Need::Changes);
-                let mut awaited = graph.reached_by(configuration, symbol, named);
+                let mut awaited = graph.reached_by(configuration, named);
                 awaited.retain(|it| it.block.category(configuration) == Some(Category::Managed));
                 if let Some((parent, call)) = configuration.modules[symbol.module].caller {
                     awaited.extend(graph.awaited(Symbol::new(parent, Item::CallKeys(call))));
@@ -114,14 +116,20 @@ impl Graph {
     fn reached_by<'a>(
         &self,
         configuration: &Configuration,
-        user: Symbol,
+
         uses: impl Iterator<Item = &'a Use>,
     ) -> Vec<Reached> {
-        let depth_of = |symbol: Symbol| configuration.modules[symbol.module].path.len();
+        let depth_of = |module: usize| configuration.modules[module].path.len();
         let mut all = FxHashSet::default();
 
-        for Use { symbol, need, .. } in uses {
-            let depth = depth_of(user).min(depth_of(*symbol));
+        for Use {
+            symbol,
+            need,
+            written_in,
+            ..
+        } in uses
+        {
+            let depth = depth_of(*written_in).min(depth_of(symbol.module));
             let mut is_whole = *need != Need::Value;
             if matches!(symbol.item, Item::Resource(_) | Item::CallKeys(_)) {
                 all.insert(Reached {

@@ -279,6 +279,7 @@ impl<'a> Finder<'a> {
                         self.uses.push(Use {
                             symbol,
                             need,
+                            written_in: self.module,
                             span: Some(span),
                         });
                     }
@@ -371,6 +372,7 @@ impl<'a> Finder<'a> {
         self.uses.push(Use {
             symbol: Symbol::new(module, item),
             need,
+            written_in: self.module,
             span: None,
         });
     }

@@ -98,3 +98,23 @@ fn an_edge_stays_unless_no_plan_can_need_it() {
         assert_eq!(read.join(" "), wanted, "{argument}");
     }
 }
+
+#[test]
+fn an_argument_reaches_into_another_call_of_the_same_module() {
+    let root = r#"
+        module "one" { source = "./m" }
+        module "two" {
+          source = "./m"
+          in = true ? "" : module.one.out
+        }
+    "#;
+    let module = r#"
+        variable "in" { default = "" }
+        resource "t" "a" { name = var.in }
+        output "out" { value = t.a.id }
+    "#;
+
+    let host = Memory::new(&[("main.tf", root), ("m/main.tf", module)]);
+    let nodes = host.load().unwrap().declare().unwrap().nodes;
+    assert_eq!(nodes[1].edges.nodes, [0]);
+}

@@ -25,7 +25,10 @@ fn a_replacement_says_each_half_once() {
         started(Operation::Replace, None),
         completed(Operation::Replace, id("21730")),
     ];
-    let lines: Vec<String> = events.iter().filter_map(line).collect();
+    let lines: Vec<String> = events
+        .iter()
+        .filter_map(|it| line(it, &Spelling::Cue))
+        .collect();
     assert_eq!(
         lines,
         [
@@ -45,5 +48,8 @@ fn what_takes_long_says_so() {
         operation: Operation::Create,
         elapsed,
     };
-    assert_eq!(line(&event).unwrap(), "db: Still creating... [10s elapsed]");
+    assert_eq!(
+        line(&event, &Spelling::Cue).unwrap(),
+        "db: Still creating... [10s elapsed]"
+    );
 }

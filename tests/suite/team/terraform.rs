@@ -1,0 +1,166 @@
+//! A plain Terraform folder that a team shares.
+
+use super::{APPLY, CAREFUL, assert_unlocked, seal, store, together};
+use crate::estate::Estate;
+use crate::plans::fresh;
+use crate::viewer::Viewer;
+use crate::world::has;
+use pravo_test_bucket::{BUCKET, Fault, Server};
+use serde_json::json;
+
+const THINGS: &str = r#"
+terraform {
+  required_providers {
+    test = { source = "acme/test" }
+  }
+}
+provider "test" {
+  endpoint = "here"
+  token    = "t"
+}
+variable "size" { default = 2 }
+variable "note" { default = "first" }
+variable "token" {
+  default   = "hush-7731"
+  sensitive = true
+}
+resource "test_thing" "base" {
+  name = "base"
+  note = var.token
+}
+resource "test_thing" "part" {
+  count      = var.size
+  name       = "part${count.index}"
+  note       = var.note
+  depends_on = [test_thing.base]
+}
+"#;
+
+const KEY: &str = "shop/state";
+
+fn folder() -> Estate {
+    let estate = fresh("");
+    std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
+    estate.world.write("main.tf", THINGS);
+    estate.ends(0, "init");
+    estate
+}
+
+/// Returns a folder whose backend is a bucket with a state file of 16 parts, and that file.
+fn with_tfstate_in(server: &Server) -> (Estate, Vec<u8>) {
+    let estate = folder();
+    estate.world.write("terraform.tfvars", "size = 16");
+    estate.apply();
+    estate.ends(0, "state export-tfstate exported");
+
+    let tfstate = estate.world.read("exported").into_bytes();
+    server.store().plant(KEY, tfstate.clone());
+    let backend = json!({"bucket": BUCKET, "region": "us-east-1", "use_path_style": true, "endpoints": {"s3": server.endpoint()}});
+    estate.world.write(
+        "backend.tf.json",
+        json!({"terraform": {"backend": {"s3": backend}}}).to_string(),
+    );
+    estate.ends(0, &format!("init -backend-config=key={KEY}"));
+    estate.forget();
+    (estate, tfstate)
+}
+
+#[test]
+fn a_stored_plan_keeps_its_variables_and_waits_for_an_approval() {
+    let estate = folder();
+    let policy = format!("import \"pravo.dev/pravo\"\n{}", CAREFUL.replace(';', "\n"));
+    estate.world.write("_pravo.cue", policy);
+    estate.apply();
+    let estate = seal(estate);
+    estate.forget();
+
+    let id = store(estate.by("dan"), "-var size=1");
+    has(&estate.ends(5, &format!("apply {id}")), "and has 0");
+    estate.by("eve").ends(0, &format!("plan approve {id}"));
+    estate.by("dan").ends(0, &format!("apply {id}"));
+    assert_eq!(estate.deeds(), ["delete part1"]);
+}
+
+#[test]
+fn a_state_that_is_sealed_first_takes_over_the_file() {
+    let server = Server::start(&[]);
+    let estate = seal(with_tfstate_in(&server).0);
+
+    estate.ends(0, "apply -auto-approve -var size=17");
+    assert_eq!(estate.deeds(), ["create part16"]);
+    estate.ends(0, "plan -var size=17 -detailed-exitcode");
+}
+
+#[test]
+fn sixteen_applies_at_once_take_over_one_state_file() {
+    let server = Server::start(&[]);
+    let (estate, tfstate) = with_tfstate_in(&server);
+    estate.ends(0, "plan -detailed-exitcode");
+    assert_eq!(server.keys(""), [KEY]);
+
+    for note in ["second", "third"] {
+        let lines =
+            (0..16).map(|n| format!("{APPLY} -var note={note} -target=test_thing.part[{n}]"));
+        for (code, printed) in together(&estate, &Vec::from_iter(lines)) {
+            assert_eq!(code, 0, "{printed}");
+        }
+        assert_eq!(estate.deeds().len(), 16);
+        estate.ends(0, &format!("plan -var note={note} -detailed-exitcode"));
+    }
+
+    assert_unlocked(&estate);
+    assert_eq!(server.store().objects[KEY].bytes, tfstate);
+}
+
+#[test]
+fn a_take_over_that_fails_creates_nothing_and_is_done_again() {
+    let server = Server::start(&[]);
+    let (estate, _) = with_tfstate_in(&server);
+
+    for end in [KEY, "base.json", "outputs.json"] {
+        server.fail(move |it| {
+            it.key
+                .ends_with(end)
+                .then_some(Fault::Refuse(403, "AccessDenied"))
+        });
+        estate.ends(1, APPLY);
+    }
+
+    server.fail(|_| None);
+    has(&estate.ends(0, APPLY), "has taken over");
+    assert_eq!(estate.deeds(), [""; 0]);
+}
+
+#[test]
+fn a_bucket_has_the_workspaces_and_the_lock_of_terraform() {
+    let server = Server::start(&[]);
+    let (estate, tfstate) = with_tfstate_in(&server);
+    server.store().plant(&format!("env:/blue/{KEY}"), tfstate);
+    server.store().plant(&format!("{KEY}.tflock"), Vec::new());
+
+    has(&estate.ends(4, APPLY), "Terraform is working");
+    estate.ends(0, "plan -workspace=blue -detailed-exitcode");
+    estate.ends(0, "workspace new green");
+    has(&estate.plan(), "17 to add");
+    assert_eq!(
+        estate.ends(0, "workspace list"),
+        "  default\n  blue\n* green\n"
+    );
+}
+
+#[test]
+fn the_viewer_shows_a_folder_without_its_secrets() {
+    let server = Server::start(&[]);
+    let (estate, _) = with_tfstate_in(&server);
+    let everything =
+        || Viewer::start(&mut estate.command(&["view"])).everything(&["test_thing.base"]);
+
+    let before = everything();
+    has(&before, "test_thing.part[15]");
+    assert_eq!(server.keys(""), [KEY]);
+
+    store(&estate, "-var token=hush-7732");
+    let after = everything();
+    has(&after, "will be updated in place");
+    assert!(!(before + &after).contains("hush-"));
+}
