@@ -111,10 +111,10 @@ fn beside_the_peer(dir: &Path, size: usize, peer: Option<&str>) -> Result<()> {
     estate::write(dir, size)?;
     once(&mut command(PRAVO, dir, "init"), &[0])?;
     fs::create_dir(dir.join("folder"))?;
-fs::copy(dir.join("tf/main.tf"), dir.join("folder/main.tf"))?;
-once(&mut in_folder(dir, "init"), &[0])?;
+    fs::copy(dir.join("tf/main.tf"), dir.join("folder/main.tf"))?;
+    once(&mut in_folder(dir, "init"), &[0])?;
 
-let earlier = earlier().filter(|_| size <= 10_000);
+    let earlier = earlier().filter(|_| size <= 10_000);
     if let Some(earlier) = &earlier {
         fs::create_dir(dir.join("earlier"))?;
         fs::copy(dir.join("pravo/main.cue"), dir.join("earlier/main.cue"))?;
@@ -132,7 +132,7 @@ let earlier = earlier().filter(|_| size <= 10_000);
             println!("{:<34} {calls:>9}{theirs}", "  calls of the provider");
         }
         folder_rows(dir, their_words, beside)?;
-if let Some(earlier) = &earlier
+        if let Some(earlier) = &earlier
             && let Err(error) = rows("  the earlier build", earlier, dir, our_words, beside)
         {
             println!("  {error}");
@@ -141,10 +141,14 @@ if let Some(earlier) = &earlier
     one_node(dir)
 }
 
-/// Prints what the peer's command takes when pravo runs it. A folder is evaluated anew each time, so
-/// these are also the figures after an edit.
+/// Prints what the peer's command takes when pravo runs it. A folder is evaluated anew each time,
+/// so these are also the figures after an edit.
 fn folder_rows(dir: &Path, words: &str, peer: Option<Figure>) -> Result<()> {
-    row("  the same .tf files", once(&mut in_folder(dir, words), &[0])?, peer);
+    row(
+        "  the same .tf files",
+        once(&mut in_folder(dir, words), &[0])?,
+        peer,
+    );
 
     if words.starts_with("plan") && !words.contains("-refresh") {
         let settings = dir.join("folder/_pravo.cue");

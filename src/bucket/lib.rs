@@ -136,6 +136,16 @@ impl Bucket {
         .await
     }
 
+    /// Returns the names of the directories right below a prefix.
+    ///
+    /// # Errors
+    /// Fails if the bucket can't be listed.
+    pub async fn directories(&self, prefix: &str) -> Result<Vec<String>, Error> {
+        let prefix = prefix.to_owned();
+        self.run(async move |store| Ok(store.requests.list_with_directories(&prefix).await?.1))
+            .await
+    }
+
     /// Runs work on the runtime of the bucket.
     fn run<T, F>(&self, work: impl FnOnce(Arc<Store>) -> F) -> Answer<'_, T>
     where

@@ -212,7 +212,17 @@ impl Requests {
 
     /// Lists the objects that start with a text and lie in no directory below it, sorted.
     pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Listed>, Error> {
-        let (mut all, mut token) = (Vec::new(), None::<String>);
+        Ok(self.list_with_directories(prefix).await?.0)
+    }
+
+    /// Like [`Self::list`], but also returns the names of the directories right below the prefix.
+    pub(crate) async fn list_with_directories(
+        &self,
+        prefix: &str,
+    ) -> Result<(Vec<Listed>, Vec<String>), Error> {
+        let mut all = Vec::new();
+        let mut directories = Vec::new();
+        let mut token = None::<String>;
         loop {
             let page = self
                 .repeat("list", prefix, |client, _| {
@@ -242,6 +252,11 @@ impl Requests {
                     size: size(entry.size()),
                 });
             }
+            let names = page
+                .common_prefixes()
+                .iter()
+                .filter_map(|it| it.prefix()?.rsplit('/').nth(1));
+            directories.extend(names.map(str::to_owned));
             match (page.is_truncated, page.next_continuation_token) {
                 (Some(false), _) => break,
                 (_, Some(next)) if Some(&next) != token.as_ref() => token = Some(next),
@@ -249,7 +264,7 @@ impl Requests {
             }
         }
         all.sort_by(|a, b| a.key.cmp(&b.key));
-        Ok(all)
+        Ok((all, directories))
     }
 
     async fn repeat<T, F>(

@@ -40,11 +40,20 @@ fn with_output(planned: Object) -> Object {
 /// Returns true if a configured value equals a recorded one but for its type. CUE has only tuples
 /// and objects, where OpenTofu also records lists, sets and maps.
 fn has_same_value(recorded: &Data, configured: &Data) -> bool {
-    let (Data::Dynamic(kind, recorded), Data::Dynamic(_, configured)) = (recorded, configured)
+    let (Data::Dynamic(kind, recorded), Data::Dynamic(own, configured)) = (recorded, configured)
     else {
         return false;
     };
-    with_sorted_sets(kind, recorded) == with_sorted_sets(kind, configured)
+    !has_collection(own) && with_sorted_sets(kind, recorded) == with_sorted_sets(kind, configured)
+}
+
+fn has_collection(kind: &Type) -> bool {
+    match kind {
+        Type::List(_) | Type::Set(_) | Type::Map(_) => true,
+        Type::Tuple(kinds) => kinds.iter().any(has_collection),
+        Type::Object(kinds, _) => kinds.values().any(has_collection),
+        Type::Bool | Type::Number | Type::String | Type::Dynamic => false,
+    }
 }
 
 fn with_sorted_sets(kind: &Type, value: &Data) -> Data {
@@ -81,9 +90,16 @@ impl Resource for TerraformData {
                 draft.planned.set(name, before(name).clone());
             }
         }
-        if draft.planned.get("input") == before("input") {
-            draft.planned.set("output", before("output").clone());
-        }
+
+        let output = match draft.planned.get("input") {
+            input if input == before("input") => before("output").clone(),
+            input if draft.prior.is_none() && input.means(&Data::Null) => input.clone(),
+            Data::Dynamic(kind, _) if !kind.has_dynamic() => {
+                Data::Dynamic(kind.clone(), Data::Unknown.into())
+            }
+            _ => return Ok(()),
+        };
+        draft.planned.set("output", output);
         Ok(())
     }
 

@@ -56,6 +56,7 @@ impl Context {
             inputs: self.folder_inputs()?,
             initialised: init::backend_settings(self)?,
             needs_values: variables == Variables::Required,
+            is_lenient: false,
         })
     }
 

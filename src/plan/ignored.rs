@@ -113,12 +113,23 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
         *into = from.clone();
         return;
     };
-    let from = match from {
-        Data::Dynamic(_, inner) => inner,
-        other => other,
+    let (other_kind, from) = match from {
+        Data::Dynamic(kind, inner) => (Some(kind), &**inner),
+        other => (None, other),
     };
     match (step, into) {
-        (_, Data::Dynamic(_, inner)) => put(inner, from, path),
+        (_, Data::Dynamic(kind, inner)) => {
+            let before = inner.clone();
+            put(inner, from, path);
+
+            // The copied part may have another type than the one that it replaces.
+            if let Some(other) = other_kind.filter(|it| *it != kind && before != *inner) {
+                **kind = match pravo_state::json::infer_type(inner) {
+                    Ok(mixed) if **inner != *from => mixed,
+                    _ => (**other).clone(),
+                };
+            }
+        }
         (PathStep::Index(index), Data::List(items)) => {
             if let (Some(item), Data::List(others)) = (items.get_mut(*index), from)
                 && let Some(other) = others.get(*index)

@@ -241,9 +241,13 @@ impl<'a> Resource<'a> {
         if let Some(id) = &planned.extras.imported {
             change["importing"] = json!({ "id": id });
         }
-        let previous = planned
-            .moved_from()
-            .map(|from| terraform_name(from, self.mode, self.type_name).to_string());
+        let former_type = planned.reasons.iter().find_map(|reason| match reason {
+            Reason::TypeChanged(was, _) => Some(&**was),
+            _ => None,
+        });
+        let previous = planned.moved_from().map(|from| {
+            terraform_name(from, self.mode, former_type.unwrap_or(self.type_name)).to_string()
+        });
         let own = json!({"previous_address": previous, "change": change, "action_reason": reason(planned)});
         // The plan knows only the ID of a deposed object, and not its key.
         let deposed = planned.extras.deposed.iter().zip(1..).map(|(id, number)| {

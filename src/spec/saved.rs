@@ -318,7 +318,7 @@ impl CachedConfig {
         answers: Vec<Answer>,
     ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
         if let Some(folder) = self.folder() {
-            return folder.second_opinion(answers).map(Some);
+            return folder.second_opinion(&answers).map(Some);
         }
         let Some(files) = &self.files else {
             return Ok(None);

@@ -43,6 +43,8 @@ pub struct Options {
     pub initialised: Option<Initialised>,
     /// If false, a variable without a value is unknown, and not an error.
     pub needs_values: bool,
+    /// If true, a wrong local or output is an error only when it is read.
+    pub is_lenient: bool,
 }
 
 /// The settings that complete a `backend` block.
@@ -119,6 +121,9 @@ impl Folder {
             secrets: FxHashMap::default(),
         };
 
+        if own.is_lenient {
+            folder.evaluation.make_lenient();
+        }
         folder.declare()?;
         folder.declared.fingerprint = Fingerprint::of_digests(host.finish());
         Ok(folder)

@@ -37,7 +37,8 @@ pub enum Operation {
 pub enum Event {
     /// A Terraform folder was loaded for a run.
     FolderLoaded {
-        /// The types of its resources and data sources. They tell the keys in an address from its names.
+        /// The types of its resources and data sources. They tell the keys in an address from its
+        /// names.
         types: std::collections::BTreeSet<String>,
     },
     /// A plan, apply, import or drift check started, and can be cancelled from now on.

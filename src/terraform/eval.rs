@@ -8,6 +8,7 @@ mod call;
 mod loops;
 mod operators;
 pub(crate) mod references;
+pub(crate) mod shared;
 mod template;
 pub(crate) mod trace;
 
@@ -40,6 +41,20 @@ pub(crate) trait Scope {
 
     /// Returns the one result of a call such as `uuid()`, or `None` before the apply.
     fn once(&self, site: &Site, call: &dyn Fn() -> Result<Value>) -> Result<Option<Value>>;
+
+    /// Returns true in an instance of a block with `count` or `for_each`.
+    fn has_key(&self) -> bool {
+        false
+    }
+
+    /// Returns the value of a part that is the same for all instances. It may be remembered.
+    fn shared(
+        &self,
+        _: shared::PartId,
+        compute: &mut dyn FnMut() -> Result<Value>,
+    ) -> Result<Value> {
+        compute()
+    }
 
     /// Returns the time of the plan.
     fn plan_time(&self) -> Time;
@@ -143,7 +158,7 @@ impl<'a> Evaluator<'a> {
         let result = with_stack(|| match Reference::of(expr) {
             Some(reference) => self.read(&reference),
             None => {
-                let value = self.compute(expr)?;
+                let value = self.compute_or_reuse(expr)?;
                 value.size().check()?;
                 Ok(value)
             }

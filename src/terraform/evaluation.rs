@@ -58,6 +58,8 @@ pub struct Evaluation {
     cells: Cells,
     /// The cells that fail while the nodes are unknown, and are tried again at the end.
     doubtful: FxHashSet<(usize, Item)>,
+    /// If true, a wrong cell is an error only for those that read it.
+    is_lenient: bool,
     /// The trace, while the edges are being found.
     trace: Option<Trace>,
     /// During an apply, the result of each call such as `uuid()`.
@@ -86,10 +88,22 @@ impl Evaluation {
         Ok(Self::of(Program::link(configuration, installation)?.into()))
     }
 
-    /// Starts another evaluation of the same text, which shares no value with this one.
-    #[must_use]
-    pub fn afresh(&self) -> Self {
-        Self::of(Arc::clone(&self.program))
+    /// Starts another evaluation of the same text that has all these objects at once. It shares no
+    /// computed value with this one.
+    ///
+    /// # Errors
+    /// See [`Evaluation::fill`].
+    pub fn afresh<'a>(
+        &self,
+        objects: impl Iterator<Item = (&'a Address, &'a Block, &'a Data)>,
+    ) -> Result<Self, Diagnostic> {
+        let mut other = Self::of(Arc::clone(&self.program));
+        for (address, schema, object) in objects {
+            other
+                .objects
+                .insert(address.clone(), self.object_from(address, schema, object)?);
+        }
+        Ok(other)
     }
 
     fn of(program: Arc<Program>) -> Self {
@@ -100,9 +114,16 @@ impl Evaluation {
             marks: FxHashMap::default(),
             cells: Cells::default(),
             doubtful: FxHashSet::default(),
+            is_lenient: false,
             trace: None,
             impure: None,
         }
+    }
+
+    /// Lets [`Evaluation::declare`] pass over wrong locals and outputs, so that the console can
+    /// help to mend them.
+    pub fn make_lenient(&mut self) {
+        self.is_lenient = true;
     }
 
     /// Returns the text that it evaluates.
@@ -251,17 +272,25 @@ impl Evaluation {
         schema: &Block,
         object: &Data,
     ) -> Result<(), Diagnostic> {
-        let node = self.find_node(address);
-        let kind = node.map_or_else(
-            || schema.implied_type().into(),
-            |node| Arc::clone(&self.linked_of(node).schema.kind),
-        );
-        if let Some(node) = node
+        if let Some(node) = self.find_node(address)
             && !self.marks.contains_key(address)
         {
             // The plan of that node reports its errors.
             self.config_with_marks(node).ok();
         }
+
+        self.objects
+            .insert(address.clone(), self.object_from(address, schema, object)?);
+        self.invalidate(address);
+        Ok(())
+    }
+
+    /// Converts the object of a node, and gives it the marks of its schema and its configuration.
+    fn object_from(&self, address: &Address, schema: &Block, object: &Data) -> Result<Value> {
+        let kind = match self.find_node(address) {
+            Some(node) => Arc::clone(&self.linked_of(node).schema.kind),
+            None => schema.implied_type().into(),
+        };
 
         let mut value = from_data(object, &kind).map_err(|error| error.about(address.as_str()))?;
         for path in pravo_state::sensitive(schema, object) {
@@ -271,9 +300,7 @@ impl Evaluation {
             value = mark_at(&value, &path.0, *marks);
         }
 
-        self.objects.insert(address.clone(), value);
-        self.invalidate(address);
-        Ok(())
+        Ok(value)
     }
 
     /// Hides the parts of a node's object that seem to repeat a secret, wherever they go from

@@ -67,6 +67,14 @@ pub(crate) fn find(name: &str) -> Result<&'static Function> {
     })
 }
 
+/// Returns true if the same arguments may give another result. An apply may write a file, and a
+/// template may call anything.
+pub(crate) fn may_vary(name: &str) -> bool {
+    name.starts_with("file")
+        || name.starts_with("template")
+        || TABLE.0.get(name).is_some_and(|it| it.is_impure)
+}
+
 /// Returns the names of all functions, each with the number of arguments that it needs.
 #[cfg(test)]
 pub(crate) fn arities() -> std::collections::BTreeMap<&'static str, usize> {

@@ -131,6 +131,13 @@ impl Moves {
             }
         }
 
+        if self.leads_back(prefix, &rule) {
+            return Err(Error::new(
+                crate::codes::CYCLE,
+                "the moved blocks lead back to where this one starts",
+            ));
+        }
+
         let others = self
             .moved
             .entry(prefix.to_owned() + &without_keys(&rule.from))
@@ -144,6 +151,19 @@ impl Moves {
         }
         others.push(rule);
         Ok(())
+    }
+
+    /// Returns true if the rules so far, which have no cycle, would get one with this rule.
+    fn leads_back(&self, prefix: &str, rule: &Rule) -> bool {
+        let next = |last: &&Rule| {
+            let others = self
+                .moved
+                .get(&(prefix.to_owned() + &without_keys(&last.to)))?;
+            others
+                .iter()
+                .find(|it| it.from == last.to && it.keeps_key() == rule.keeps_key())
+        };
+        std::iter::successors(Some(rule), next).any(|it| it.to == rule.from)
     }
 
     /// Returns the future of the resource that is recorded under a name.

@@ -152,6 +152,12 @@ fn schema() -> Schema {
         attributes: vec![
             attribute("id", Type::String),
             attribute("name", Type::String),
+            attribute(
+                "route",
+                Type::List(
+                    Type::Object([("to".to_owned(), Type::String)].into(), Vec::new()).into(),
+                ),
+            ),
             attribute("tags", Type::Map(Type::String.into())),
         ],
         ..Block::default()

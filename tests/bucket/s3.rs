@@ -98,6 +98,11 @@ impl Store {
             .objects
             .range(first.clone()..)
             .take_while(|(key, _)| key.starts_with(prefix));
+        let directories = std::collections::BTreeSet::from_iter(
+            below
+                .clone()
+                .filter_map(|(key, _)| Some(key[prefix.len()..].split_once('/')?.0)),
+        );
         let mut below = below.filter(|(key, _)| !key[prefix.len()..].contains('/'));
         let mut text = "<ListBucketResult>".to_owned();
         for (key, Object { bytes, tag, .. }) in below
@@ -108,6 +113,9 @@ impl Store {
             text += &format!(
                 "<Contents><Key>{key}</Key><ETag>\"{tag}\"</ETag><Size>{size}</Size></Contents>"
             );
+        }
+        for name in directories.iter().filter(|_| first == prefix) {
+            text += &format!("<CommonPrefixes><Prefix>{prefix}{name}/</Prefix></CommonPrefixes>");
         }
         let next = below.next();
         text.extend(

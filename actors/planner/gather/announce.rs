@@ -120,8 +120,13 @@ pub(super) fn nothing_declared(
     input: &Options,
 ) -> Option<String> {
     let gone = changes.iter().filter(|change| change.is_change()).count();
-    (!input.destroy && graph.nodes.is_empty() && gone > 0).then(|| {
+    let destroyed = changes
+        .iter()
+        .filter(|it| it.is_change() && it.action != Action::Forget)
+        .count();
+    (!input.destroy && graph.nodes.is_empty() && destroyed > 0).then(|| {
         let what = match gone {
+            n if destroyed < n => format!("{destroyed} of the {n} resources of the state"),
             1 => "the one resource of the state".to_owned(),
             n => format!("all {n} resources of the state"),
         };

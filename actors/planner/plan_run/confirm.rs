@@ -14,7 +14,11 @@ impl PlanRun<'_> {
             return Ok(Vec::new());
         };
         let warnings = self.context.evaluator.ask(CheckConditions(nodes)).await??;
-        Ok(warnings.into_iter().map(|it| it.summary).collect())
+        let texts = warnings.into_iter().map(|warning| match warning.position {
+            Some(position) => format!("{position}: {}", warning.summary),
+            None => warning.summary,
+        });
+        Ok(texts.collect())
     }
 
     /// Fails unless a plain evaluation agrees with each delete of an undeclared resource, and with

@@ -107,7 +107,11 @@ const PEER_COMMANDS: [(&str, &str); 13] = [
 ];
 
 /// The commands and flags that need other advice in a Terraform folder.
-const IN_FOLDER: [(&[&str], &str); 14] = [
+const IN_FOLDER: [(&[&str], &str); 15] = [
+    (
+        &["show", "state pull"],
+        "\"pravo state export-tfstate FILE\" writes the state in Terraform's form",
+    ),
     (&["fmt", "test"], "use tofu for that; it needs no state"),
     (
         &["get", "modules", "-get", "-from-module"],

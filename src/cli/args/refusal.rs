@@ -38,7 +38,11 @@ pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit 
         },
         ErrorKind::MissingRequiredArgument => match error.get(ContextKind::InvalidArg) {
             Some(ContextValue::Strings(missing)) => {
-                format!("\"{}\" needs {}", called(line), missing.join(" and "))
+                let text = format!("\"{}\" needs {}", called(line), missing.join(" and "));
+                match hints::in_folder(&line.command).filter(|_| line.is_terraform) {
+                    Some(hint) => format!("{text}; {hint}"),
+                    None => text,
+                }
             }
             _ => sentence(error),
         },

@@ -152,6 +152,7 @@ impl FolderFlags {
             ("input" | "compact-warnings", _) | ("lock", None | Some("true")) => None,
             ("backend", _) | ("get", None | Some("true")) if command == "init" => None,
 
+            ("refresh", Some("true")) => Some("--refresh=all".to_owned()),
             ("chdir", Some(directory)) => Some(format!("-C={directory}")),
             ("json", None) if command == "show" => Some("--format=terraform-json".to_owned()),
             ("target" | "only", Some(text)) => Some(format!("--only={}", own_spellings(text))),

@@ -12,6 +12,7 @@ use std::sync::{Mutex, PoisonError};
 static FLAGS: Mutex<Flags> = Mutex::new(Flags {
     root: String::new(),
     tags: String::new(),
+    variables: String::new(),
 });
 
 /// The flags that choose a state, each with a space behind it.
@@ -21,6 +22,8 @@ struct Flags {
     root: String,
     /// The flags that set tags.
     tags: String,
+    /// The flags that set variables, which only the commands that plan need.
+    variables: String,
 }
 
 impl Flags {
@@ -39,7 +42,7 @@ impl Flags {
                 .push_str(&format!("-workspace {} ", shell_word(name)));
         }
         for given in &global.folder.variables {
-            flags.tags.push_str(&match given {
+            flags.variables.push_str(&match given {
                 Assignment::File(path) => format!("-var-file {} ", shell_word(path)),
                 Assignment::Value(name, _) => format!("-var {name}=VALUE "),
             });
@@ -88,6 +91,12 @@ fn with_flags(message: &str, flags: &Flags) -> String {
             Some(word) if word.starts_with(|c: char| c.is_ascii_lowercase()) => {
                 out.push_str(&flags.root);
                 out.push_str(&flags.tags);
+                if matches!(
+                    word,
+                    "plan" | "apply" | "destroy" | "drift" | "why" | "import"
+                ) {
+                    out.push_str(&flags.variables);
+                }
             }
             _ => {}
         }
@@ -105,6 +114,7 @@ mod tests {
         let flags = Flags {
             root: "-C dev ".to_owned(),
             tags: "-t env=prod ".to_owned(),
+            variables: String::new(),
         };
         for (message, want) in [
             (

@@ -33,16 +33,10 @@ fn cannot(path: &Path) -> impl Fn(io::Error) -> Error {
 impl Draft {
     pub(super) fn new(project: &Project, package: &str, only_looks: bool) -> Result<Self, Error> {
         let folder = project.root();
-        let names = fs::read_dir(folder).into_iter().flatten().flatten();
-        let mut names = names.map(|entry| entry.file_name().to_string_lossy().into_owned());
-        if let Some(name) = names
-            .find(|name| name.ends_with(".cue") || MADE.contains(&&**name))
-            .filter(|_| !only_looks)
-        {
-            return Err(Error::failed(format!(
-                "{name} exists, so this folder seems to be adopted; move it away to start again"
-            )));
+        if !only_looks {
+            check_free(project)?;
         }
+
         let mut builder = tempfile::Builder::new();
         let dir = builder
             .prefix(".pravo-adopt-")
@@ -167,6 +161,24 @@ impl Draft {
             }
         }
         Ok(())
+    }
+}
+
+/// Fails if the folder has files that an adoption would replace.
+fn check_free(project: &Project) -> Result<(), Error> {
+    let entries = fs::read_dir(project.root()).into_iter().flatten().flatten();
+    let mut names = Vec::from_iter(entries.map(|it| it.file_name().to_string_lossy().into_owned()));
+    names.retain(|name| name.ends_with(".cue") || MADE.contains(&&**name));
+
+    match names.first() {
+        None => Ok(()),
+        Some(_) if project.is_terraform() => Err(Error::failed(format!(
+            "pravo has been used in this folder; to adopt it, first move these away: {}",
+            names.join(", ")
+        ))),
+        Some(name) => Err(Error::failed(format!(
+            "{name} exists, so this folder seems to be adopted; move it away to start again"
+        ))),
     }
 }
 

@@ -8,6 +8,7 @@ use crate::terraform::take_over::Access;
 use pravo_actors::plugins::Source;
 use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::policy::{Demand, Role};
+use pravo_state::record::tfstate::InstanceName;
 use pravo_state::{Address, Mode, Record};
 use pravo_store::recovery::Recovery;
 use pravo_store::{Locker, State, Versioned, moves};
@@ -120,7 +121,11 @@ pub fn relocate(
     for stored in records.values() {
         if let Some(below) = stored.addr.steps().strip_prefix(&old[..]) {
             let steps = [&new[..], below].concat();
-            moves.push((stored.as_ref().clone(), Address::from_steps(&steps)));
+            let mut address = Address::from_steps(&steps);
+            if context.is_terraform {
+                address = in_folder(stored, from, &address)?;
+            }
+            moves.push((stored.as_ref().clone(), address));
         }
     }
     if moves.is_empty() {
@@ -137,6 +142,29 @@ pub fn relocate(
     let locker = editor(context)?;
     context.wait(locker.move_records(&moves))?;
     Ok(moves)
+}
+
+/// Returns the new address of a record in a Terraform folder. A resource that is moved to a module
+/// keeps its name there.
+fn in_folder(record: &Record, from: &Address, to: &Address) -> Result<Address, Error> {
+    let kind = &record.origin.type_name;
+    let parse = |address: &Address| InstanceName::parse(address, record.mode, kind);
+    let into_module = || {
+        let mut own = parse(from)?;
+        own.modules.clear();
+
+        let mut steps = to.steps();
+        let at = steps.len() + from.steps().len() - record.addr.steps().len();
+        steps.splice(at..at, own.record_address().steps());
+        parse(&Address::from_steps(&steps))
+    };
+
+    match parse(to).or_else(into_module) {
+        Some(name) => Ok(name.record_address()),
+        None => Err(Error::failed(format!(
+            "{to} is not the address of a {kind}; to change a type, use a moved block"
+        ))),
+    }
 }
 
 /// Checks that the specification declares the same types at the new addresses, as far as it loads.

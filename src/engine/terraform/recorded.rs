@@ -23,7 +23,9 @@ pub(crate) fn with_records(
 ) -> Result<Box<dyn Language>, Error> {
     let mut options = context.load_options();
     options.environment = options.environment.without_outputs();
-    let folder = Folder::load(&options, &context.folder_options(Variables::MayBeUnknown)?)?;
+    let mut own = context.folder_options(Variables::MayBeUnknown)?;
+    own.is_lenient = true;
+    let folder = Folder::load(&options, &own)?;
 
     let mut schemas = Schemas::new(&context.root);
     let mut recorded = |address: &Address| {

@@ -220,14 +220,20 @@ fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<String>, Er
             .collect());
     };
 
-    let keys = context.wait(context.new_bucket(bucket, None)?.list(before))?;
-    let names = keys.iter().filter_map(|key| {
-        let key = key.strip_suffix(&format!(".pravo/{META}")).unwrap_or(key);
-        key.strip_prefix(before)?
-            .strip_suffix(after)
-            .filter(|it| !it.contains('/'))
-    });
-    Ok(names.map(str::to_owned).collect())
+    // Other roots have their workspaces in the same bucket.
+    let bucket = context.new_bucket(bucket, None)?;
+    let mut names = BTreeSet::new();
+    for name in context.wait(bucket.directories(before))? {
+        let key = format!("{before}{name}{after}");
+        if context.wait(bucket.list(&key))?.contains(&key)
+            || context
+                .wait(bucket.get(&format!("{key}.pravo/{META}")))?
+                .is_some()
+        {
+            names.insert(name);
+        }
+    }
+    Ok(names)
 }
 
 fn begin_in(project: &Project, name: &str) -> ContextGuard {

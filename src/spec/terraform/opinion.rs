@@ -15,17 +15,12 @@ struct Opinion {
 impl Folder {
     pub(crate) fn second_opinion(
         &self,
-        answers: Vec<Answer>,
+        answers: &[Answer],
     ) -> Result<Box<dyn SecondOpinion>, SpecErrors> {
-        let mut evaluation = self.evaluation.afresh();
-        for Answer {
-            address,
-            block,
-            object,
-        } in answers
-        {
-            evaluation.fill(&address, &block, &object)?;
-        }
+        let objects = answers
+            .iter()
+            .map(|it| (&it.address, &*it.block, &*it.object));
+        let mut evaluation = self.evaluation.afresh(objects)?;
 
         Ok(Box::new(Opinion {
             nodes: evaluation.instances(),

@@ -1,6 +1,7 @@
 //! Remembers computed values, and forgets exactly those that have read a changed one.
 
 use crate::error::{Error, Result};
+use crate::eval::shared::PartId;
 use crate::module::names::Item;
 use crate::value::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -10,6 +11,8 @@ use std::cell::RefCell;
 pub(super) enum Cell {
     /// An item in the instance of a module.
     Item(usize, Item),
+    /// A part of that item's text, which is the same for all its instances.
+    Part(usize, Item, PartId),
     /// The object of a node, which is filled in and not computed.
     Object(usize),
 }

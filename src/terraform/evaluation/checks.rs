@@ -129,7 +129,8 @@ impl Evaluation {
             if let Item::Variable(_) | Item::Local(_) | Item::Output(_) = item
                 && let Err(error) = self.item(instance, item)
             {
-                if self.reads_nodes(self.symbol(instance, item)) {
+                let may_be_wrong = self.is_lenient && !matches!(item, Item::Variable(_));
+                if may_be_wrong || self.reads_nodes(self.symbol(instance, item)) {
                     doubtful.push((instance, item));
                 } else {
                     errors.add(error);

@@ -122,7 +122,11 @@ impl Decoder {
             } else if content.blocks.iter().any(|it| it.name == name)
                 && let Some(nested) = nested_schema(schema, name)
             {
-                self.blocks(evaluator, content, &nested, path)?
+                match self.blocks(evaluator, content, &nested, path)? {
+                    // A `dynamic` block without elements leaves the argument unset.
+                    Data::List(objects) if objects.is_empty() => Data::Null,
+                    objects => objects,
+                }
             } else {
                 Data::Null
             };

@@ -1,11 +1,13 @@
 //! The scope of the expressions in one instance of one block.
 
 use super::Evaluation;
+use super::cells::Cell;
 use crate::codes;
 use crate::configuration::ROOT;
 use crate::convert::require;
 use crate::error::{Error, Result};
 use crate::eval::references::Key;
+use crate::eval::shared::PartId;
 use crate::eval::trace::Trace;
 use crate::eval::{Scope, Site, access};
 use crate::host::Host;
@@ -248,6 +250,20 @@ impl Scope for Frame<'_> {
         let result = call()?;
         results.borrow_mut().insert(key, result.clone());
         Ok(Some(result))
+    }
+
+    fn has_key(&self) -> bool {
+        self.owner.as_ref().is_some_and(|it| it.key.is_some())
+    }
+
+    fn shared(&self, part: PartId, compute: &mut dyn FnMut() -> Result<Value>) -> Result<Value> {
+        match &self.owner {
+            Some(owner) => self
+                .evaluation
+                .cells
+                .get(Cell::Part(owner.instance, owner.item, part), compute),
+            None => compute(),
+        }
     }
 
     fn plan_time(&self) -> Time {

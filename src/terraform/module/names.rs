@@ -84,7 +84,7 @@ impl Names {
         };
         let mut name = root.to_owned();
         for at in 0..taken {
-            let Some(step) = keys.get(at).and_then(Key::as_str) else {
+            let Some(Key::Name(step)) = keys.get(at) else {
                 return Err(unknown_name(&name)
                     .with_help("a reference has two parts, as in var.region; text needs quotes"));
             };

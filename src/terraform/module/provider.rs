@@ -37,6 +37,8 @@ pub(crate) struct ProviderRef {
 #[derive(Default)]
 pub(crate) struct RequiredProvider {
     source: Option<String>,
+    /// Its entry, if that may name a source.
+    pub(crate) span: Option<Span>,
     pub(crate) version: Option<String>,
     /// The configurations that a caller has to pass.
     pub(crate) aliases: Vec<ProviderRef>,
@@ -140,6 +142,7 @@ impl RequiredProvider {
 
         let mut body = argument.value.as_body()?;
         let required = Self {
+            span: Some(argument.span.clone()),
             source: body.take_text("source")?.map(|it| full_source(&it)),
             version: body.take_text("version")?,
             aliases: body

@@ -82,14 +82,40 @@ pub(super) fn blocks(
         }
     }
 
+    check_keys(configuration, &all)?;
+    Ok(all)
+}
+
+/// Refuses two configurations that records could not tell apart.
+fn check_keys(configuration: &Configuration, all: &[ProviderBlock]) -> Result<()> {
     let mut by_key = HashMap::new();
-    for ProviderBlock { name, .. } in &all {
-        if let Some(other) = by_key.insert(name.key(), name) {
-            return Err(Error::unsupported("two providers of the same name")
-                .about(&format!("{other} and {name}")));
+    for block in all {
+        if let Some(other) = by_key.insert(block.name.key(), block) {
+            let error = Error::unsupported("two providers of the same name")
+                .about(&format!("{} and {}", other.name, block.name));
+            let places = [other, block]
+                .into_iter()
+                .filter_map(|it| it.span(configuration));
+            return Err(places.fold(error, Error::through));
         }
     }
-    Ok(all)
+    Ok(())
+}
+
+impl ProviderBlock {
+    /// Returns its block, or else an entry of `required_providers` with its source.
+    fn span(&self, configuration: &Configuration) -> Option<Span> {
+        if let Some((_, span)) = &self.written {
+            return Some(span.clone());
+        }
+
+        configuration.modules.iter().find_map(|called| {
+            let mut entries = called.text.required_providers.iter();
+            let (_, entry) =
+                entries.find(|(name, _)| called.text.source_of(name) == self.name.source)?;
+            entry.span.clone()
+        })
+    }
 }
 
 fn check_single_instance(configuration: &Configuration, mut module: usize) -> Result<()> {

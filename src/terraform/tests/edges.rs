@@ -29,6 +29,7 @@ fn outline(count: usize, more: &str, argument: &str) -> Outline {
 fn two_chained_loops_have_one_edge_for_each_key() {
     for (more, value) in [
         ("", "t.a[each.key].id"),
+        ("", "zipmap(keys(t.a), values(t.a)[*].id)[each.key]"),
         (
             "locals { ids = {for k, v in t.a : k => upper(v.id)} }",
             "local.ids[each.key]",

@@ -20,7 +20,7 @@ fn a_mistake_has_a_code_and_a_position() {
         ),
         (
             "locals {\n  a = local.b\n  b = local.a\n}",
-            "cycle at main.tf:3:7",
+            "cycle at main.tf:2:7",
         ),
         (
             "locals { a = 1 }\nlocals { a = 2 }",
@@ -160,4 +160,29 @@ fn a_value_past_a_limit_is_refused_even_inside_try() {
             "{expression}"
         );
     }
+}
+
+#[test]
+fn an_argument_that_is_written_as_blocks_is_unset_without_any() {
+    let text = r#"
+        resource "t" "a" {
+          count = 2
+          dynamic "route" {
+            for_each = range(count.index)
+            content { to = route.value }
+          }
+        }
+    "#;
+    let mut evaluation = Memory::new(&[("main.tf", text)]).console().unwrap();
+
+    let is_unset = [0, 1].map(|node| {
+        evaluation
+            .config(node)
+            .unwrap()
+            .data
+            .get("route")
+            .unwrap()
+            .is_null()
+    });
+    assert_eq!(is_unset, [true, false]);
 }

@@ -1,4 +1,5 @@
-//! Fuzzes all stages with a folder whose words and lines are mixed up. `PROPTEST_CASES` makes a longer run.
+//! Fuzzes all stages with a folder whose words and lines are mixed up. `PROPTEST_CASES` makes a
+//! longer run.
 
 use super::properties::expression;
 use super::{Memory, schema};

@@ -98,9 +98,10 @@ fn sixteen_applies_at_once_take_over_one_state_file() {
     estate.ends(0, "plan -detailed-exitcode");
     assert_eq!(server.keys(""), [KEY]);
 
-    for note in ["second", "third"] {
-        let lines =
-            (0..16).map(|n| format!("{APPLY} -var note={note} -target=test_thing.part[{n}]"));
+    // The first applies also complete the record that they share, so they have to wait for it.
+    for (note, wait) in [("second", "300s"), ("third", "0s")] {
+        let apply = format!("{APPLY} -lock-timeout={wait} -var note={note}");
+        let lines = (0..16).map(|n| format!("{apply} -target=test_thing.part[{n}]"));
         for (code, printed) in together(&estate, &Vec::from_iter(lines)) {
             assert_eq!(code, 0, "{printed}");
         }
