@@ -187,9 +187,14 @@ impl Errors {
     /// Adds an error, unless it has been reported through another reader.
     pub(crate) fn add(&mut self, error: Error) {
         let diagnostic = error.into();
-        if self.0.len() < Self::MAX && !self.0.contains(&diagnostic) {
+        if !self.is_full() && !self.0.contains(&diagnostic) {
             self.0.push(diagnostic);
         }
+    }
+
+    /// Returns true if it would keep no further error.
+    pub(crate) fn is_full(&self) -> bool {
+        self.0.len() == Self::MAX
     }
 
     /// Returns the value of a result, or adds its error.

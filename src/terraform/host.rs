@@ -27,11 +27,11 @@ pub trait Host: Send + Sync {
     /// Returns the absolute path of the directory in which the command was started.
     fn start_directory(&self) -> String;
 
-    /// Reads a file. It may stop once it has more than [`MAX_BYTES`](crate::MAX_BYTES).
+    /// Reads a file. It may stop once it has more than `limit` bytes.
     ///
     /// # Errors
     /// Fails if the file can't be read.
-    fn read(&self, path: &str) -> io::Result<Vec<u8>>;
+    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>>;
 
     /// Returns what a path leads to.
     ///
@@ -45,7 +45,7 @@ pub trait Host: Send + Sync {
     /// Fails if the directory can't be read.
     fn list(&self, directory: &str) -> io::Result<Vec<String>>;
 
-    /// Is told of each file that `fileexists` or `fileset` finds, since a result depends on its
+    /// Notes a file that `fileexists` or `fileset` has found, since a result depends on its
     /// name.
     fn note_found(&self, _path: &str) {}
 

@@ -5,6 +5,9 @@ use crate::error::{Error, Result};
 /// The most bytes of text in one value, and in a file that is read.
 pub const MAX_BYTES: usize = 64 << 20;
 
+/// The most bytes in a file that is only hashed, such as the archive of a program.
+pub(crate) const MAX_HASHED_BYTES: usize = 1 << 30;
+
 /// The most elements in one value, at all levels together.
 pub(crate) const MAX_ELEMENTS: usize = 1_000_000;
 

@@ -75,7 +75,7 @@ impl Host for Memory {
         self.root()
     }
 
-    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+    fn read(&self, path: &str, _: usize) -> io::Result<Vec<u8>> {
         Ok(self
             .0
             .get(path)

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use pravo_state::Time;
-use pravo_terraform::{FileKind, Host, MAX_BYTES};
+use pravo_terraform::{FileKind, Host};
 use std::fs;
 use std::io::{self, ErrorKind, Read};
 
@@ -15,10 +15,10 @@ impl Host for Context {
         self.platform.start.display().to_string()
     }
 
-    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
         let file = fs::File::open(self.root.join(path))?;
         let mut bytes = Vec::new();
-        file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
+        file.take(limit as u64 + 1).read_to_end(&mut bytes)?;
         Ok(bytes)
     }
 

@@ -153,7 +153,8 @@ pub(super) fn fetch(
         }
         Package::Other(kind, _) => {
             return Err(format!(
-                "pravo can't download from {kind} yet; it uses a copy that \"tofu get\" has installed"
+                "pravo can't download from {kind} yet; it uses a copy that \"tofu get\" \
+                 has installed"
             ));
         }
     };

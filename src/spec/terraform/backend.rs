@@ -323,7 +323,8 @@ impl Written {
             .find(|(_, value)| !matches!(value, Data::Null | Data::Bool(false)))
         {
             Some((name, _)) => Err(format!(
-                "pravo does not support the setting {name}; leave it out, and use the variables of AWS"
+                "pravo does not support the setting {name}; leave it out, and use the \
+                 variables of AWS"
             )),
             None => Ok(()),
         }

@@ -45,8 +45,8 @@ pub(super) fn declare(
                     backend.kind
                 ));
                 let help = format!(
-                    "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the state to \
-                     \"pravo state import-tfstate\""
+                    "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the \
+                     state to \"pravo state import-tfstate\""
                 );
                 return Err(error
                     .with_code("unsupported")
@@ -65,7 +65,7 @@ fn read_file(
     options: &LoadOptions,
     workspace: &str,
 ) -> Result<Option<Specification>, SpecErrors> {
-    let bytes = match host.read(SETTINGS_FILE) {
+    let bytes = match host.read(SETTINGS_FILE, pravo_terraform::MAX_BYTES) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() != ErrorKind::NotFound => {
             return Err(SpecErrors::outside(

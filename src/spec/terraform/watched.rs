@@ -65,9 +65,9 @@ impl Host for Watched {
         self.inner.start_directory()
     }
 
-    fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
         self.inner
-            .read(path)
+            .read(path, limit)
             .inspect(|bytes| self.note(path, "", bytes))
     }
 

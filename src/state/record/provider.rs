@@ -1,4 +1,4 @@
-//! What a record keeps of the provider configuration that made its object.
+//! A record's summary of the provider configuration that made its object.
 //!
 //! It tells accounts and regions apart without holding a secret, or a digest of one.
 

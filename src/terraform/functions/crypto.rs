@@ -3,6 +3,7 @@
 use super::encodings::{from_base64, to_base64, to_text};
 use super::{Call, NUMBER, STRING, Table, files};
 use crate::error::{Error, Result};
+use crate::limits::MAX_HASHED_BYTES;
 use crate::value::Value;
 use md5::Md5;
 use pravo_state::Type;
@@ -28,7 +29,7 @@ pub(super) fn define(table: &mut Table) {
             &format!("file{name}"),
             &[STRING],
             Type::String,
-            move |call| Ok(hash(&files::read(call)?)),
+            move |call| Ok(hash(&files::read(call, MAX_HASHED_BYTES)?)),
         );
     };
     add_hash("md5", |bytes| format!("{:x}", Md5::digest(bytes)).into());

@@ -5,7 +5,7 @@ use super::{ANY, Call, STRING, Table, Unknowns, glob};
 use crate::error::{Error, Result};
 use crate::eval;
 use crate::host::FileKind;
-use crate::limits::check_bytes;
+use crate::limits::MAX_BYTES;
 use crate::source::Source;
 use crate::syntax::is_identifier;
 use crate::types;
@@ -23,9 +23,11 @@ pub(super) fn define(table: &mut Table) {
         Ok(expanded(call)?.into())
     });
 
-    table.add("file", &[STRING], Type::String, |call| to_text(read(call)?));
+    table.add("file", &[STRING], Type::String, |call| {
+        to_text(read(call, MAX_BYTES)?)
+    });
     table.add("filebase64", &[STRING], Type::String, |call| {
-        Ok(to_base64(&read(call)?))
+        Ok(to_base64(&read(call, MAX_BYTES)?))
     });
     table.add("fileexists", &[STRING], Type::Bool, exists);
     table.add(
@@ -37,7 +39,7 @@ pub(super) fn define(table: &mut Table) {
 
     let template = [STRING, ANY.unknowns(Unknowns::Elements)];
     table.add("templatefile", &template, Type::Dynamic, |call| {
-        render(call, call.string(0)?, &to_text(read(call)?)?)
+        render(call, call.string(0)?, &to_text(read(call, MAX_BYTES)?)?)
     });
     table.add("templatestring", &template, Type::Dynamic, |call| {
         render(call, "<template>", &call[0])
@@ -105,12 +107,17 @@ pub(super) fn unreadable(call: &Call<'_>, error: &io::Error) -> Error {
 }
 
 /// Reads the file that the first argument names.
-pub(super) fn read(call: &Call<'_>) -> Result<Vec<u8>> {
+pub(super) fn read(call: &Call<'_>, limit: usize) -> Result<Vec<u8>> {
     let bytes = call
         .host
-        .read(&clean(&expanded(call)?))
+        .read(&clean(&expanded(call)?), limit)
         .map_err(|error| unreadable(call, &error))?;
-    check_bytes(bytes.len())?;
+    if bytes.len() > limit {
+        return Err(Error::limit(format!(
+            "the file may have at most {} MiB",
+            limit >> 20
+        )));
+    }
     Ok(bytes)
 }
 

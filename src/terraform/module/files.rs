@@ -110,7 +110,7 @@ fn blocks_of(host: &dyn Host, path: &str) -> Result<Vec<Block>> {
 /// Reads and parses a file, in the syntax that its name says.
 pub(crate) fn parse(host: &dyn Host, path: &str) -> Result<Body> {
     let bytes = host
-        .read(path)
+        .read(path, crate::MAX_BYTES)
         .map_err(|error| Error::invalid(format!("cannot read {path}: {error}")))?;
     check_bytes(bytes.len()).map_err(|error| error.about(path))?;
     let text = str::from_utf8(&bytes).map_err(|_| {

@@ -259,6 +259,11 @@ impl<'a> Finder<'a> {
         need: Need,
     ) {
         for expression in all {
+            // Each wrong name costs a search for a similar one.
+            if self.found.errors.is_full() {
+                return;
+            }
+
             for reference in references::find(&expression.expr)
                 .iter()
                 .filter(|it| !bound.contains(&it.root))

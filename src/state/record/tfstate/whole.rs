@@ -78,7 +78,12 @@ impl Whole {
                     .ok_or_else(|| format!("holds {name} twice"))?;
 
                 let written = object.provider.as_ref().unwrap_or(&resource.provider);
-                let provider = ProviderName::parse(written).ok_or_else(|| format!("names the provider of {name} in an old form; apply once with a newer Terraform"))?;
+                let provider = ProviderName::parse(written).ok_or_else(|| {
+                    format!(
+                        "names the provider of {name} in an old form; apply once with \
+                         a newer Terraform"
+                    )
+                })?;
                 if provider.source != source(written) {
                     whole
                         .stamp
