@@ -499,14 +499,12 @@ impl EvalState {
         }
         let address = &decl.address;
         let wrong = |what: String| {
-            let text = format!(
-                "{address}{}: {what}",
-                if graph.is_terraform() {
-                    ": import"
-                } else {
-                    ".$import"
-                }
-            );
+            let origin = if graph.is_terraform() {
+                ": import"
+            } else {
+                ".$import"
+            };
+            let text = format!("{address}{origin}: {what}");
             Err(SpecErrors::at(text, decl.position.as_ref()))
         };
         let id = self.spec.import(address);

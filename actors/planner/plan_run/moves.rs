@@ -176,15 +176,12 @@ impl PlanRun<'_> {
 }
 
 fn wrong(graph: &ResourceGraph, decl: &NodeDecl, problem: &str) -> SpecErrors {
-    let text = format!(
-        "{}{}: {problem}",
-        decl.address,
-        if graph.is_terraform() {
-            ": moved"
-        } else {
-            ".$from"
-        }
-    );
+    let origin = if graph.is_terraform() {
+        ": moved"
+    } else {
+        ".$from"
+    };
+    let text = format!("{}{origin}: {problem}", decl.address);
     SpecErrors::at(text, decl.position.as_ref())
 }
 

@@ -1,7 +1,7 @@
 //! Checks the conditions, also those of parts that no changed node reads.
 
 use super::Evaluation;
-use super::frame::{Frame, Owner};
+use super::frame::Frame;
 use crate::configuration::ROOT;
 use crate::error::{Errors, Result};
 use crate::module::condition::Condition;
@@ -22,14 +22,7 @@ impl Evaluation {
         for (instance, item) in self.checked_items() {
             match item {
                 Item::Check(index) => {
-                    let frame = Frame::new(
-                        self,
-                        Owner {
-                            instance,
-                            item,
-                            key: None,
-                        },
-                    );
+                    let frame = Frame::of_item(self, instance, item);
                     let failures = self.text_of(instance).checks[index]
                         .iter()
                         .filter_map(|it| it.check(&frame).err());

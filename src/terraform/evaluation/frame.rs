@@ -45,6 +45,17 @@ impl<'a> Frame<'a> {
         }
     }
 
+    pub(super) fn of_item(evaluation: &'a Evaluation, instance: usize, item: Item) -> Self {
+        Self::new(
+            evaluation,
+            Owner {
+                instance,
+                item,
+                key: None,
+            },
+        )
+    }
+
     pub(super) fn of_node(evaluation: &'a Evaluation, node: usize) -> Self {
         Self {
             node: Some(node),

@@ -2,7 +2,7 @@
 
 use super::Evaluation;
 use super::cells::Cell;
-use super::frame::{Frame, Owner};
+use super::frame::Frame;
 use crate::configuration::ROOT;
 use crate::error::Result;
 use crate::eval::evaluate;
@@ -26,14 +26,7 @@ impl Evaluation {
 
     fn compute(&self, instance: usize, item: Item) -> Result<Value> {
         let text = self.text_of(instance);
-        let frame = Frame::new(
-            self,
-            Owner {
-                instance,
-                item,
-                key: None,
-            },
-        );
+        let frame = Frame::of_item(self, instance, item);
 
         match item {
             Item::Given(index) => self.given(instance, index),
