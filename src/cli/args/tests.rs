@@ -191,16 +191,16 @@ fn every_command_has_help_that_begins_with_its_own_flags() {
 #[test]
 fn the_value_of_refresh_may_be_left_out() {
     for (line, want) in [
-        ("plan", Refresh::Age),
-        ("plan -refresh", Refresh::All),
-        ("plan -refresh -destroy", Refresh::All),
-        ("plan -refresh=false", Refresh::Nothing),
-        ("plan --refresh expired", Refresh::Expired),
+        ("plan", None),
+        ("plan -refresh", Some(Refresh::All)),
+        ("plan -refresh -destroy", Some(Refresh::All)),
+        ("plan -refresh=false", Some(Refresh::Nothing)),
+        ("plan --refresh expired", Some(Refresh::Expired)),
     ] {
         let Command::Plan(plan) = take(line).unwrap().cli.command else {
             panic!("{line}")
         };
-        assert_eq!(plan.planning.refresh, Some(want), "{line}");
+        assert_eq!(plan.planning.refresh, want, "{line}");
     }
 }
 

@@ -181,7 +181,7 @@ impl Root {
             Some(version) => self.if_match(&put.key, version, write)?,
             None => self.if_absent(&put.key, write)?,
         };
-        if done && put.key == META {
+        if done && put.over.is_none() && put.key == META {
             index::make_secret(self);
         }
         if !done {

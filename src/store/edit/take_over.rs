@@ -40,12 +40,16 @@ impl State {
             if !change(meta.terraform.get_or_insert_default()) {
                 return Ok(false);
             }
-            if meta == before
-                || self
-                    .put(META, meta.to_text(), Some(&stored.version))
-                    .await?
-                    != Written::Refused
-            {
+            if meta == before {
+                return Ok(true);
+            }
+
+            let written = self
+                .put(META, meta.to_text(), Some(&stored.version))
+                .await?;
+            if written != Written::Refused {
+                // The key of the cached records went with the old file.
+                self.objects().prepare().await?;
                 return Ok(true);
             }
         }

@@ -78,6 +78,16 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
+/// Returns a command line as it is, and for a Terraform folder, which has further commands.
+fn in_both_languages(words: &[String]) -> [Vec<String>; 2] {
+    let folder = concat!(
+        "-C=",
+        env!("CARGO_MANIFEST_DIR"),
+        "/../terraform/tests/sample"
+    );
+    [words.to_vec(), [&[folder.to_owned()], words].concat()]
+}
+
 #[test]
 fn every_command_that_is_named_exists() {
     let mut count = 0;
@@ -94,7 +104,8 @@ fn every_command_that_is_named_exists() {
             // A sentence may go on behind a command that stands in it without quotes.
             let taken = (1..=words.len())
                 .rev()
-                .any(|length| match take_words(&words[..length]) {
+                .flat_map(|length| in_both_languages(&words[..length]))
+                .any(|words| match take_words(&words) {
                     Ok(_) => true,
                     Err(text) => text.starts_with("help: ") || text.contains(" needs "),
                 });
