@@ -119,8 +119,23 @@ pub(crate) fn parse(host: &dyn Host, path: &str) -> Result<Body> {
 
     let source = Source::new(path, text);
     if path.ends_with(".json") {
-        Body::parse_json(&source)
-    } else {
-        Body::parse(&source)
+        return Body::parse_json(&source);
     }
+
+    check_line_ends(&source)?;
+    Body::parse(&source)
+}
+
+/// Refuses a lone CR, because a comment would go on past it and hide the blocks that follow.
+fn check_line_ends(source: &Source) -> Result<()> {
+    let text = source.text();
+    for (at, _) in text.match_indices('\r') {
+        if text[at + 1..].starts_with(|next| !matches!(next, '\r' | '\n')) {
+            let error = source
+                .span(&(at..at + 1))
+                .invalid("a line ends with CR alone");
+            return Err(error.with_help("save the file with LF or CRLF"));
+        }
+    }
+    Ok(())
 }

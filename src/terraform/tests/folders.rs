@@ -26,6 +26,7 @@ fn a_mistake_has_a_code_and_a_position() {
             "locals { a = 1 }\nlocals { a = 2 }",
             "invalid at main.tf:2:10",
         ),
+        ("# note\rlocals { a = 1 }\r", "invalid at main.tf:1:7"),
         ("variable \"a\" { typ = string }", "invalid at main.tf:1:16"),
         ("variable \"a\" { type = strin }", "invalid at main.tf:1:23"),
         (
