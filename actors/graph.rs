@@ -349,13 +349,18 @@ impl ResourceGraph {
 
     /// Returns true if a dependent reads any of these changed attributes of a node.
     pub(crate) fn reads(&self, reader: usize, read: usize, changed: &[String]) -> bool {
+        // A data source waits for every change of what it depends on.
+        self.reads_attributes(reader, read, changed) || self.nodes[reader].decl.mode == Mode::Data
+    }
+
+    /// Returns true if the configuration of a node may read one of these attributes of another.
+    pub(crate) fn reads_attributes(&self, reader: usize, read: usize, changed: &[String]) -> bool {
         let block = &self.nodes[read].typed.schema.block;
         // A field outside of the schema, such as a hidden one, may be made of anything.
         let is_foreign =
             |name: &str| block.attribute(name).is_none() && block.nested(name).is_none();
         let concerns = |name: &str| changed.iter().any(|c| c == name) || is_foreign(name);
-        // A data source waits for every change of what it depends on.
-        self.reads.any(reader, read, concerns) || self.nodes[reader].decl.mode == Mode::Data
+        self.reads.any(reader, read, concerns)
     }
 
     /// Returns the index of a declared node.

@@ -1,7 +1,7 @@
 //! The evaluator's messages that concern the whole specification.
 
 use super::Evaluator;
-use super::state::{Claims, Discovered, Opinion};
+use super::state::{Claims, Discovered, NewAnswer, Opinion};
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use actix::{AtomicResponse, Handler, Message};
@@ -28,6 +28,11 @@ pub(crate) struct Hold(pub(crate) Vec<usize>);
 #[derive(Message)]
 #[rtype(result = "Result<Opinion, RunError>")]
 pub(crate) struct AskSecondOpinion(pub(crate) Claims);
+
+/// Returns the indexes of those answers that make no difference to anything.
+#[derive(Message)]
+#[rtype(result = "Result<Vec<usize>, RunError>")]
+pub(crate) struct FindUnused(pub(crate) Vec<NewAnswer>);
 
 /// Checks the conditions of a Terraform folder with the values of these nodes. Returns the
 /// warnings.
@@ -85,5 +90,13 @@ impl Handler<AskSecondOpinion> for Evaluator {
 
     fn handle(&mut self, asked: AskSecondOpinion, _: &mut Self::Context) -> Self::Result {
         self.lend(move |state| state.second_opinion(&asked.0))
+    }
+}
+
+impl Handler<FindUnused> for Evaluator {
+    type Result = AtomicResponse<Self, Result<Vec<usize>, RunError>>;
+
+    fn handle(&mut self, FindUnused(answers): FindUnused, _: &mut Self::Context) -> Self::Result {
+        self.lend(move |state| state.unused_answers(answers))
     }
 }

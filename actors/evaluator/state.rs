@@ -11,6 +11,7 @@ mod providers;
 mod rounds;
 mod secrets;
 mod triggers;
+mod unused;
 
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
@@ -36,6 +37,7 @@ pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
+pub(crate) use unused::NewAnswer;
 
 /// The records and requests that a pass of a plan starts from.
 #[derive(Clone)]

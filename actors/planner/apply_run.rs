@@ -50,7 +50,9 @@ pub(super) async fn apply_plan(
         options,
     }: ApplyPlan,
 ) -> Result<Applied, RunError> {
-    if plan.is_empty() {
+    let unused = plan.take_unused_answers();
+    // A saved plan needs a transaction to mark its reads as done.
+    if plan.is_empty() && (unused.is_empty() || options.later.is_none()) {
         let outputs = context
             .locker
             .state()
@@ -90,6 +92,7 @@ pub(super) async fn apply_plan(
         intent: Arc::new(locks::intent(&context.graph, &plan)),
         jobs: jobs(&mut plan),
         plan: *plan,
+        unused,
         is_saved: later.is_some(),
         later: later.unwrap_or_default(),
         txn,
@@ -117,13 +120,17 @@ async fn restore(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
         .evaluator
         .ask(Load(PlanInput::of(records, context.nodes.clock.now())))
         .await?;
-    let planned = plan.changes.iter().filter_map(|change| {
-        let published = PublishedValue::Planned {
-            object: change.after.clone()?,
-            pending: change.action.is_change() || change.deferred(),
-        };
-        Some((context.graph.index(&change.address)?, published))
-    });
+    let planned = plan
+        .changes
+        .iter()
+        .chain(&plan.unused_answers)
+        .filter_map(|change| {
+            let published = PublishedValue::Planned {
+                object: change.after.clone()?,
+                pending: change.action.is_change() || change.deferred(),
+            };
+            Some((context.graph.index(&change.address)?, published))
+        });
     context.evaluator.ask(Restore(planned.collect())).await
 }
 
@@ -135,6 +142,8 @@ struct ApplyRun<'a> {
     first_actor: ActorId,
     /// The plan without its changes: those are in the jobs.
     plan: Plan,
+    /// The data sources whose answers are not recorded, with their revisions.
+    unused: BTreeMap<Address, Revision>,
     /// True if it comes from a file.
     is_saved: bool,
     /// The nodes whose changes wait for a later apply.
@@ -571,7 +580,11 @@ impl ApplyRun<'_> {
                 .or_else(|| self.plan.expects.get(&job.address))?;
             Some((job.address.clone(), revision.clone()))
         };
-        self.jobs.iter().filter_map(done).collect()
+        self.jobs
+            .iter()
+            .filter_map(done)
+            .chain(self.unused.clone())
+            .collect()
     }
 
     /// Returns the nodes whose changes failed, wait for a later apply, or were not planned.

@@ -103,6 +103,7 @@ pub(super) async fn gather(
         changes,
         needs: BTreeMap::new(),
         policies: Vec::new(),
+        unused_answers: Vec::new(),
         stopped: findings.locks.iter().filter_map(trace).collect(),
     };
     if input.save {

@@ -14,6 +14,7 @@ mod select;
 mod sign_in;
 mod stuck;
 mod undo;
+mod unused;
 
 pub(super) use import::import;
 pub(super) use refresh_expired::find_drift;
@@ -200,6 +201,7 @@ impl<'a> PlanRun<'a> {
         }
         self.refuse_stranded_users(&plan)?;
         self.refuse_split_namesakes(&plan)?;
+        self.mark_unused_answers(&mut plan).await?;
         Ok(plan)
     }
 

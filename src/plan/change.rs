@@ -151,6 +151,10 @@ pub struct ChangeExtras {
     /// For the delete of something undeclared: who created it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created: Option<Authorship>,
+    /// True for a data source whose answer differs only in what nothing uses. The apply works with
+    /// the answer, but neither locks nor writes the record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unused: bool,
     /// Warnings about this node, one line each.
     pub warnings: Vec<String>,
     /// The transaction that applied it, where a saved plan is applied in parts.
@@ -170,6 +174,7 @@ impl Usual for ChangeExtras {
         successor: None,
         indirect_users: Vec::new(),
         created: None,
+        unused: false,
         warnings: Vec::new(),
         applied: None,
     };

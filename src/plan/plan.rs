@@ -205,6 +205,10 @@ pub struct Plan {
     /// For each node that is changed or read, the nodes that must be applied in the same part or
     /// earlier. Filled only for a plan that is to be saved.
     pub needs: BTreeMap<Address, Vec<Address>>,
+    /// In a part of a saved plan, the unused answers of the whole plan. No record holds them, and
+    /// each part may need one as the credentials of a provider.
+    #[serde(skip)]
+    pub unused_answers: Vec<Change>,
     /// The stopped applies whose locks the plan found. Its apply takes over no others.
     pub stopped: BTreeSet<TransactionId>,
 }
@@ -258,9 +262,25 @@ impl Plan {
         }
     }
 
-    /// Returns true if applying the plan would write nothing.
+    /// Returns true if the plan is empty but for unused answers.
+    pub fn writes_nothing(&self) -> bool {
+        self.changes.iter().all(|change| change.extras.unused) && !self.has_changes()
+    }
+
+    /// Returns true if the plan has no entry, and changes no output or policy.
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty() && self.outputs.is_empty() && self.policies.is_empty()
+    }
+
+    /// Takes the unused answers out of the changes, so that their records are only read. Returns
+    /// the revisions of those records.
+    pub fn take_unused_answers(&mut self) -> BTreeMap<Address, Revision> {
+        let unused = self.changes.extract_if(.., |change| change.extras.unused);
+        let revisions: BTreeMap<_, _> = unused
+            .filter_map(|change| self.expects.remove_entry(&change.address))
+            .collect();
+        self.reads.extend(revisions.clone());
+        revisions
     }
 
     /// Returns true if the plan shows any change, read or output.

@@ -23,6 +23,7 @@ mod sealed;
 mod stored;
 mod terraform;
 mod text;
+mod unused;
 mod viewer;
 
 use crate::estate::Estate;

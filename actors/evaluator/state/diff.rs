@@ -93,7 +93,11 @@ impl EvalState {
     }
 
     /// Returns the hash of a configuration, if all that goes into it is known.
-    fn hash_of(&self, index: usize, config: &Data) -> Result<Option<String>, SpecErrors> {
+    pub(super) fn hash_of(
+        &self,
+        index: usize,
+        config: &Data,
+    ) -> Result<Option<String>, SpecErrors> {
         let node = &self.graph.nodes[index];
         let block = &node.typed.schema.block;
         let mut config = Cow::Borrowed(config);

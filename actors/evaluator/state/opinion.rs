@@ -78,6 +78,40 @@ impl EvalState {
         Ok(opinion)
     }
 
+    /// Returns true if a plain evaluation finds the same nodes and outputs when these nodes have
+    /// the values of their records.
+    pub(super) fn has_same_nodes_with_records(
+        &mut self,
+        indexes: &[usize],
+    ) -> Result<bool, RunError> {
+        let graph = Arc::clone(&self.graph);
+        let awaited = graph.open.containers.iter().flat_map(|it| &it.waits_for);
+        let is_awaited = graph.graph.needed(awaited.filter_map(|it| graph.index(it)));
+        if indexes.iter().any(|index| is_awaited[*index]) {
+            return Ok(false);
+        }
+
+        let answers = (0..self.nodes.len()).filter_map(|index| {
+            let mut answer = self.answer(index)?;
+            if indexes.contains(&index) {
+                answer.object = Arc::new(self.recorded(index).ok()??);
+            }
+            Some(answer)
+        });
+        let plain = self.spec.plain_evaluation(answers.collect());
+        let Some(mut plain) = self.discreet(plain)? else {
+            return Ok(false);
+        };
+        let is_settled = (1..MAX_PASSES).any(|_| !plain.refine());
+
+        let nodes = graph.nodes.iter().map(|it| &it.decl.address);
+        let declared: FxHashSet<_> = nodes
+            .chain(graph.outputs.iter().map(|it| &it.address))
+            .collect();
+        let found = [plain.nodes(), plain.outputs()].concat();
+        Ok(is_settled && declared == found.iter().collect())
+    }
+
     /// Returns the values of a node: the known ones of this run, else the recorded ones.
     fn answer(&self, index: usize) -> Option<Answer> {
         let mut object = self.value(index).ok()??;

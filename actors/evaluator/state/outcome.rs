@@ -33,7 +33,8 @@ impl EvalState {
             },
         };
         let uncertain = if reached {
-            self.rewritten(index).collect()
+            self.rewritten(index, self.nodes[index].as_recorded)
+                .collect()
         } else {
             Vec::new()
         };
@@ -46,9 +47,13 @@ impl EvalState {
     /// Returns the attributes whose expressions may have changed although the object has not.
     /// Dependents see the expression's value, because the object only fills in what the
     /// specification leaves open.
-    fn rewritten(&self, index: usize) -> impl Iterator<Item = String> {
+    pub(super) fn rewritten(
+        &self,
+        index: usize,
+        has_same_hash: bool,
+    ) -> impl Iterator<Item = String> {
         let node = &self.graph.nodes[index];
-        let is_hashed = self.nodes[index].as_recorded && node.ignored.is_empty();
+        let is_hashed = has_same_hash && node.ignored.is_empty();
         // The hash covers neither the order of a set nor write-only values.
         let is_same = move |attribute: &Attribute| {
             let plain = matches!(

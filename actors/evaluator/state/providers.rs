@@ -77,7 +77,7 @@ impl EvalState {
     }
 
     /// Returns a provider instance, configured with the values that are filled in now.
-    fn configured(&mut self, instance: &Instance) -> Result<ProviderNow, SpecErrors> {
+    pub(super) fn configured(&mut self, instance: &Instance) -> Result<ProviderNow, SpecErrors> {
         let key = &instance.decl.key;
         let schema = &instance.config.schema;
         let config = self.spec.provider_config(key, schema);

@@ -166,7 +166,9 @@ impl Run {
             if refused > 0 {
                 return Err(Error::Refused(verdict.refusals));
             }
-            demands.extend(verdict.demands);
+            if !plan.writes_nothing() {
+                demands.extend(verdict.demands);
+            }
         }
         Ok((checker, Demand::strongest(demands)))
     }

@@ -111,6 +111,7 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
             .cloned()
             .unwrap_or_default(),
         needs: plan.changes_needed_by(&change.address),
+        unused: change.extras.unused,
     });
     Summary {
         format: Summary::FORMAT,

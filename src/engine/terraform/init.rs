@@ -1,6 +1,6 @@
 //! Initialises a Terraform folder: the settings of its backend, its modules and its providers.
 //!
-//! It contacts no backend, and never writes Terraform's lock file.
+//! No backend is contacted, and Terraform's lock file is never written.
 
 use super::installation::wanted;
 use super::take_over::Access;

@@ -24,11 +24,11 @@ use std::sync::Arc;
 /// The use that an operation makes of the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// It shows the state, and only warns of a conflict with the state file.
+    /// The operation shows the state, and only warns of a conflict with the state file.
     Look,
-    /// It makes a plan that is not kept.
+    /// The operation makes a plan that is not kept.
     Plan,
-    /// It needs a state that lasts.
+    /// The operation needs a state that lasts.
     Write,
 }
 

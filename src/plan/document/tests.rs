@@ -81,6 +81,7 @@ fn plan() -> Plan {
         order: vec![address("ports.a"), address("deploy.a")],
         outputs: BTreeMap::new(),
         needs: BTreeMap::new(),
+        unused_answers: Vec::new(),
         stopped: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),

@@ -161,6 +161,8 @@ impl Saved {
         let (chosen, later): (Nodes<'_>, Nodes<'_>) = pending.partition(|node| is_chosen(node));
         let needed = closure(chosen.clone(), &self.plan.needs);
         let mut plan = self.plan.clone();
+        let unused = plan.changes.iter().filter(|change| change.extras.unused);
+        plan.unused_answers = unused.cloned().collect();
         plan.changes
             .retain(|change| chosen.contains(&change.address));
         // This part reads the records that earlier parts wrote.

@@ -54,6 +54,7 @@ fn plan() -> Plan {
         order: ["z", "b", "a", "same"].map(address).to_vec(),
         outputs: BTreeMap::new(),
         needs: BTreeMap::new(),
+        unused_answers: Vec::new(),
         stopped: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),

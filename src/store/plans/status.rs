@@ -74,7 +74,7 @@ impl Locker {
         if plan.status.is_open() {
             plan.status = match self.why_all_is_stale(summary, &records).await? {
                 Some(reason) => PlanStatus::Stale(reason),
-                None => plan.by_changes(),
+                None => plan.by_changes(summary),
             };
         }
         if !plan.status.is_open() {
@@ -248,8 +248,12 @@ impl Stored {
         self.conflicts = moved.into_iter().filter(is_left).cloned().collect();
     }
 
-    fn by_changes(&self) -> PlanStatus {
-        match (self.conflicts.is_empty(), self.live.is_empty()) {
+    fn by_changes(&self, summary: &Summary) -> PlanStatus {
+        let unused = summary.changes.iter().filter(|entry| entry.unused);
+        let unused = BTreeSet::from_iter(unused.map(|entry| &entry.addr));
+        let has_no_work = self.live.iter().all(|addr| unused.contains(addr));
+
+        match (self.conflicts.is_empty(), has_no_work) {
             (false, true) => PlanStatus::Stale("a record moved"),
             (false, false) => PlanStatus::PartlyStale,
             (true, _) if self.progress.applied.is_empty() => PlanStatus::Pending,

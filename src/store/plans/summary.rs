@@ -101,6 +101,9 @@ pub struct Entry {
     pub expects: Revision,
     /// The other entries that have to be applied with it.
     pub needs: Vec<Address>,
+    /// True for a read whose answer is not recorded.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unused: bool,
 }
 
 impl Summary {

@@ -37,11 +37,11 @@ pub(super) struct Use {
 /// The reason why one item uses another.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Need {
-    /// It reads the value, so it needs only the instances that this is made from.
+    /// The item reads the value, so it needs only the instances that this is made from.
     Value,
-    /// It needs all instances.
+    /// The item needs all instances.
     Whole,
-    /// It needs all instances, and a data source is not read before their changes are applied.
+    /// Like `Whole`, and a data source is not read before their changes are applied.
     Changes,
 }
 

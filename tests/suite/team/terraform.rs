@@ -165,3 +165,28 @@ fn the_viewer_shows_a_folder_without_its_secrets() {
     has(&after, "will be updated in place");
     assert!(!(before + &after).contains("hush-"));
 }
+
+#[test]
+fn a_data_source_is_recorded_only_if_its_answer_makes_a_difference() {
+    const WHO: &str = r#"
+data "test_lookup" "who" { name = "who" }
+resource "test_thing" "reader" {
+  count = length(data.test_lookup.who.answer)
+  name  = "reader${count.index}"
+  note  = substr(data.test_lookup.who.answer, 0, 1)
+}
+"#;
+    let mut estate = folder();
+    estate.world.write("who.tf", WHO);
+    estate.apply();
+
+    for (answer, recorded) in [("a1", "a1"), ("a2", "a1"), ("b2", "b2"), ("b", "b")] {
+        estate.rules = json!([{"call": "data", "set": {"answer": answer}}]);
+        estate.ends(0, "apply -auto-approve -replace test_thing.reader[0]");
+        has(
+            &estate.ends(0, "state show data.test_lookup.who"),
+            &format!("{recorded:?}"),
+        );
+        estate.ends(0, "plan -refresh=false -detailed-exitcode");
+    }
+}
