@@ -3,7 +3,7 @@
 use crate::run::RunError;
 use crate::writes::Writes;
 use pravo_state::{Lock, Outputs};
-use pravo_store::{Error, LockError, Locker, Records, State, Versioned, moves};
+use pravo_store::{Error, LockError, Locker, Records, Versioned, moves};
 use std::time::{Duration, Instant};
 
 /// The contents of a state, read just now.
@@ -20,13 +20,15 @@ pub struct Loaded {
 /// The parts of a state that a plan needs beside the records.
 #[derive(Debug)]
 pub struct LocksAndOutputs {
+    /// Most locks of running applies are left out, because they do not concern a plan.
     pub(crate) locks: Vec<Versioned<Lock>>,
     pub(crate) outputs: Option<Outputs>,
 }
 
 impl LocksAndOutputs {
-    pub(crate) async fn read(state: &State) -> Result<Self, Error> {
-        let (locks, outputs) = tokio::try_join!(state.locks(), state.outputs())?;
+    pub(crate) async fn read(locker: &Locker) -> Result<Self, Error> {
+        let (survey, outputs) = tokio::try_join!(locker.survey(), locker.state().outputs())?;
+        let locks = survey.read.into_whole()?;
         Ok(Self { locks, outputs })
     }
 }
@@ -36,10 +38,11 @@ impl Loaded {
     ///
     /// # Errors
     /// Fails if one of them can't be read.
-    pub async fn read(state: &State, will_plan: bool) -> Result<Self, Error> {
+    pub async fn read(locker: &Locker, will_plan: bool) -> Result<Self, Error> {
+        let state = locker.state();
         let started = Instant::now();
         let (records, rest) = if will_plan {
-            let (records, rest) = tokio::join!(state.records(), LocksAndOutputs::read(state));
+            let (records, rest) = tokio::join!(state.records(), LocksAndOutputs::read(locker));
             (records?, Some(rest?))
         } else {
             (state.records().await?, None)
@@ -65,7 +68,7 @@ impl Loaded {
         if *writes != Writes::Nothing {
             match locker.finish_moves(&self.records).await {
                 Ok(()) => {
-                    *self = Self::read(locker.state(), self.rest.is_some()).await?;
+                    *self = Self::read(locker, self.rest.is_some()).await?;
                     return Ok(());
                 }
                 Err(LockError::State(_)) if *writes != Writes::All => *writes = Writes::Nothing,

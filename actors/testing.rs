@@ -131,7 +131,7 @@ impl World {
         let life = Arc::new(Life::new(dies_at));
         let locker = self.locker(&life)?;
         let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
-        let mut loaded = block_on(Loaded::read(locker.state(), false)).unwrap()?;
+        let mut loaded = block_on(Loaded::read(&locker, false)).unwrap()?;
         if pravo_store::moves::unfinished(&loaded.records)
             .next()
             .is_some()

@@ -14,6 +14,7 @@ use actix::{
     ResponseActFuture, ResponseFuture, WrapFuture,
 };
 use pravo_state::policy::Approval;
+use pravo_state::transaction::Scope;
 use pravo_state::{
     Action, Address, ClockAndRng, Diagnostic, Lock, Record, Revision, Status, Time, Touched,
     Transaction as Log, TransactionId, TransactionKind,
@@ -80,7 +81,7 @@ pub(crate) struct Note(pub(crate) Touched);
 /// Records the run as running. All its locks are held.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
-pub(crate) struct Begin;
+pub(crate) struct Begin(pub(crate) Scope);
 
 /// A write to a record.
 #[derive(Clone, Debug)]
@@ -395,8 +396,12 @@ impl Handler<Note> for Transaction {
 impl Handler<Begin> for Transaction {
     type Result = ResponseActFuture<Self, Result<(), RunError>>;
 
-    fn handle(&mut self, _: Begin, _: &mut Self::Context) -> Self::Result {
-        let (state, log) = (self.locker.state().clone(), self.log());
+    fn handle(&mut self, Begin(scope): Begin, _: &mut Self::Context) -> Self::Result {
+        let state = self.locker.state().clone();
+        let log = Log {
+            scope: Some(scope),
+            ..self.log()
+        };
         let work = async move { state.begin(log).await };
         let done = work.into_actor(self).map(|begun, transaction, _| {
             transaction.open = Some(begun?);

@@ -297,7 +297,7 @@ impl ApplyRun<'_> {
     /// Begins the transaction, and checks that every record is as the plan expects. Returns the
     /// steps.
     async fn begin(&mut self) -> Result<Steps, RunError> {
-        let begin = self.transaction.send(Begin);
+        let begin = self.transaction.send(Begin(self.scope()));
         let (begun, checked) = tokio::join!(begin, self.check());
         begun.map_err(|_| ended("the transaction"))??;
         self.context.progress.emit(Event::TransactionBegun {

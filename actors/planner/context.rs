@@ -45,7 +45,7 @@ impl RunContext {
     pub(super) async fn records(&self) -> Result<Loaded, pravo_store::Error> {
         match self.loaded.take() {
             Some(loaded) => Ok(loaded),
-            None => Loaded::read(self.locker.state(), false).await,
+            None => Loaded::read(&self.locker, false).await,
         }
     }
 

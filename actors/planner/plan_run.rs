@@ -103,7 +103,7 @@ impl<'a> PlanRun<'a> {
         } = context.records().await?;
         let LocksAndOutputs { locks, outputs } = match rest {
             Some(rest) => rest,
-            None => LocksAndOutputs::read(context.locker.state()).await?,
+            None => LocksAndOutputs::read(&context.locker).await?,
         };
         context.progress.emit(Event::PhaseCompleted {
             name: "state",

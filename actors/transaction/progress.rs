@@ -10,7 +10,7 @@ use std::time::Duration;
 /// The shortest time between two writes. An apply that ends sooner writes no progress.
 pub(super) const TICK: Duration = Duration::from_secs(2);
 
-/// Each write holds all changes so far, so the pause grows by this much for each of them.
+/// Each write lists all nodes of the apply, so the pause grows by this much for each of them.
 const PAUSE_PER_CHANGE: Duration = Duration::from_millis(2);
 
 /// Reports that the work on a node has begun or ended.
@@ -52,7 +52,12 @@ impl Transaction {
     pub(super) fn tick(&mut self, ctx: &mut Context<Self>) {
         let is_due = |open: &mut OpenTransaction| {
             let changes = open.transaction().changes.len() + self.touched.len();
-            self.progress.is_due(changes)
+            let listed = open
+                .transaction()
+                .scope
+                .as_ref()
+                .map_or(0, |it| it.holds.len());
+            self.progress.is_due(changes.max(listed))
         };
         let Some(mut open) = self.open.take_if(is_due) else {
             return;

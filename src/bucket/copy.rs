@@ -1,35 +1,53 @@
-//! The local copy of the records. An entry is used only while the listing shows its tag.
+//! A copy of the records and of the summaries and progress of stored plans. It is kept in a local
+//! file and, as the *pack*, in the bucket. An entry counts only while a listing shows its version.
 //!
-//! Records hold secrets, so the file is encrypted. Its key is made from the nonce of `meta.json`,
+//! Records hold secrets, so both are encrypted. The keys are made from the nonce of `meta.json`,
 //! which only the bucket holds: nobody can read or forge a copy who can't read the state.
 
-use crate::requests::Listed;
-use crate::{Store, lock};
 use pravo_store::cache::{Key, write_file};
-use pravo_store::{Directory, Error, META, Object, RECORDS, Version};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use pravo_store::{Listed, Object, PLANS, RECORDS, Version};
+use std::collections::{BTreeMap, HashSet};
 use std::fs;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
-/// The number of keys in one page of a listing.
-const KEYS_PER_PAGE: usize = 1000;
+/// The version and the text of each object, by key.
+pub(crate) type Entries = BTreeMap<String, (String, String)>;
 
-/// The number of single reads that are preferred to one page of a listing.
-const READS_PER_PAGE: usize = 8;
-
-/// The tag and the text of each record, by key.
-type Entries = BTreeMap<String, (String, String)>;
+/// The nonce of `meta.json`, as far as this command has seen it.
+#[derive(Default, PartialEq, Eq)]
+enum Nonce {
+    #[default]
+    NotRead,
+    /// Another program wrote the metadata.
+    Missing,
+    Known(String),
+    /// The state may have been sealed or got a new key since the entries were read. They must not
+    /// be saved under the new nonce.
+    Changed,
+}
 
 #[derive(Default)]
 pub(crate) struct LocalCopy {
     file: Option<PathBuf>,
-    key: Option<Key>,
-    /// True if another program wrote the metadata, and gave it no nonce.
-    lacks_nonce: bool,
-    /// `None` until the records are first needed.
+    nonce: Nonce,
+    /// `None` until a directory is listed.
     entries: Option<Entries>,
     is_changed: bool,
+}
+
+/// Returns true for the objects that a copy holds. A plan itself is large, and seldom needed.
+pub(crate) fn is_copied(key: &str) -> bool {
+    key.starts_with(RECORDS) || key.starts_with(PLANS) && !key.ends_with(".plan.json")
+}
+
+/// Returns the object of a listing, if the entries have that very version.
+pub(crate) fn find(entries: &Entries, listed: &Listed) -> Option<Object> {
+    let (version, text) = entries.get(&listed.key)?;
+    (listed.version.as_ref()?.as_str() == version).then(|| Object {
+        bytes: text.clone().into(),
+        version: Version::new(version),
+    })
 }
 
 impl LocalCopy {
@@ -40,119 +58,87 @@ impl LocalCopy {
         }
     }
 
-    /// Derives the key from the nonce of the metadata.
-    pub(crate) fn unlock(&mut self, nonce: Option<&str>) {
-        self.key = nonce.map(|nonce| Key::new(format!("pravo local copy 2 {nonce}")));
-        self.lacks_nonce = nonce.is_none();
+    /// Takes the nonce of metadata that this command wrote. The first one needs no caution.
+    pub(crate) fn set_own_nonce(&mut self, nonce: &str) {
+        if self.lacks_nonce() {
+            self.nonce = Nonce::Known(nonce.to_owned());
+        }
+        self.set_nonce(Some(nonce));
     }
 
-    pub(crate) fn insert(&mut self, key: String, object: &Object) {
+    /// Takes the nonce of metadata that was read.
+    pub(crate) fn set_nonce(&mut self, nonce: Option<&str>) {
+        let new = nonce.map_or(Nonce::Missing, |nonce| Nonce::Known(nonce.to_owned()));
+        let has_entries = self.entries.as_ref().is_some_and(|it| !it.is_empty());
+        let is_usable = self.nonce == new || !has_entries && self.nonce != Nonce::Changed;
+        self.nonce = if is_usable { new } else { Nonce::Changed };
+    }
+
+    pub(crate) fn lacks_nonce(&self) -> bool {
+        self.nonce == Nonce::Missing
+    }
+
+    /// Derives the key for one purpose.
+    pub(crate) fn key(&self, purpose: &str) -> Option<Key> {
+        match &self.nonce {
+            Nonce::Known(nonce) => Some(Key::new(format!("pravo {purpose} {nonce}"))),
+            _ => None,
+        }
+    }
+
+    fn file_and_key(&self) -> Option<(&PathBuf, Key)> {
+        self.file.as_ref().zip(self.key("local copy 2"))
+    }
+
+    /// Returns the entries. A file that is damaged or has another key counts as empty.
+    pub(crate) fn entries(&mut self) -> &mut Entries {
+        if self.entries.is_none()
+            && let Some((file, key)) = self.file_and_key()
+        {
+            self.entries = fs::read(file)
+                .ok()
+                .and_then(|mut bytes| key.decrypt(&mut bytes));
+        }
+        self.entries.get_or_insert_default()
+    }
+
+    pub(crate) fn insert(&mut self, key: &str, object: &Object) {
         if let (Some(entries), Ok(text)) = (&mut self.entries, str::from_utf8(&object.bytes)) {
-            entries.insert(key, (object.version.to_string(), text.to_owned()));
+            entries.insert(
+                key.to_owned(),
+                (object.version.to_string(), text.to_owned()),
+            );
             self.is_changed = true;
         }
     }
 
-    /// Returns the number of records at the last listing, or 0 if there was none.
-    fn len(&mut self) -> usize {
-        if self.entries.is_none() {
-            self.entries = self.read();
+    pub(crate) fn remove(&mut self, key: &str) {
+        if let Some(entries) = &mut self.entries {
+            self.is_changed |= entries.remove(key).is_some();
         }
-        self.entries.as_ref().map_or(0, Entries::len)
     }
 
-    /// Keeps the entries that a listing confirms. Returns them, and the keys that have to be read.
-    fn confirm(&mut self, listing: Vec<Listed>) -> (Directory, Vec<String>) {
-        let mut old = self
-            .entries
-            .take()
-            .or_else(|| self.read())
-            .unwrap_or_default();
-        let entries = self.entries.insert(Entries::new());
-        let (mut known, mut unknown) = (Directory::new(), Vec::new());
-        for Listed { key, tag, .. } in listing {
-            match old.remove(&key).zip(tag) {
-                Some(((kept, text), tag)) if kept == tag.as_str() => {
-                    known.push((
-                        key.clone(),
-                        Object {
-                            bytes: text.clone().into(),
-                            version: Version::new(&kept),
-                        },
-                    ));
-                    entries.insert(key, (kept, text));
-                }
-                _ => unknown.push(key),
-            }
-        }
-        self.is_changed |= !old.is_empty();
-        (known, unknown)
-    }
+    /// Drops the entries of a directory that its listing does not show.
+    pub(crate) fn prune(&mut self, directory: &str, listing: &[Listed]) {
+        let shown: HashSet<_> = listing
+            .iter()
+            .filter_map(|listed| Some((listed.key.as_str(), listed.version.as_ref()?.as_str())))
+            .collect();
 
-    /// Reads the file. One that is damaged or has another key counts as empty.
-    fn read(&self) -> Option<Entries> {
-        self.key
-            .as_ref()?
-            .decrypt(&mut fs::read(self.file.as_ref()?).ok()?)
+        let entries = self.entries();
+        let before = entries.len();
+        entries.retain(|key, (version, _)| {
+            !key.starts_with(directory) || shown.contains(&(key, version))
+        });
+        self.is_changed |= entries.len() < before;
     }
 
     pub(crate) fn save(&mut self) -> io::Result<()> {
-        let is_changed = std::mem::take(&mut self.is_changed);
-        let (Some(file), Some(key), Some(entries), true) =
-            (&self.file, &self.key, &self.entries, is_changed)
-        else {
-            return Ok(());
-        };
-        write_file(file, |file| file.write_all(&key.encrypt(entries)?))
-    }
-}
-
-impl Store {
-    /// Returns all records: from the copy where the listing confirms it, else from the bucket.
-    pub(crate) async fn records(&self) -> Result<Directory, Error> {
-        self.records_where(|_| true).await
-    }
-
-    /// Returns the records of some keys. Many are taken from the copy where the listing confirms
-    /// it, and a few are read one by one, which is quicker than listing a large state.
-    pub(crate) async fn listed_records(
-        &self,
-        keys: Vec<String>,
-    ) -> Result<Vec<Option<Object>>, Error> {
-        let pages = lock(&self.copy).len() / KEYS_PER_PAGE + 1;
-        if keys.len() <= READS_PER_PAGE * pages {
-            return self.get_many(keys).await;
-        }
-        let wanted: HashSet<&str> = keys.iter().map(String::as_str).collect();
-        let found = self.records_where(|key| wanted.contains(key)).await?;
-        let found: HashMap<String, Object> = found.into_iter().collect();
-        Ok(keys.iter().map(|key| found.get(key).cloned()).collect())
-    }
-
-    async fn records_where(&self, is_wanted: impl Fn(&str) -> bool) -> Result<Directory, Error> {
-        let listing = self.list(RECORDS).await?;
-        let (mut all, mut unknown) = lock(&self.copy).confirm(listing);
-        all.retain(|(key, _)| is_wanted(key));
-        unknown.retain(|key| is_wanted(key));
-        let read = self.get_many(unknown.clone()).await?;
-        let mut copy = lock(&self.copy);
-        for (key, object) in unknown.into_iter().zip(read) {
-            if let Some(object) = object {
-                copy.insert(key.clone(), &object);
-                all.push((key, object));
-            }
-        }
-        all.sort_by(|a, b| a.0.cmp(&b.0));
-        Ok(all)
-    }
-
-    /// Rewrites metadata that another program copied into the bucket, so that it has a nonce.
-    pub(crate) async fn give_head_a_nonce(&self) -> Result<(), Error> {
-        if !lock(&self.copy).lacks_nonce {
-            return Ok(());
-        }
-        if let Some(head) = self.requests.get(META).await? {
-            self.write(META, &head.bytes, Some(head.tag)).await?;
+        if std::mem::take(&mut self.is_changed)
+            && let Some((file, key)) = self.file_and_key()
+            && let Some(entries) = &self.entries
+        {
+            write_file(file, |file| file.write_all(&key.encrypt(entries)?))?;
         }
         Ok(())
     }

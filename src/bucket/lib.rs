@@ -2,11 +2,12 @@
 //!
 //! From the bottom up: `client` finds the region and credentials, `requests` sends and retries one
 //! request, `writes` makes conditional writes with a known outcome, `probe` finds which conditions
-//! a store supports, and `copy` caches unchanged records locally.
+//! a store supports, and `copy` and `pack` cache unchanged records.
 
 mod client;
 mod copy;
 mod freed;
+mod pack;
 mod probe;
 mod requests;
 mod writes;
@@ -14,13 +15,12 @@ mod writes;
 pub use client::Traffic;
 pub use probe::Support;
 
-use copy::LocalCopy;
+use copy::{Entries, LocalCopy};
 use freed::FreedLocks;
 use futures_util::{StreamExt, TryStreamExt, stream};
+use pack::Usage;
 use pravo_state::{BucketLocation, ClockAndRng, Time};
-use pravo_store::{
-    Answer, Directory, Durability, Error, META, Object, ObjectStore, RECORDS, Version, Written,
-};
+use pravo_store::{Answer, Durability, Error, Listed, META, Object, ObjectStore, Version, Written};
 use requests::{Requests, Tag};
 use std::io;
 use std::path::PathBuf;
@@ -55,7 +55,11 @@ struct Store {
     requests: Requests,
     options: Options,
     support: OnceCell<Support>,
+    checks_tags_in_bulk: OnceCell<bool>,
     copy: Mutex<LocalCopy>,
+    /// The entries of the pack, once it is read.
+    pack: OnceCell<Entries>,
+    usage: Mutex<Usage>,
     freed: Mutex<FreedLocks>,
 }
 
@@ -80,6 +84,9 @@ impl Bucket {
             options,
             support: OnceCell::new(),
             copy: Mutex::new(LocalCopy::new(file)),
+            checks_tags_in_bulk: OnceCell::new(),
+            pack: OnceCell::new(),
+            usage: Mutex::default(),
             freed: Mutex::default(),
         };
         Ok(Self {
@@ -106,6 +113,20 @@ impl Bucket {
         lock(&self.store.copy).save()
     }
 
+    /// Brings the pack up to date at the end of a command, if that is worth a request.
+    ///
+    /// # Errors
+    /// Fails if a pack with old values can't be deleted.
+    pub fn update_pack(&self) -> Result<(), Error> {
+        // This runs while an operation is dropped, which may be inside of another runtime.
+        let (done, result) = std::sync::mpsc::channel();
+        let store = Arc::clone(&self.store);
+        if let Some(runtime) = &self.runtime {
+            runtime.spawn(async move { done.send(store.update_pack().await) });
+        }
+        result.recv().unwrap_or(Ok(()))
+    }
+
     /// Probes which conditions the store supports, ignoring any cached result.
     ///
     /// # Errors
@@ -128,7 +149,7 @@ impl Bucket {
     pub async fn clear(&self, directory: &str) -> Result<(), Error> {
         let prefix = format!("{directory}/");
         self.run(async move |store| {
-            for listed in store.requests.list(&prefix).await? {
+            for listed in store.requests.list(&prefix, None).await? {
                 store.requests.delete(&listed.key, None).await?;
             }
             Ok(())
@@ -142,8 +163,10 @@ impl Bucket {
     /// Fails if the bucket can't be listed.
     pub async fn directories(&self, prefix: &str) -> Result<Vec<String>, Error> {
         let prefix = prefix.to_owned();
-        self.run(async move |store| Ok(store.requests.list_with_directories(&prefix).await?.1))
-            .await
+        self.run(async move |store| {
+            Ok(store.requests.list_with_directories(&prefix, None).await?.1)
+        })
+        .await
     }
 
     /// Runs work on the runtime of the bucket.
@@ -166,19 +189,21 @@ impl Bucket {
     fn write(&self, key: &str, bytes: Vec<u8>, over: Option<Tag>) -> Answer<'_, Written> {
         let key = key.to_owned();
         self.run(async move |store| {
-            let written = store.write(&key, &bytes, over).await?;
-            if let Written::Done(version) = &written
-                && key.starts_with(RECORDS)
-            {
-                lock(&store.copy).insert(
-                    key,
-                    &Object {
-                        bytes,
-                        version: version.clone(),
-                    },
-                );
+            let written = store.write(&key, &bytes, over.clone()).await?;
+            if let Written::Done(version) = written.clone() {
+                store.note_object(&key, &Object { bytes, version });
+                if over.is_some() {
+                    store.note_replaced(&key);
+                }
             }
             Ok(written)
+        })
+    }
+
+    fn keys(&self, prefix: String, after: Option<String>) -> Answer<'_, Vec<String>> {
+        self.run(async move |store| {
+            let listing = store.list(&prefix, after.as_deref()).await?;
+            Ok(listing.into_iter().map(|listed| listed.key).collect())
         })
     }
 }
@@ -199,6 +224,7 @@ impl ObjectStore for Bucket {
 
     fn prepare(&self) -> Answer<'_, ()> {
         self.run(async |store| {
+            lock(&store.usage).may_write = true;
             if let Err(error) = store.give_head_a_nonce().await {
                 tracing::warn!(%error, "no local copy of the records is kept");
             }
@@ -230,22 +256,35 @@ impl ObjectStore for Bucket {
 
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
         let (key, tag) = (key.to_owned(), Tag::new(version.as_str()));
-        self.run(async move |store| match tag {
-            Some(tag) => store.delete(&key, tag).await,
-            None => Ok(false),
+        self.run(async move |store| {
+            let Some(tag) = tag else { return Ok(false) };
+            let is_deleted = store.delete(&key, tag).await?;
+            if is_deleted {
+                store.note_deleted(&key);
+            }
+            Ok(is_deleted)
         })
     }
 
+    fn delete_in_bulk<'a>(&'a self, objects: &'a [(String, Version)]) -> Answer<'a, Vec<bool>> {
+        let objects = objects.to_owned();
+        self.run(async move |store| store.delete_in_bulk(objects).await)
+    }
+
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
-        let prefix = prefix.to_owned();
-        self.run(async move |store| {
-            Ok(store
-                .list(&prefix)
-                .await?
-                .into_iter()
-                .map(|listed| listed.key)
-                .collect())
-        })
+        self.keys(prefix.to_owned(), None)
+    }
+
+    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> Answer<'a, Vec<String>> {
+        self.keys(
+            prefix.to_owned(),
+            (start != prefix).then(|| start.to_owned()),
+        )
+    }
+
+    fn list_versions<'a>(&'a self, directory: &'a str) -> Answer<'a, Vec<Listed>> {
+        let directory = directory.to_owned();
+        self.run(async move |store| store.list_versions(directory).await)
     }
 
     fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
@@ -253,16 +292,9 @@ impl ObjectStore for Bucket {
         self.run(async move |store| store.get_many(keys).await)
     }
 
-    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
-        let keys = keys.to_owned();
-        self.run(async move |store| store.listed_records(keys).await)
-    }
-
-    fn get_directory<'a>(&'a self, directory: &'a str) -> Answer<'a, Option<Directory>> {
-        match directory {
-            RECORDS => self.run(async |store| store.records().await.map(Some)),
-            _ => Box::pin(async { Ok(None) }),
-        }
+    fn get_listed<'a>(&'a self, listed: &'a [Listed]) -> Answer<'a, Vec<Option<Object>>> {
+        let listed = listed.to_owned();
+        self.run(async move |store| store.get_listed(listed).await)
     }
 }
 
@@ -277,7 +309,7 @@ impl Store {
             return Ok(None);
         };
         if key == META {
-            lock(&self.copy).unlock(found.nonce.as_deref());
+            lock(&self.copy).set_nonce(found.nonce.as_deref());
         }
         Ok(Some(Object {
             bytes: found.bytes,

@@ -51,7 +51,7 @@ impl Store {
     }
 
     pub(crate) async fn probe(&self) -> Result<Support, Error> {
-        let key = format!("locks/.probe-{}", Uuid::new_v4());
+        let key = probe_key();
         let found = self.try_conditions(&key).await;
         let cleared = self.requests.delete(&key, None).await;
         let found = found.and_then(|support| cleared.map(|_| support));
@@ -105,6 +105,41 @@ impl Store {
         })
     }
 
+    /// Returns true if a request that deletes many objects leaves one that has another tag. Only a
+    /// large apply needs to know, so this is probed apart.
+    pub(crate) async fn checks_tags_in_bulk(&self) -> Result<bool, Error> {
+        let Support {
+            quoted,
+            conditional_deletes,
+            ..
+        } = self.support().await?;
+        let probe = || async {
+            let key = probe_key();
+            let found = self.try_wrong_tag_in_bulk(&key, quoted).await;
+            self.requests.delete(&key, None).await.and(found)
+        };
+        Ok(conditional_deletes && *self.checks_tags_in_bulk.get_or_try_init(probe).await?)
+    }
+
+    async fn try_wrong_tag_in_bulk(&self, key: &str, quoted: bool) -> Result<bool, Error> {
+        let Some(first) = self.put(key, b"1", None, quoted).await? else {
+            return Ok(false);
+        };
+        self.put(key, b"2", Some(first.clone()), quoted).await?;
+
+        let deleted = self
+            .requests
+            .delete_many(&[(
+                key,
+                IfMatch {
+                    tag: &first,
+                    quoted,
+                },
+            )])
+            .await;
+        Ok(deleted.is_some_and(|keys| keys.is_empty()) && self.requests.get(key).await?.is_some())
+    }
+
     async fn replace_either_way(&self, key: &str, tag: &Tag) -> Result<(Tag, bool), Error> {
         for quoted in [true, false] {
             if let Some(next) = self.put(key, b"3", Some(tag.clone()), quoted).await? {
@@ -122,4 +157,8 @@ impl Store {
             ),
         }
     }
+}
+
+fn probe_key() -> String {
+    format!("locks/.probe-{}", Uuid::new_v4())
 }

@@ -1,6 +1,7 @@
-//! The four requests that pravo sends, each retried while its failure may be temporary.
+//! The four requests that pravo needs, each retried while its failure may be temporary.
 
 mod failure;
+mod optional;
 
 use crate::client::{Meter, Secrets, connect};
 use crate::{Options, lock};
@@ -132,23 +133,25 @@ impl Requests {
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Found>, Error> {
-        self.repeat("read", key, |client, _| async move {
-            let request = client
-                .get_object()
-                .bucket(&self.location.bucket)
-                .key(self.whole(key));
-            let answer = match in_time(0, request.send()).await? {
-                // Any other 404, as of a missing bucket or a proxy, says nothing of the object.
-                Err(error) if error.code() == Some("NoSuchKey") => return Ok(None),
-                answer => answer?,
-            };
-            let tag = Tag::answered(answer.e_tag())?;
-            let nonce = answer.metadata().and_then(|all| all.get(NONCE)).cloned();
-            let body = in_time(size(answer.content_length()), answer.body.collect()).await?;
-            let bytes = body.map_err(|error| Failure::unreachable(&error))?.to_vec();
-            Ok(Some(Found { bytes, tag, nonce }))
-        })
-        .await
+        self.repeat("read", key, |client, _| self.send_get(client, key))
+            .await
+    }
+
+    async fn send_get(&self, client: Client, key: &str) -> Result<Option<Found>, Failure> {
+        let request = client
+            .get_object()
+            .bucket(&self.location.bucket)
+            .key(self.whole(key));
+        let answer = match in_time(0, request.send()).await? {
+            // Any other 404, as of a missing bucket or a proxy, says nothing of the object.
+            Err(error) if error.code() == Some("NoSuchKey") => return Ok(None),
+            answer => answer?,
+        };
+        let tag = Tag::answered(answer.e_tag())?;
+        let nonce = answer.metadata().and_then(|all| all.get(NONCE)).cloned();
+        let body = in_time(size(answer.content_length()), answer.body.collect()).await?;
+        let bytes = body.map_err(|error| Failure::unreachable(&error))?.to_vec();
+        Ok(Some(Found { bytes, tag, nonce }))
     }
 
     /// Writes an object if it has the tag, or if it does not exist. Returns no tag if the store
@@ -211,14 +214,19 @@ impl Requests {
     }
 
     /// Lists the objects that start with a text and lie in no directory below it, sorted.
-    pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Listed>, Error> {
-        Ok(self.list_with_directories(prefix).await?.0)
+    pub(crate) async fn list(
+        &self,
+        prefix: &str,
+        after: Option<&str>,
+    ) -> Result<Vec<Listed>, Error> {
+        Ok(self.list_with_directories(prefix, after).await?.0)
     }
 
     /// Like [`Self::list`], but also returns the names of the directories right below the prefix.
     pub(crate) async fn list_with_directories(
         &self,
         prefix: &str,
+        after: Option<&str>,
     ) -> Result<(Vec<Listed>, Vec<String>), Error> {
         let mut all = Vec::new();
         let mut directories = Vec::new();
@@ -231,6 +239,7 @@ impl Requests {
                         .bucket(&self.location.bucket)
                         .prefix(self.whole(prefix))
                         .delimiter("/")
+                        .set_start_after(after.map(|key| self.whole(key)))
                         .set_continuation_token(token.clone());
                     async move { Ok(in_time(0, request.send()).await??) }
                 })
@@ -263,6 +272,8 @@ impl Requests {
                 _ => return Err(self.failed("list", prefix, "the store's listing breaks off")),
             }
         }
+        // A store may ignore where it is told to start.
+        all.retain(|listed| Some(listed.key.as_str()) > after);
         all.sort_by(|a, b| a.key.cmp(&b.key));
         Ok((all, directories))
     }

@@ -8,8 +8,8 @@
 
 use crate::freed::LOCKS;
 use crate::requests::{Deleted, Found, IfMatch, Listed, Tag};
-use crate::{Store, lock};
-use pravo_store::{Error, META, RECORDS, Written};
+use crate::{AT_ONCE, Store, lock};
+use pravo_store::{Error, META, PLANS, RECORDS, Version, Written};
 use uuid::Uuid;
 
 /// The body of an object that counts as deleted.
@@ -20,6 +20,9 @@ const FREE_TAG: &str = "c2c0521bb3b7d04f3822ee37c0f37f0e";
 
 /// The maximum number of times that a refused write is sent while its condition holds.
 const ROUNDS: u32 = 8;
+
+/// The most objects that one request deletes.
+const MOST_IN_BULK: usize = 1000;
 
 impl Found {
     pub(crate) fn is_free(&self) -> bool {
@@ -78,7 +81,7 @@ impl Store {
                 },
             };
             if key == META {
-                lock(&self.copy).unlock(Some(&nonce));
+                lock(&self.copy).set_own_nonce(&nonce);
             }
             return Ok(Some(tag));
         }
@@ -125,7 +128,7 @@ impl Store {
         };
         // Nobody makes these again while the caller holds their lock or claim. A freed lock has to
         // stay: a plain delete could hit the lock of the next holder.
-        if key.starts_with(RECORDS) || key.starts_with("plans/") {
+        if key.starts_with(RECORDS) || key.starts_with(PLANS) {
             self.requests.delete(key, None).await?;
         } else if let Some(tag) = Tag::new(freed.as_str()) {
             lock(&self.freed).insert(key, tag);
@@ -150,10 +153,59 @@ impl Store {
             .failed("delete", key, "the store refuses a condition that holds"))
     }
 
+    /// Deletes objects with few requests, where the store checks the tag of each. Returns true for
+    /// each that is known to be deleted.
+    pub(crate) async fn delete_in_bulk(
+        &self,
+        objects: Vec<(String, Version)>,
+    ) -> Result<Vec<bool>, Error> {
+        if objects.len() <= AT_ONCE || !self.checks_tags_in_bulk().await? {
+            return Ok(vec![false; objects.len()]);
+        }
+        let quoted = self.support().await?.quoted;
+
+        let mut results = Vec::with_capacity(objects.len());
+        for batch in objects.chunks(MOST_IN_BULK) {
+            let tagged =
+                Vec::from_iter(batch.iter().filter_map(|(key, version)| {
+                    Some((key.as_str(), Tag::new(version.as_str())?))
+                }));
+            let conditions = Vec::from_iter(
+                tagged
+                    .iter()
+                    .map(|(key, tag)| (*key, IfMatch { tag, quoted })),
+            );
+            let deleted = self
+                .requests
+                .delete_many(&conditions)
+                .await
+                .unwrap_or_default();
+
+            deleted.iter().for_each(|key| self.note_deleted(key));
+            results.extend(batch.iter().map(|(key, _)| deleted.contains(key)));
+        }
+        Ok(results)
+    }
+
+    /// Rewrites metadata that another program copied into the bucket, so that it has a nonce.
+    pub(crate) async fn give_head_a_nonce(&self) -> Result<(), Error> {
+        if lock(&self.copy).lacks_nonce()
+            && let Some(head) = self.requests.get(META).await?
+            && head.nonce.is_none()
+        {
+            self.write(META, &head.bytes, Some(head.tag)).await?;
+        }
+        Ok(())
+    }
+
     /// Lists the objects that are not freed.
-    pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Listed>, Error> {
+    pub(crate) async fn list(
+        &self,
+        prefix: &str,
+        after: Option<&str>,
+    ) -> Result<Vec<Listed>, Error> {
         let has_free_tag = |listed: &Listed| listed.tag.as_ref().map(Tag::as_str) == Some(FREE_TAG);
-        let all = self.requests.list(prefix).await?.into_iter();
+        let all = self.requests.list(prefix, after).await?.into_iter();
         let (mut freed, mut rest): (Vec<_>, Vec<_>) = all.partition(has_free_tag);
         // A store that encrypts gives other tags.
         let may_be_free = |listed: &Listed| listed.size == FREE.len();

@@ -189,7 +189,7 @@ fn with_secrets(context: &Context, state: &State) -> Result<Vec<String>, Error> 
         )
     };
     let records = context
-        .wait(state.records())?
+        .wait(state.uncached_records())?
         .into_values()
         .filter(|record| is_plain(record) != Some(true));
     let outputs = context

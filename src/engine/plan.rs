@@ -236,7 +236,12 @@ impl Pending {
 
     /// Emits a warning for each open stored plan that changes a resource of this one.
     pub fn warn_of_overlaps(&self) {
-        stored::warn_of_overlaps(&self.context, &self.run.locker, self.plan());
+        stored::warn_of_overlaps(
+            &self.context,
+            &self.run.locker,
+            &self.run.baseline,
+            self.plan(),
+        );
     }
 
     /// Checks the plan against the policies. Returns the approvals that it needs.
@@ -325,7 +330,7 @@ impl Pending {
                 report(SaveStep::Saved(path, &file.command()));
             }
             if let Some(draft) = &draft {
-                store.store(context, draft)?;
+                store.store(context, draft, &self.run.baseline)?;
                 report(SaveStep::Stored(&draft.summary, draft.ttl));
             }
             Ok(())
@@ -359,6 +364,8 @@ impl Pending {
                 .enforce(&self.context, self.plan(), &self.rules, Approved::Unstored)?,
         };
         starting(self.plan());
+        // The old records need not stay in memory.
+        self.run.baseline = Default::default();
         self.run.apply(options, self.saved.plan)
     }
 

@@ -24,6 +24,7 @@ use pravo_spec::CachedConfig;
 use pravo_spec::terraform::Backend;
 use pravo_state::policy::{Policies, Role};
 use pravo_state::{Address, Event, Time};
+use pravo_store::plans::Baseline;
 use pravo_store::{Locker, State, moves};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -61,6 +62,8 @@ pub(crate) struct Run {
     context: Context,
     pub(crate) locker: Locker,
     pub(crate) seal: Option<Arc<Sealed>>,
+    /// The records that the run began with, for a look at the stored plans.
+    pub(crate) baseline: Baseline,
     lock_timeout: Duration,
     /// The recorded policies, once they are read.
     policies: RefCell<Option<Policies>>,
@@ -136,7 +139,7 @@ impl Run {
         }
 
         let will_plan = !matches!(mode, StartMode::Saved(_));
-        let mut loaded = context.wait(Loaded::read(&found, will_plan))?;
+        let mut loaded = context.wait(Loaded::read(&context.locker(found.clone()), will_plan))?;
         if moves::unfinished(&loaded.records).next().is_some() {
             let locker = locker(context, found.clone(), seal.as_deref(), &mut options.writes)?;
             let finished = loaded.finish_moves(&locker, &mut options.writes);
@@ -175,6 +178,11 @@ impl Run {
         let inputs = context.inputs(&mut specification)?;
         let lock_timeout = options.lock_timeout;
         let (events, received) = crossbeam_channel::unbounded();
+        let baseline = if will_plan {
+            Baseline::of(loaded.records.clone())
+        } else {
+            Baseline::default()
+        };
         let job = Job {
             specification: Box::new(specification),
             locker: locker.clone(),
@@ -204,6 +212,7 @@ impl Run {
             locker,
             seal,
             lock_timeout,
+            baseline,
             policies: RefCell::default(),
             inputs,
             has_moved_records,
@@ -347,6 +356,7 @@ fn locker(
     }
     if *writes != Writes::All && seal.is_some_and(|seal| seal.acting_as(Role::Writer).is_err()) {
         *writes = Writes::Nothing;
+        return Ok(context.locker(state));
     }
     context.writer(state)
 }

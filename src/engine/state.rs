@@ -8,7 +8,7 @@ pub mod lock;
 mod query;
 pub mod tfstate;
 
-pub use pravo_store::{Finding, Listing, Records, Verified, Versioned};
+pub use pravo_store::{Finding, Listing, LogCursor, Records, Survey, Verified, Versioned};
 
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
@@ -21,18 +21,25 @@ use attributes::{Public, plain_attributes};
 use pravo_seal::{Overview, Sealed};
 use pravo_state::policy::Policy;
 use pravo_state::transaction::Authorship;
-use pravo_state::{Address, Lock, Outputs, Record, Standing, Time, Transaction};
-use pravo_store::{Locker, State, Version};
+use pravo_state::{Address, Lock, Outputs, Record, Standing, Time, Transaction, TransactionId};
+use pravo_store::{Listed, Locker, State};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 
 /// The placeholder for a sensitive value.
 const REDACTED: &str = "(sensitive)";
 
+/// The age up to which a new transaction is noticed. An apply gets its ID before it waits for
+/// locks.
+const RECENT: Duration = Duration::from_secs(3600);
+
 /// The state of a project, opened for reading. Its records hold sensitive values.
 pub struct Reader {
     state: State,
+    /// The start of the part of the log that a [`Stamp`] covers.
+    recent: String,
     seal: Option<Arc<Sealed>>,
     locker: OnceLock<Locker>,
     schemas: Mutex<Schemas>,
@@ -45,7 +52,7 @@ pub struct Reader {
 pub struct Stamp {
     transactions: Vec<String>,
     locks: Vec<String>,
-    plans: Vec<(String, Version)>,
+    plans: Vec<Listed>,
 }
 
 impl Reader {
@@ -60,6 +67,7 @@ impl Reader {
         Ok(Self {
             state,
             seal,
+            recent: TransactionId::bound(context.now(), RECENT),
             locker: OnceLock::new(),
             schemas: Mutex::new(Schemas::new(&context.root)),
             specification_error,
@@ -89,7 +97,7 @@ impl Reader {
     pub fn stamp(&self) -> Result<Stamp, Error> {
         self.context.wait(async {
             Ok::<_, Error>(Stamp {
-                transactions: self.state.transaction_ids().await?,
+                transactions: self.state.transaction_ids_after(&self.recent).await?,
                 locks: self.state.keys("locks/", ".lock").await?,
                 plans: self.state.plan_versions().await?,
             })
@@ -240,22 +248,29 @@ impl Reader {
         Ok(found.into_iter().cloned().collect())
     }
 
-    /// Reads the newest transactions.
-    ///
-    /// # Errors
-    /// Fails if the state can't be read.
-    pub fn transactions(&self, limit: usize) -> Result<Listing<Transaction>, Error> {
-        let mut ids = self.transaction_ids()?;
-        ids.truncate(limit);
-        self.some_transactions(&ids)
+    /// Returns a cursor before the newest transaction.
+    pub fn log_cursor(&self) -> LogCursor {
+        LogCursor::new(self.now())
     }
 
-    /// Returns the IDs of the transactions, newest first.
+    /// Returns the next IDs of the log, newest first. There are fewer only at its end.
     ///
     /// # Errors
     /// Fails if the log can't be listed.
-    pub fn transaction_ids(&self) -> Result<Vec<String>, Error> {
-        self.context.wait(self.state.transaction_ids())
+    pub fn next_transaction_ids(
+        &self,
+        cursor: &mut LogCursor,
+        count: usize,
+    ) -> Result<Vec<String>, Error> {
+        self.context.wait(cursor.next_ids(&self.state, count))
+    }
+
+    /// Returns the IDs of the transactions from `start` on, newest first.
+    ///
+    /// # Errors
+    /// Fails if the log can't be listed.
+    pub fn transaction_ids_after(&self, start: &str) -> Result<Vec<String>, Error> {
+        self.context.wait(self.state.transaction_ids_after(start))
     }
 
     /// Reads the transactions with these IDs.
@@ -278,6 +293,14 @@ impl Reader {
     /// Fails if the state can't be read.
     pub fn list_locks(&self) -> Result<Listing<Versioned<Lock>>, Error> {
         self.context.wait(self.state.list_locks())
+    }
+
+    /// Like [`Reader::list_locks`], but it reads only a few locks of each running apply.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read.
+    pub fn survey_locks(&self) -> Result<Survey, Error> {
+        self.context.wait(self.locker().survey())
     }
 
     /// Returns the status of a lock.

@@ -1,5 +1,6 @@
 //! Lists, reviews, approves and removes the plans that are stored in the state.
 
+mod authors;
 mod read;
 mod review;
 mod store;
@@ -15,11 +16,11 @@ use crate::project::Project;
 use pravo_plan::Plan;
 use pravo_seal::Sealed;
 use pravo_state::diagnostic::shell_word;
-use pravo_state::policy::Role;
+use pravo_state::policy::{Involvement, Role};
 use pravo_state::text::one_line;
 use pravo_state::{Address, Time};
 use pravo_store::Locker;
-use pravo_store::plans::{ClaimKind, PlanGc, Unclaimed};
+use pravo_store::plans::{Baseline, ClaimKind, PlanGc, Unclaimed};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -116,16 +117,18 @@ impl StoredPlans {
                 .await
                 .map_err(|why| unclaimed(id, why))
         })?;
-        if summary.is_by_author(&approval) {
-            let why = if summary.key.as_ref() == Some(&approval.key) {
-                "you stored this plan"
-            } else {
-                "this plan was stored for you"
-            };
-            context.warn(&format!(
-                "{why}, so your approval counts only where a rule says self: true"
-            ));
-        }
+
+        let why = match summary.involvement(&approval) {
+            Involvement::None => return Ok(approval.name),
+            Involvement::Changes => "a change of this plan was stored for you, so for that change",
+            Involvement::Whole if summary.key.as_ref() == Some(&approval.key) => {
+                "you stored this plan, so"
+            }
+            Involvement::Whole => "this plan was stored for you, so",
+        };
+        context.warn(&format!(
+            "{why} your approval counts only where a rule says self: true"
+        ));
         Ok(approval.name)
     }
 
@@ -178,7 +181,7 @@ impl StoredPlans {
             dry_run,
             ..PlanGc::default()
         };
-        let (removed, troubles) = context.wait(collection.run(&locker))?;
+        let (removed, troubles) = context.wait(collection.run(&locker, &Baseline::default()))?;
         for trouble in troubles {
             context.warn(&format!("a plan is left alone: {trouble}"));
         }

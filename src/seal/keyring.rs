@@ -22,6 +22,8 @@ pub struct Access {
     pub seen: Option<Seen>,
     /// The file that keeps it, for messages.
     pub seen_file: String,
+    /// The time, by which the end of the log is found.
+    pub now: pravo_state::Time,
 }
 
 /// The work on the state's objects that has to be finished.

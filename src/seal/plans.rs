@@ -4,7 +4,7 @@ use crate::{Member, READERS_FILE, Sealed};
 use pravo_state::Time;
 use pravo_state::policy::{Approval, Role};
 use pravo_store::Error;
-use pravo_store::plans::Summary;
+use pravo_store::plans::{Authors, Summary};
 use serde_json::json;
 
 impl Sealed {
@@ -13,6 +13,10 @@ impl Sealed {
         let identity = &self.access.identity;
         summary.signature = Some(identity.sign("plan", &[authored(summary).as_bytes()]));
         summary.key = Some(identity.key());
+        if let Some(authors) = &mut summary.authors {
+            authors.signature =
+                identity.sign("authors", &[credited(&summary.digest, authors).as_bytes()]);
+        }
     }
 
     /// Returns the member who stored a plan. A key outside of the keyring would let its holder
@@ -25,6 +29,12 @@ impl Sealed {
         let author = summary.key.as_ref().and_then(|key| self.member(key));
         let author =
             author.filter(|author| author.has_signed("plan", &authored(summary), signature));
+        let author = author.filter(|author| {
+            let has_signed = |it: &Authors| {
+                author.has_signed("authors", &credited(&summary.digest, it), &it.signature)
+            };
+            summary.authors.as_ref().is_none_or(has_signed)
+        });
         author.ok_or_else(|| {
             format!(
                 "{} is not signed by a key in {READERS_FILE}; store the plan again",
@@ -81,6 +91,10 @@ fn authored(summary: &Summary) -> String {
     ];
     fields.extend(summary.coauthors.iter().map(|name| json!(name)));
     json!(fields).to_string()
+}
+
+fn credited(digest: &str, authors: &Authors) -> String {
+    json!([digest, authors.changes]).to_string()
 }
 
 fn approved(summary: &Summary, at: Time) -> String {

@@ -14,7 +14,9 @@ use crate::policy_list::{POLICY_LIST, PolicyList};
 use crate::{Access, Member, READERS_FILE, Seen};
 use pravo_state::Transaction;
 use pravo_state::policy::Role;
-use pravo_store::{Directory, Error, META, OUTPUTS, POLICIES, RECORDS, State, Version};
+use pravo_store::{
+    Error, LogCursor, META, OUTPUTS, Object, PLANS, POLICIES, RECORDS, State, Version,
+};
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -23,10 +25,13 @@ use tokio::sync::OnceCell;
 pub(crate) const LOG: &str = "txn/";
 
 /// The directories whose objects are sealed, as the outputs and the list of policies are.
-pub(crate) const DIRECTORIES: [&str; 4] = [RECORDS, POLICIES, "plans/", LOG];
+pub(crate) const DIRECTORIES: [&str; 4] = [RECORDS, POLICIES, PLANS, LOG];
 
 /// The number of objects that one thread opens at a time.
 const PIECE: usize = 512;
+
+/// Objects with their keys.
+type Directory = Vec<(String, Object)>;
 
 /// A sealed state, opened by one identity.
 pub struct Sealed {
@@ -185,8 +190,12 @@ impl Sealed {
 
     /// Reads up to `limit` of the newest transactions, and returns those with valid seals.
     async fn open_log(&self, limit: usize) -> Result<Vec<Opened>, Error> {
-        let (names, keys) = (self.stored.keys(LOG, ".json").await?, self.keys());
-        let names = &names[names.len().saturating_sub(limit)..];
+        let ids = LogCursor::new(self.access.now)
+            .next_ids(&self.stored, limit)
+            .await?;
+        let names = &Vec::from_iter(ids.iter().rev().map(|id| format!("{LOG}{id}.json")));
+        let keys = self.keys();
+
         let objects = names
             .iter()
             .zip(self.stored.objects().get_many(names).await?);

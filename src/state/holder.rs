@@ -23,6 +23,13 @@ impl TransactionId {
         Self(id.to_string().into())
     }
 
+    /// Returns a text that sorts before the IDs of at most this age, and after all older ones.
+    pub fn bound(now: Time, age: std::time::Duration) -> String {
+        let now = u128::try_from(now.unix_ms()).unwrap_or(0);
+        let milliseconds = now.saturating_sub(age.as_millis());
+        format!("{:08x}-{:04x}", milliseconds >> 16, milliseconds & 0xffff)
+    }
+
     /// Returns the placeholder for a run whose id is lost.
     pub fn unknown() -> Self {
         Self("unknown".into())

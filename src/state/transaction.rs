@@ -1,8 +1,10 @@
 //! The log entry of one run, which is stored as `txn/ID.json`.
 
 mod authorship;
+mod scope;
 
 pub use authorship::{Authorship, Commit};
+pub use scope::Scope;
 
 use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
@@ -215,6 +217,8 @@ pub struct Transaction {
     pub changes: Vec<Touched>,
     /// The nodes that it is working on; only while it runs.
     pub running: BTreeSet<Address>,
+    /// The nodes that an apply concerns; only while it runs.
+    pub scope: Option<Scope>,
     /// The nodes whose changes failed.
     pub failed: BTreeSet<Address>,
     /// The time of the last heartbeat. It is set only while the run is in progress.
@@ -244,6 +248,7 @@ impl Transaction {
             summary: String::new(),
             changes: Vec::new(),
             running: BTreeSet::new(),
+            scope: None,
             failed: BTreeSet::new(),
             renewed_at: Some(now),
             error: None,
@@ -261,6 +266,7 @@ impl Transaction {
         self.finished = Some(now);
         self.renewed_at = None;
         self.running.clear();
+        self.scope = None;
         self.holder.host = Host::new(self.holder.host.name());
     }
 
@@ -303,6 +309,9 @@ impl Transaction {
             if !addresses.is_empty() {
                 out.put(name, serde_json::json!(addresses));
             }
+        }
+        if let Some(scope) = &self.scope {
+            out.put("nodes", serde_json::json!(scope));
         }
         if !self.approvals.is_empty() {
             out.put("approvals", serde_json::json!(self.approvals));
@@ -351,6 +360,7 @@ impl Transaction {
             summary: fields.optional("summary")?.unwrap_or_default(),
             changes: changes?,
             running: fields.optional("running")?.unwrap_or_default(),
+            scope: fields.optional("nodes")?,
             failed: fields.optional("failed")?.unwrap_or_default(),
             renewed_at: fields.optional("renewed_at")?,
             error: fields.optional("error")?,

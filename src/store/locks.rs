@@ -6,16 +6,19 @@
 
 mod all;
 mod by_hand;
+mod conflicts;
 mod intent;
 mod legacy;
 mod marks;
 mod of_plan;
 mod one;
+mod survey;
 #[cfg(test)]
 mod tests;
 
 pub use by_hand::{Released, Unlocked};
 pub use intent::Intent;
+pub use survey::Survey;
 
 use crate::{Error, Listing, Object, Processes, State, Version, Versioned, mutex};
 use pravo_state::{
@@ -243,25 +246,6 @@ impl Locker {
         self.refuse_if_live(self.state.locks().await?, hinders)
     }
 
-    /// Fails if a running apply conflicts with an intent. The `own` locks are not read.
-    ///
-    /// # Errors
-    /// Names the first lock of such an apply, or one that can't be read.
-    pub async fn refuse_conflicts(
-        &self,
-        intent: &Intent,
-        own: impl Iterator<Item = &Address>,
-    ) -> Result<(), LockError> {
-        let own: std::collections::HashSet<String> = own.map(lock_key).collect();
-        let mut keys = self.state.keys("locks/", ".lock").await?;
-        keys.retain(|key| !own.contains(key));
-        let mut others = self.state.read_locks(&keys).await;
-        if let Some((_, error)) = others.unreadable.pop() {
-            return Err(error.into());
-        }
-        self.refuse_if_live(others.found, |lock| intent.conflicts_with(lock))
-    }
-
     fn refuse_if_live(
         &self,
         locks: Vec<Versioned<Lock>>,
@@ -350,12 +334,7 @@ impl State {
     /// # Errors
     /// See [`State::lock`].
     pub async fn locks(&self) -> Result<Vec<Versioned<Lock>>, Error> {
-        let mut listing = self.list_locks().await?;
-        if listing.unreadable.is_empty() {
-            Ok(listing.found)
-        } else {
-            Err(listing.unreadable.swap_remove(0).1)
-        }
+        self.list_locks().await?.into_whole()
     }
 
     /// Returns all locks and reservations that can be read, by address, and those that can't.

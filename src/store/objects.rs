@@ -45,8 +45,21 @@ impl fmt::Debug for Object {
     }
 }
 
-/// The objects of a directory with their keys, sorted.
-pub type Directory = Vec<(String, Object)>;
+/// An entry of a listing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Listed {
+    /// The key.
+    pub key: String,
+    /// The version, if the backend lists versions.
+    pub version: Option<Version>,
+}
+
+impl Listed {
+    /// Returns the keys of a listing.
+    pub fn keys(listing: &[Self]) -> Vec<String> {
+        listing.iter().map(|listed| listed.key.clone()).collect()
+    }
+}
 
 /// The records that a backend's index could provide.
 pub struct Indexed {
@@ -123,9 +136,32 @@ pub trait ObjectStore: Send + Sync + 'static {
     /// Deletes an object if it has this version. Returns true if it was deleted.
     fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool>;
 
+    /// Tries to delete many objects in few requests, each only if it has its version. Returns true
+    /// for each that is known to be deleted. The caller has to delete the others one by one.
+    fn delete_in_bulk<'a>(&'a self, objects: &'a [(String, Version)]) -> Answer<'a, Vec<bool>> {
+        Box::pin(async { Ok(vec![false; objects.len()]) })
+    }
+
     /// Returns the keys with a prefix, sorted. It includes everything written before the call;
     /// concurrent changes may or may not show.
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>>;
+
+    /// Like [`ObjectStore::list`], but only for the keys that sort after `start`.
+    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> Answer<'a, Vec<String>> {
+        Box::pin(async move {
+            let mut keys = self.list(prefix).await?;
+            keys.retain(|key| key.as_str() > start);
+            Ok(keys)
+        })
+    }
+
+    /// Lists the records or the stored plans for [`ObjectStore::get_listed`].
+    fn list_versions<'a>(&'a self, directory: &'a str) -> Answer<'a, Vec<Listed>> {
+        Box::pin(async move {
+            let keys = self.list(directory).await?.into_iter();
+            Ok(keys.map(|key| Listed { key, version: None }).collect())
+        })
+    }
 
     /// Returns the objects of many keys, in their order.
     fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
@@ -138,10 +174,10 @@ pub trait ObjectStore: Send + Sync + 'static {
         })
     }
 
-    /// Like [`ObjectStore::get_many`] for records, but the backend may answer from a local copy
-    /// that a listing confirms. A listing can lag behind, so this is not for checks under a lock.
-    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
-        self.get_many(keys)
+    /// Like [`ObjectStore::get_many`], but the backend may answer from a copy of the listed
+    /// version. A listing can lag behind, so this is not for checks under a lock.
+    fn get_listed<'a>(&'a self, listed: &'a [Listed]) -> Answer<'a, Vec<Option<Object>>> {
+        Box::pin(async move { self.get_many(&Listed::keys(listed)).await })
     }
 
     /// Encrypts a file that holds values from this backend, if the backend encrypts its objects.
@@ -159,12 +195,6 @@ pub trait ObjectStore: Send + Sync + 'static {
 
     /// Returns all records, if the backend has an index of them.
     fn indexed(&self) -> Answer<'_, Option<Indexed>> {
-        Box::pin(async { Ok(None) })
-    }
-
-    /// Returns all objects of a directory, if the backend can read them more cheaply than one by
-    /// one.
-    fn get_directory<'a>(&'a self, _directory: &'a str) -> Answer<'a, Option<Directory>> {
         Box::pin(async { Ok(None) })
     }
 }

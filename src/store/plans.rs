@@ -3,19 +3,23 @@
 //!
 //! The plan object is written last and deleted first, so a plan that is listed is whole.
 
+mod authors;
+mod catalog;
 mod claims;
 mod collect;
 mod progress;
 mod status;
 mod summary;
 
+pub use authors::{AuthoredChange, Authors};
+pub use catalog::{Baseline, Catalog, ListedPlan};
 pub use claims::Unclaimed;
 pub use collect::PlanGc;
 pub use progress::{Claim, ClaimKind, Done, Progress};
 pub use status::{PlanStatus, Stored};
 pub use summary::{Counts, Entry, Summary, Tags};
 
-use crate::{Error, Listing, Object, State, Version, Versioned, Written};
+use crate::{Error, Object, PLANS, State, Versioned, Written};
 use pravo_state::{hash, json};
 use std::collections::BTreeSet;
 
@@ -71,45 +75,12 @@ impl State {
     /// # Errors
     /// Fails if the backend can't be read.
     pub async fn plan_ids(&self) -> Result<BTreeSet<String>, Error> {
-        self.ids_with(&[PLAN]).await
-    }
-
-    /// Returns the key and the version of each plan's progress. Every write to a plan changes it.
-    ///
-    /// # Errors
-    /// Fails if the plans can't be listed.
-    pub async fn plan_versions(&self) -> Result<Vec<(String, Version)>, Error> {
-        let keys = Vec::from_iter(self.plan_ids().await?.iter().map(|id| key(id, PROGRESS)));
-        let read = |key: &str, object: Object| Ok((key.to_owned(), object.version));
-        Ok(self.listing(&keys, read).await.found)
-    }
-
-    async fn ids_with(&self, parts: &[&str]) -> Result<BTreeSet<String>, Error> {
-        let keys = self.keys("plans/", ".json").await?;
-        let found = keys
+        let keys = self.keys(PLANS, ".json").await?;
+        let whole = keys
             .iter()
             .filter_map(|key| split(key))
-            .filter(|(_, part)| parts.contains(part));
-        Ok(found.map(|(id, _)| id.to_owned()).collect())
-    }
-
-    /// Returns the summaries of the stored plans, newest first.
-    ///
-    /// # Errors
-    /// Fails if the backend can't be read.
-    pub async fn plan_summaries(&self) -> Result<Listing<Summary>, Error> {
-        let keys: Vec<String> = self
-            .plan_ids()
-            .await?
-            .iter()
-            .map(|id| key(id, SUMMARY))
-            .collect();
-        let mut all = self
-            .listing(&keys, |key, object| self.parse_summary(key, &object))
-            .await;
-        all.found
-            .sort_by_key(|summary| std::cmp::Reverse(summary.created));
-        Ok(all)
+            .filter(|(_, part)| *part == PLAN);
+        Ok(whole.map(|(id, _)| id.to_owned()).collect())
     }
 
     /// Returns the summary of one plan.

@@ -2,6 +2,7 @@
 
 mod damage;
 mod history;
+mod log_cursor;
 mod outputs;
 mod policies;
 mod records;
@@ -12,6 +13,7 @@ mod verify;
 
 pub use damage::address_of;
 pub use history::History;
+pub use log_cursor::LogCursor;
 pub use policies::POLICIES;
 pub(crate) use policies::policy_key;
 pub use records::Records;
@@ -33,6 +35,9 @@ pub const OUTPUTS: &str = "outputs.json";
 
 /// The directory of the records.
 pub const RECORDS: &str = "resources/";
+
+/// The directory of the stored plans.
+pub const PLANS: &str = "plans/";
 
 /// A stored value, together with the version of the object that it was read from.
 #[derive(Clone, Debug, PartialEq)]
@@ -59,6 +64,33 @@ pub struct Listing<T> {
     pub found: Vec<T>,
     /// The keys and errors of the others.
     pub unreadable: Vec<(String, Error)>,
+}
+
+impl<T> Default for Listing<T> {
+    fn default() -> Self {
+        Self {
+            found: Vec::new(),
+            unreadable: Vec::new(),
+        }
+    }
+}
+
+impl<T> Listing<T> {
+    /// Returns the objects if all of them could be read.
+    ///
+    /// # Errors
+    /// Returns the error of the first one that could not.
+    pub fn into_whole(self) -> Result<Vec<T>, Error> {
+        match self.unreadable.into_iter().next() {
+            Some((_, error)) => Err(error),
+            None => Ok(self.found),
+        }
+    }
+
+    pub(crate) fn append(&mut self, other: Self) {
+        self.found.extend(other.found);
+        self.unreadable.extend(other.unreadable);
+    }
 }
 
 /// An opened state. Cloning it is cheap.
@@ -182,7 +214,7 @@ impl State {
         Listing { found, unreadable }
     }
 
-    async fn one_by_one(&self, keys: &[String]) -> Vec<Result<Option<Object>, Error>> {
+    pub(crate) async fn one_by_one(&self, keys: &[String]) -> Vec<Result<Option<Object>, Error>> {
         let mut objects = Vec::with_capacity(keys.len());
         for key in keys {
             objects.push(self.objects.get(key).await);

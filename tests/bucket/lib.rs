@@ -27,6 +27,8 @@ pub enum Quirk {
     IgnoresIfMatch,
     /// DELETE ignores `If-Match`.
     DeletesAnyway,
+    /// A request that deletes many objects ignores their tags.
+    DeletesManyAnyway,
     /// PUT with `If-Match` creates a missing object.
     CreatesMissing,
     /// A tag in quotes never matches.

@@ -87,7 +87,38 @@ impl Store {
                 self.objects.remove(&request.key);
                 Response::new(204)
             }
+            "POST" if request.query.contains_key("delete") => self.delete_many(request),
             _ => Response::error(501, "NotImplemented"),
+        }
+    }
+
+    fn delete_many(&mut self, request: &Request) -> Response {
+        let is_careless = self.has(Quirk::DeletesAnyway) || self.has(Quirk::DeletesManyAnyway);
+        let mut text = "<DeleteResult>".to_owned();
+
+        for item in String::from_utf8_lossy(&request.body)
+            .split("<Object>")
+            .skip(1)
+        {
+            let field = |name| item.split_once(name).unwrap().1.split_once('<').unwrap().0;
+            let key = field("<Key>");
+            let tag = field("<ETag>").replace("&quot;", "");
+            if is_careless
+                || self
+                    .objects
+                    .get(key)
+                    .is_some_and(|object| object.tag == tag)
+            {
+                self.objects.remove(key);
+                text += &format!("<Deleted><Key>{key}</Key></Deleted>");
+            } else {
+                text += &format!("<Error><Key>{key}</Key><Code>PreconditionFailed</Code></Error>");
+            }
+        }
+
+        Response {
+            body: (text + "</DeleteResult>").into(),
+            ..Response::new(200)
         }
     }
 
@@ -97,6 +128,7 @@ impl Store {
         let below = self
             .objects
             .range(first.clone()..)
+            .skip_while(|(key, _)| Some(*key) <= request.query.get("start-after"))
             .take_while(|(key, _)| key.starts_with(prefix));
         let directories = std::collections::BTreeSet::from_iter(
             below

@@ -26,6 +26,8 @@ pub(crate) struct Rule {
     pub(crate) delay: u64,
     /// Waits until the host has asked for a stop.
     pub(crate) until_stop: bool,
+    /// Waits until this file exists.
+    pub(crate) until: Option<std::path::PathBuf>,
     /// Writes more than any pipe holds to all places that a plugin can write to.
     pub(crate) chatter: bool,
     /// Writes this line to the log.

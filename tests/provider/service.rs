@@ -40,7 +40,9 @@ impl Service {
     /// Does what a rule says before the answer.
     async fn obey(&self, rule: &Rule) -> Result<(), Status> {
         tokio::time::sleep(Duration::from_millis(rule.delay)).await;
-        while rule.until_stop && !self.stopped.load(Ordering::SeqCst) {
+        while rule.until_stop && !self.stopped.load(Ordering::SeqCst)
+            || rule.until.as_ref().is_some_and(|file| !file.exists())
+        {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         if rule.chatter {

@@ -14,6 +14,8 @@ mod faults;
 mod format;
 mod intruder;
 mod locks;
+mod others;
+mod pack;
 mod policies;
 mod races;
 mod remote;
@@ -164,6 +166,24 @@ fn shell(estate: &Estate, script: &str) {
             .unwrap()
             .success()
     );
+}
+
+/// Runs a command that must succeed, and returns its requests, such as `GET meta.json`.
+#[track_caller]
+fn requests(estate: &Estate, server: &Server, line: &str) -> Vec<String> {
+    server.store().clear_counts();
+    estate.ends(0, line);
+    server
+        .store()
+        .log
+        .iter()
+        .map(|(request, _)| request.clone())
+        .collect()
+}
+
+/// Counts the requests that start with a text.
+fn count(requests: &[String], start: &str) -> usize {
+    requests.iter().filter(|it| it.starts_with(start)).count()
 }
 
 fn times() -> usize {

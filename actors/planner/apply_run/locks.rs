@@ -6,6 +6,7 @@ use crate::lock::{HandOver, Lock};
 use crate::run::RunError;
 use pravo_plan::{Action, Plan};
 use pravo_state::Event;
+use pravo_state::transaction::Scope;
 use pravo_store::{Ending, Inherit, Intent, LockError, Purpose};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -62,6 +63,15 @@ impl ApplyRun<'_> {
         let (locker, clock) = (context.locker.clone(), Arc::clone(&context.nodes.clock));
         self.locks = Lock::start_all(held, locker, clock, context.lost_locks.clone());
         Ok(())
+    }
+
+    /// Returns the nodes that the transaction lists while it runs.
+    pub(super) fn scope(&self) -> Scope {
+        Scope {
+            holds: self.jobs.iter().map(|job| job.address.clone()).collect(),
+            uses: self.intent.uses.clone(),
+            destroys: self.intent.destroys.clone(),
+        }
     }
 
     /// Fails if a running apply destroys what this one builds on, or builds on what it destroys.

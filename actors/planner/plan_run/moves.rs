@@ -95,7 +95,7 @@ impl PlanRun<'_> {
             &self.context.graph,
             self.context.locker.state().records().await?,
         );
-        self.findings.locks = self.context.locker.state().locks().await?;
+        self.findings.locks = self.context.locker.survey().await?.read.into_whole()?;
         Ok(())
     }
 

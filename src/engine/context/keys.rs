@@ -128,6 +128,7 @@ impl Context {
             readers,
             seen: seen::load(&file)?,
             seen_file: file.display().to_string(),
+            now: self.now(),
         })
     }
 

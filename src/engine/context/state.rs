@@ -86,15 +86,18 @@ impl Context {
         self.buckets.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Saves the local copies at the end of an operation, and emits the traffic.
+    /// Saves the local copies and the packs at the end of an operation, and emits the traffic.
     pub(crate) fn leave_buckets(&self) {
         for (location, bucket) in self.used_buckets().iter() {
             if let Err(error) = bucket.save_copy() {
+                self.warn(&format!("could not cache {location} locally: {error}"));
+            }
+            if let Err(error) = bucket.update_pack() {
                 self.warn(&format!(
-                    "could not cache {location} locally, so each plan reads all \
-                     records: {error}"
+                    "a copy of old records may be left in the bucket: {error}"
                 ));
             }
+
             let Traffic {
                 requests,
                 sent,

@@ -129,6 +129,14 @@ impl PlanStore {
         let bytes = context.wait(self.state().plan_bytes(summary))?;
         let mut saved =
             Saved::parse(&bytes).map_err(|problem| format!("{} {problem}", summary.id))?;
+        // The signature covers the actor only through the plan.
+        if self.seal.is_some() && saved.plan.header.actor != summary.actor {
+            return Err(Error::failed(format!(
+                "{} was altered: its summary names another actor; store the plan again",
+                summary.id
+            )));
+        }
+
         let mut by_txn = BTreeMap::<_, BTreeMap<_, _>>::new();
         for (addr, done) in &progress.applied {
             by_txn

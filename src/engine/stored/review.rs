@@ -8,7 +8,7 @@ use pravo_actors::{PolicyChecker, PolicyResult};
 use pravo_plan::Plan;
 use pravo_state::policy::{Approval, Demand, Policies, Role};
 use pravo_store::Records;
-use pravo_store::plans::{PlanStatus, Stored, Summary};
+use pravo_store::plans::{Baseline, PlanStatus, Stored, Summary};
 
 /// The findings about one stored plan.
 pub struct Review {
@@ -51,9 +51,12 @@ impl StoredPlans {
     /// # Errors
     /// Fails if the plans can't be listed.
     pub fn list(&self, all: bool) -> Result<(Vec<Review>, Vec<Error>), Error> {
-        let ((mut reviews, errors), mut reviewer) = (self.list_by_state(all)?, None);
+        let baseline = Baseline::default();
+        let (mut reviews, errors) = self.compare_all(all, &baseline)?;
+
+        let mut reviewer = None;
         for review in reviews.iter_mut().filter(|it| it.stored.status.is_open()) {
-            if let Err(error) = self.complete_listed(review, &mut reviewer) {
+            if let Err(error) = self.complete_listed(review, &baseline, &mut reviewer) {
                 let text = format!("{} was not reviewed", review.summary.id);
                 self.context.warn_of_errors(&text, error.diagnostics());
             }
@@ -67,15 +70,23 @@ impl StoredPlans {
     /// # Errors
     /// Fails if the plans can't be listed.
     pub fn list_by_state(&self, all: bool) -> Result<(Vec<Review>, Vec<Error>), Error> {
-        let (context, store) = (&self.context, &self.store);
-        let listing = context.wait(store.state().plan_summaries())?;
-        let unreadable = listing.unreadable.into_iter();
-        let mut errors = Vec::from_iter(unreadable.map(|(_, error)| Error::from(error)));
+        self.compare_all(all, &Baseline::default())
+    }
+
+    fn compare_all(
+        &self,
+        all: bool,
+        baseline: &Baseline,
+    ) -> Result<(Vec<Review>, Vec<Error>), Error> {
+        let Self { context, store } = self;
+        let catalog = context.wait(store.state().plan_catalog())?;
+        let mut errors = Vec::from_iter(catalog.unreadable.into_iter().map(Error::from));
+
         let mut reviews = Vec::new();
-        for summary in listing.found {
-            let review = match context.wait(store.locker.plan_status(&summary)) {
+        for plan in catalog.plans {
+            let review = match context.wait(store.locker.listed_status(&plan, baseline)) {
                 Ok(stored) if !all && matches!(stored.status, PlanStatus::Applied(_)) => continue,
-                stored => stored.and_then(|stored| self.begin_review(summary, stored)),
+                stored => stored.and_then(|stored| self.begin_review(plan.summary, stored)),
             };
             match review {
                 Ok(review) => reviews.push(review),
@@ -97,8 +108,13 @@ impl StoredPlans {
         let saved = store.read(context, &summary, &stored.progress)?;
         let mut review = self.begin_review(summary, stored)?;
         if !matches!(review.stored.status, PlanStatus::Applied(_)) {
-            Reviewer::new(&context.as_planned(&saved), store, saved.plan.is_destroy())?
-                .complete(&mut review, &saved.rest().plan);
+            Reviewer::new(
+                &context.as_planned(&saved),
+                store,
+                &Baseline::default(),
+                saved.plan.is_destroy(),
+            )?
+            .complete(&mut review, &saved.rest().plan);
         }
         Ok((review, saved.plan))
     }
@@ -123,12 +139,13 @@ impl StoredPlans {
     fn complete_listed<'a>(
         &'a self,
         review: &mut Review,
+        baseline: &'a Baseline,
         reviewer: &mut Option<Reviewer<'a>>,
     ) -> Result<(), Error> {
         let (context, store) = (&self.context, &self.store);
         let reviewer = match reviewer {
             Some(reviewer) => reviewer,
-            none => none.insert(Reviewer::new(context, store, false)?),
+            none => none.insert(Reviewer::new(context, store, baseline, false)?),
         };
         let saved = store.read(context, &review.summary, &review.stored.progress)?;
         reviewer.complete(review, &saved.rest().plan);
@@ -142,17 +159,22 @@ impl StoredPlans {
 /// Reviews plans by the state and the checkout as they are now.
 struct Reviewer<'a> {
     store: &'a PlanStore,
-    policies: Policies,
-    records: Records,
+    policies: &'a Policies,
+    records: &'a Records,
     /// `None` if it can't be loaded.
     checkout: Option<Checkout>,
 }
 
 impl<'a> Reviewer<'a> {
     /// Reads the state and loads the checkout; `destroy` if its providers are enough.
-    fn new(context: &Context, store: &'a PlanStore, destroy: bool) -> Result<Self, Error> {
-        let records = context.wait(store.state().records())?;
-        let checkout = Checkout::load(context, &records, destroy).map_err(|error| {
+    fn new(
+        context: &Context,
+        store: &'a PlanStore,
+        baseline: &'a Baseline,
+        destroy: bool,
+    ) -> Result<Self, Error> {
+        let records = context.wait(baseline.records(store.state()))?;
+        let checkout = Checkout::load(context, records, destroy).map_err(|error| {
             context.warn_of_errors(
                 "no plan was compared with this checkout",
                 error.diagnostics(),
@@ -160,7 +182,7 @@ impl<'a> Reviewer<'a> {
         });
         Ok(Self {
             store,
-            policies: context.wait(store.state().policies())?,
+            policies: context.wait(baseline.policies(store.state()))?,
             checkout: checkout.ok(),
             records,
         })
@@ -168,13 +190,13 @@ impl<'a> Reviewer<'a> {
 
     /// Adds the findings about the changes that are left of a plan.
     fn complete(&self, review: &mut Review, rest: &Plan) {
-        let rules = rest.rules_to_check(&self.policies);
+        let rules = rest.rules_to_check(self.policies);
         let verdict = if rules.is_empty() {
             PolicyResult::default()
         } else {
-            PolicyChecker::of_records(&self.records, rest, rules).verdict()
+            PolicyChecker::of_records(self.records, rest, rules).verdict()
         };
-        let own = rest.own_demand(&self.policies);
+        let own = rest.own_demand(self.policies);
         let own = own.filter(|_| self.store.seal.is_some());
         review.demand = Demand::strongest(own.into_iter().chain(verdict.demands));
         let approved = review.summary.approved(&review.approvals);
@@ -182,6 +204,6 @@ impl<'a> Reviewer<'a> {
         review.missing = review.demand.as_ref().map_or(0, missing);
         review.refusals = Vec::from_iter(verdict.refusals.into_iter().map(|error| error.summary));
         let (checkout, state) = (self.checkout.as_ref(), self.store.state());
-        review.differences = checkout.map(|here| here.differences(rest, state, &self.records));
+        review.differences = checkout.map(|here| here.differences(rest, state, self.records));
     }
 }

@@ -1,17 +1,16 @@
 //! Stores a plan, and warns of stored plans that overlap with a new one.
 
-use super::PlanStore;
+use super::{PlanStore, authors};
 use crate::context::Context;
 use crate::error::Error;
 use crate::plan::SaveOptions;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Plan};
 use pravo_state::diagnostic::few;
-use pravo_state::policy::Role;
 use pravo_state::text::one_line;
 use pravo_state::{Address, Holder, Time, hash};
 use pravo_store::Locker;
-use pravo_store::plans::{self, Counts, Entry, PlanGc, Summary, Tags};
+use pravo_store::plans::{self, Baseline, Counts, Entry, PlanGc, Summary, Tags};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -48,30 +47,21 @@ impl PlanStore {
         );
         summary.reserves = keep.reserve.is_some();
         if let Some(seal) = &self.seal {
-            summary.coauthors = self.coauthors(context, &summary)?;
+            let earlier = context.wait(self.state().plan_catalog())?.plans;
+            authors::assign(&mut summary, &saved.plan, earlier, seal)?;
             seal.sign_plan(&mut summary);
         }
         let text = String::from_utf8_lossy(&bytes).into_owned();
         Ok(Draft { summary, ttl, text })
     }
 
-    /// Returns the other people for whom this job has stored plans with the same changes. After a
-    /// merge the job acts for whoever merged, who may not be the author of the change.
-    fn coauthors(&self, context: &Context, new: &Summary) -> Result<Vec<String>, Error> {
-        let mut names = BTreeSet::new();
-        let key = self.seal.as_ref().map(|seal| seal.acting_as(Role::Reader));
-        let key = key.transpose()?.map(|member| member.key);
-        for old in context.wait(self.state().plan_summaries())?.found {
-            if old.key == key && old.overlaps(new) {
-                names.extend(old.actor.into_iter().chain(old.coauthors));
-            }
-        }
-        names.retain(|name| Some(name) != new.actor.as_ref());
-        Ok(names.into_iter().collect())
-    }
-
     /// Stores a plan.
-    pub(crate) fn store(&self, context: &Context, draft: &Draft) -> Result<(), Error> {
+    pub(crate) fn store(
+        &self,
+        context: &Context,
+        draft: &Draft,
+        baseline: &Baseline,
+    ) -> Result<(), Error> {
         let summary = &draft.summary;
         context.wait(self.state().store_plan(summary, draft.text.clone()))?;
         let collection = PlanGc {
@@ -79,7 +69,7 @@ impl PlanStore {
             limit: Some(MOST_COLLECTED),
             spare: Some(&summary.id),
         };
-        if let Err(error) = context.wait(collection.run(&self.locker)) {
+        if let Err(error) = context.wait(collection.run(&self.locker, baseline)) {
             context.warn_of_errors("no old plan was removed", error.diagnostics());
         }
         Ok(())
@@ -122,6 +112,7 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         host: holder.host.name().to_owned(),
         actor: header.actor,
         coauthors: Vec::new(),
+        authors: None,
         reason: header.reason,
         commit: header.commit,
         reserves: false,
@@ -149,7 +140,12 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
 }
 
 /// Warns of the open stored plans that change a resource of this plan.
-pub(crate) fn warn_of_overlaps(context: &Context, locker: &Locker, plan: &Plan) {
+pub(crate) fn warn_of_overlaps(
+    context: &Context,
+    locker: &Locker,
+    baseline: &Baseline,
+    plan: &Plan,
+) {
     let own: BTreeSet<&Address> = plan
         .changes
         .iter()
@@ -160,15 +156,15 @@ pub(crate) fn warn_of_overlaps(context: &Context, locker: &Locker, plan: &Plan) 
         return;
     }
     let look = async {
-        let listing = locker.state().plan_summaries().await?;
-        let mut troubles = Vec::from_iter(listing.unreadable.into_iter().map(|(_, error)| error));
-        for summary in listing
-            .found
-            .iter()
-            .filter(|summary| summary.counted().any(|addr| own.contains(addr)))
-        {
+        let catalog = locker.state().plan_catalog().await?;
+        let mut troubles = catalog.unreadable;
+        for other in &catalog.plans {
+            let summary = &other.summary;
+            if !summary.counted().any(|addr| own.contains(addr)) {
+                continue;
+            }
             let Ok(stored) = locker
-                .plan_status(summary)
+                .listed_status(other, baseline)
                 .await
                 .map_err(|error| troubles.push(error))
             else {

@@ -184,8 +184,10 @@ pub(super) struct Log {
 
 pub(super) fn log(call: &Call, filter: Log) -> Result<Answer, Error> {
     let reader = Reader::open(&call.project)?;
-    let (mut ids, locks) = (reader.transaction_ids()?, reader.list_locks()?.found);
-    let older = ids.split_off(MOST_TRANSACTIONS.min(ids.len())).len();
+    let mut cursor = reader.log_cursor();
+    let ids = reader.next_transaction_ids(&mut cursor, MOST_TRANSACTIONS)?;
+    let older = cursor.older();
+    let locks = reader.survey_locks()?.read.found;
     let log = reader.some_transactions(&ids)?;
     let rows = log.found.iter().filter_map(|txn| {
         let changes = txn

@@ -1,6 +1,6 @@
 //! The backend operations of a sealed state.
 
-use super::{LOG, Sealed, is_sealed};
+use super::{Directory, LOG, Sealed, is_sealed};
 use crate::file;
 use crate::policy_list::version_of;
 use crate::seen::{Presence, Sighting};
@@ -8,7 +8,7 @@ use pravo_state::policy::Role;
 use pravo_state::transaction::Signer;
 use pravo_state::{Address, Time};
 use pravo_store::{
-    Answer, Directory, Durability, Error, Object, ObjectStore, POLICIES, RECORDS, Seal, Version,
+    Answer, Durability, Error, Listed, Object, ObjectStore, POLICIES, RECORDS, Seal, Version,
     Written, address_of,
 };
 
@@ -129,6 +129,17 @@ impl ObjectStore for Sealed {
         })
     }
 
+    fn delete_in_bulk<'a>(&'a self, objects: &'a [(String, Version)]) -> Answer<'a, Vec<bool>> {
+        Box::pin(async move {
+            self.acting_as(Role::Writer)?;
+            let deleted = self.stored.objects().delete_in_bulk(objects).await?;
+            for ((key, _), _) in objects.iter().zip(&deleted).filter(|(_, done)| **done) {
+                self.note_deleted(key);
+            }
+            Ok(deleted)
+        })
+    }
+
     fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
         Box::pin(async move {
             if prefix == POLICIES {
@@ -146,33 +157,27 @@ impl ObjectStore for Sealed {
         Box::pin(self.open_each(keys, self.stored.objects().get_many(keys)))
     }
 
-    fn get_listed<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
-        Box::pin(self.open_each(keys, self.stored.objects().get_listed(keys)))
+    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> Answer<'a, Vec<String>> {
+        self.stored.objects().list_after(prefix, start)
+    }
+
+    fn list_versions<'a>(&'a self, directory: &'a str) -> Answer<'a, Vec<Listed>> {
+        Box::pin(async move {
+            let listing = self.stored.objects().list_versions(directory).await?;
+            if directory == RECORDS {
+                self.note_listing(listing.iter().map(|listed| &listed.key));
+            }
+            Ok(listing)
+        })
+    }
+
+    fn get_listed<'a>(&'a self, listed: &'a [Listed]) -> Answer<'a, Vec<Option<Object>>> {
+        let read = self.stored.objects().get_listed(listed);
+        Box::pin(async move { self.open_each(&Listed::keys(listed), read).await })
     }
 
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
         file::seal(&self.keys().keyring.members, &bytes)
-    }
-
-    fn get_directory<'a>(&'a self, directory: &'a str) -> Answer<'a, Option<Directory>> {
-        Box::pin(async move {
-            // The list of policies has to be read with them.
-            if directory == POLICIES {
-                return Ok(None);
-            }
-            let Some(stored) = self.stored.objects().get_directory(directory).await? else {
-                return Ok(None);
-            };
-            if directory == RECORDS {
-                self.note_listing(stored.iter().map(|(key, _)| key));
-            }
-            let mut all = Directory::with_capacity(stored.len());
-            for (key, object) in self.open_all(stored).await? {
-                let object = self.checked(&key, Some(object)).await?;
-                all.extend(object.map(|object| (key, object)));
-            }
-            Ok(Some(all))
-        })
     }
 
     fn seal(&self) -> Option<&dyn Seal> {

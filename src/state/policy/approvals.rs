@@ -104,6 +104,17 @@ pub struct Approval {
     pub signature: String,
 }
 
+/// The part that an approver had in a plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Involvement {
+    /// The approver wrote none of it.
+    None,
+    /// The approver wrote changes of it, and vouches only for those of others.
+    Changes,
+    /// The approver counts as the author of all of it.
+    Whole,
+}
+
 /// The approvals that an apply has.
 #[derive(Clone, Debug, Default)]
 pub enum Approved {
@@ -118,8 +129,8 @@ pub enum Approved {
     Stored {
         /// The id of the plan.
         id: String,
-        /// For each distinct key its role, and true if it is an author of the plan.
-        keys: Vec<(Role, bool)>,
+        /// For each distinct key its role, and its part in the plan.
+        keys: Vec<(Role, Involvement)>,
         /// The name of the approver who counts as an author because of `--actor`, if any.
         actor: Option<String>,
     },
@@ -131,9 +142,14 @@ impl Approved {
         let Self::Stored { keys, .. } = self else {
             return 0;
         };
-        keys.iter()
-            .filter(|(role, is_author)| *role >= demand.role && (demand.own || !is_author))
-            .count()
+        let eligible = keys.iter().filter(|(role, _)| *role >= demand.role);
+        if demand.own {
+            return eligible.count();
+        }
+
+        // The work of each author has the approvals of all the other authors.
+        let count = |wanted| eligible.clone().filter(|(_, part)| *part == wanted).count();
+        count(Involvement::None) + count(Involvement::Changes).saturating_sub(1)
     }
 
     /// Returns a message about the missing approvals, or `None` if the demand is met.

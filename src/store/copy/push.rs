@@ -43,7 +43,7 @@ struct Side {
 impl Side {
     async fn read(state: &State) -> Result<Self, Error> {
         Ok(Self {
-            records: state.records().await?,
+            records: state.uncached_records().await?,
             policies: state.policies().await?,
             outputs: state.outputs().await?,
             faulty: BTreeMap::new(),

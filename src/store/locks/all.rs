@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 /// The time that an apply waits for a lock whose holder has not begun to apply. That holder may
 /// still be taking its locks, and may give them up.
-const LOOK: Duration = Duration::from_secs(3);
+pub(super) const LOOK: Duration = Duration::from_secs(3);
 
 /// The first pause between two attempts. Each later one is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
@@ -46,7 +46,7 @@ impl Locker {
                 && started.elapsed() < purpose.timeout
             {
                 refusal = self
-                    .refuse_conflicts(&purpose.intent, addrs.iter())
+                    .refuse_conflicts_within(Duration::ZERO, &purpose.intent, addrs.iter())
                     .await
                     .err();
             }
@@ -122,16 +122,20 @@ impl Locker {
     /// Completes an error with the smallest locked address and the number of others. If the state
     /// does not respond, the error is unchanged.
     async fn count_others(&self, addrs: &BTreeSet<Address>, refusal: LockError) -> LockError {
-        let Ok(locks) = self.state.locks().await else {
+        let Ok(survey) = self.survey().await else {
             return refusal;
         };
+        let mut locks = survey.skipped;
+        locks.extend(survey.read.found.into_iter().map(|stored| stored.value));
+        locks.sort_by(|a, b| a.addr.cmp(&b.addr));
+
         let mut held = locks.into_iter().filter(|lock| {
             let own = lock.is_reserved_for(&self.holder);
             addrs.contains(&lock.addr) && !own && self.standing(lock) != Standing::Stale
         });
         match held.next() {
             Some(first) => LockError::Held {
-                lock: Box::new(first.value),
+                lock: Box::new(first),
                 others: held.count(),
             },
             None => refusal,
@@ -148,6 +152,8 @@ impl Locker {
     /// # Errors
     /// Returns the first failure.
     pub async fn release_all(&self, held: Vec<HeldLock>, ending: Ending) -> Result<(), Error> {
+        let held = self.release_in_bulk(held, ending).await;
+
         let mut failed = None;
         let release = |lock| {
             let locker = self.clone();
@@ -161,6 +167,24 @@ impl Locker {
         })
         .await;
         failed.map_or(Ok(()), Err)
+    }
+
+    /// Deletes as many locks at once as the backend can. Returns those that are left to release.
+    async fn release_in_bulk(&self, held: Vec<HeldLock>, ending: Ending) -> Vec<HeldLock> {
+        let (plain, mut left): (Vec<_>, Vec<_>) = held
+            .into_iter()
+            .partition(|lock| self.restored(lock, ending).is_none());
+        let objects = Vec::from_iter(
+            plain
+                .iter()
+                .map(|it| (lock_key(&it.lock.addr), it.version.clone())),
+        );
+
+        // After a failure each lock is tried by itself, which also reports the error.
+        let deleted = self.state.objects().delete_in_bulk(&objects).await;
+        let mut deleted = deleted.unwrap_or_default().into_iter();
+        left.extend(plain.into_iter().filter(|_| deleted.next() != Some(true)));
+        left
     }
 
     /// Reserves all nodes for this actor or none, extending its existing reservations. Returns the

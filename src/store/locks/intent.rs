@@ -4,6 +4,7 @@
 //! objects come to depend on, and which objects it destroys. Each apply writes its locks before it
 //! reads those of others, so of two that conflict at least one sees the other.
 
+use pravo_state::transaction::Scope;
 use pravo_state::{Address, Lock};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -61,6 +62,18 @@ impl Intent {
         // Whoever destroys an object holds its lock.
         names(DESTROYS, &is_used, is_used(&lock.addr))
             || names(USES, &is_destroyed, !self.destroys.is_empty())
+    }
+
+    /// Returns true if a lock stands for any address, because its apply has too many to list.
+    pub(super) fn is_vague(lock: &Lock) -> bool {
+        [USES, DESTROYS]
+            .iter()
+            .any(|field| lock.rest.get(*field).is_some_and(Value::is_boolean))
+    }
+
+    /// Returns true if neither this apply nor another destroys what the other one uses.
+    pub(super) fn is_compatible_with(&self, other: &Scope) -> bool {
+        self.uses.is_disjoint(&other.destroys) && self.destroys.is_disjoint(&other.uses)
     }
 
     /// Returns true for the fields that it writes. They mean nothing once their apply has ended.

@@ -224,7 +224,7 @@ impl Locker {
     }
 
     /// Returns the earlier lock that has to be restored, if any.
-    fn restored(&self, held: &HeldLock, ending: Ending) -> Option<Lock> {
+    pub(super) fn restored(&self, held: &HeldLock, ending: Ending) -> Option<Lock> {
         let previous = held.previous.as_deref()?;
         let keep = match (ending, previous.kind) {
             (Ending::Done, _) | (Ending::Written, LockKind::Lock) => false,

@@ -1,7 +1,8 @@
 //! Garbage collection of stored plans.
 
 use super::{
-    ClaimKind, PLAN, PROGRESS, PlanStatus, Progress, SUMMARY, Stored, Summary, Unclaimed, key,
+    Baseline, ClaimKind, ListedPlan, PLAN, PROGRESS, PlanStatus, Progress, SUMMARY, Stored,
+    Summary, Unclaimed, key,
 };
 use crate::{Error, Locker};
 use std::time::Duration;
@@ -28,35 +29,47 @@ impl PlanGc<'_> {
     ///
     /// # Errors
     /// Fails if the plans can't be listed.
-    pub async fn run(&self, locker: &Locker) -> Result<(Vec<String>, Vec<Error>), Error> {
-        let (mut removed, mut troubles) = (Vec::new(), Vec::new());
-        let whole = locker.state().plan_ids().await?;
-        for id in locker.state().ids_with(&[PLAN, SUMMARY, PROGRESS]).await? {
-            if self.spare == Some(&id) || self.limit == Some(removed.len()) {
+    pub async fn run(
+        &self,
+        locker: &Locker,
+        baseline: &Baseline,
+    ) -> Result<(Vec<String>, Vec<Error>), Error> {
+        let mut catalog = locker.state().plan_catalog().await?;
+        catalog
+            .plans
+            .sort_by(|a, b| a.summary.id.cmp(&b.summary.id));
+        let mut troubles = catalog.unreadable;
+        let mut removed = Vec::new();
+
+        for plan in &catalog.plans {
+            let id = &plan.summary.id;
+            if self.spare == Some(id) || self.limit == Some(removed.len()) {
                 continue;
             }
-            let outcome = if whole.contains(&id) {
-                self.collect(locker, &id).await
-            } else {
-                self.clear_rest(locker, &id)
-                    .await
-                    .map(|()| false)
-                    .map_err(Into::into)
-            };
-            match outcome {
-                Ok(true) => removed.push(id),
+            match self.collect(locker, plan, baseline).await {
+                Ok(true) => removed.push(id.clone()),
                 Err(Unclaimed::State(error)) => troubles.push(error),
                 Ok(false) | Err(Unclaimed::Held(_) | Unclaimed::Closed(_)) => {}
             }
         }
+        for id in &catalog.incomplete {
+            troubles.extend(self.clear_rest(locker, id).await.err());
+        }
         Ok((removed, troubles))
     }
 
-    async fn collect(&self, locker: &Locker, id: &str) -> Result<bool, Unclaimed> {
-        let (summary, now) = (locker.state().plan_summary(id).await?, locker.clock.now());
-        if !self.dry_run && now.since(summary.created) > GRACE {
-            mend_progress(locker, id).await?;
+    async fn collect(
+        &self,
+        locker: &Locker,
+        plan: &ListedPlan,
+        baseline: &Baseline,
+    ) -> Result<bool, Unclaimed> {
+        let summary = &plan.summary;
+        let now = locker.clock.now();
+        if plan.progress.is_none() && !self.dry_run && now.since(summary.created) > GRACE {
+            mend_progress(locker, &summary.id).await?;
         }
+
         let is_due = |stored: &Stored| match stored.status {
             PlanStatus::Applied(at) => now.since(at) >= KEEP_APPLIED,
             PlanStatus::Stale(_) => stored
@@ -69,16 +82,16 @@ impl PlanGc<'_> {
             matches!(stored.status, PlanStatus::Stale(_))
                 .then(|| stored.progress.stale_since.unwrap_or(now))
         };
-        let stored = locker.plan_status(&summary).await?;
+        let stored = locker.listed_status(plan, baseline).await?;
         if self.dry_run || !stored.progress.claims.is_empty() {
             return Ok(is_due(&stored) && stored.progress.claims.is_empty());
         }
         if is_due(&stored) {
-            return locker.remove_plan(&summary, is_due).await.map(|()| true);
+            return locker.remove_plan(summary, is_due).await.map(|()| true);
         }
         if mark(&stored) != stored.progress.stale_since {
             locker
-                .update_by_status(&summary, |stored| {
+                .update_by_status(summary, |stored| {
                     stored.progress.stale_since = mark(stored);
                     Ok(())
                 })

@@ -1,10 +1,11 @@
 //! Computes the status of a stored plan by comparing each change with the state.
 
-use super::{Claim, Done, Entry, Progress, Summary};
+use super::{Baseline, Claim, Done, Entry, ListedPlan, Progress, Summary};
 use crate::moves::{Expected, as_expected};
 use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_state::holder::standing;
 use pravo_state::{Address, Mode, Record, Revision, Standing, Time, TransactionId};
+use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
@@ -65,14 +66,60 @@ impl Locker {
     /// # Errors
     /// Fails if its progress or one of its records can't be read.
     pub async fn plan_status(&self, summary: &Summary) -> Result<Stored, Error> {
-        let mut plan = self.read_progress(summary).await?;
+        let plan = self.read_progress(summary).await?;
         if plan.progress.finished.is_some() {
             return Ok(plan);
         }
-        let records = self.records_to_compare(summary, &plan.progress).await?;
+
+        let expected = expected(summary, &plan.progress);
+        let addrs = Vec::from_iter(expected.keys().copied().cloned());
+        let mut records = self.state().listed_records(&addrs).await?;
+        if !deletes(summary).is_empty() || may_be_moved(&records, &expected) {
+            records = self.state().records().await?;
+        }
+        self.compare(summary, plan, &Baseline::of(records)).await
+    }
+
+    /// Like [`Locker::plan_status`] for one of many plans. The result may lag behind.
+    ///
+    /// # Errors
+    /// See [`Locker::plan_status`].
+    pub async fn listed_status(
+        &self,
+        listed: &ListedPlan,
+        baseline: &Baseline,
+    ) -> Result<Stored, Error> {
+        let summary = &listed.summary;
+        let Some(progress) = listed.progress.clone() else {
+            return self.plan_status(summary).await;
+        };
+        let plan = self.with_progress(summary, progress).await?;
+        if plan.progress.finished.is_some() {
+            return Ok(plan);
+        }
+
+        match self.compare(summary, plan, baseline).await {
+            // The damaged record may be none of this plan.
+            Err(error) if error.is_damage() => self.plan_status(summary).await,
+            compared => compared,
+        }
+    }
+
+    async fn compare(
+        &self,
+        summary: &Summary,
+        mut plan: Stored,
+        baseline: &Baseline,
+    ) -> Result<Stored, Error> {
+        let mut records = Cow::Borrowed(baseline.records(self.state()).await?);
+        let expected = expected(summary, &plan.progress);
+        if may_be_moved(&records, &expected) {
+            as_expected(records.to_mut(), &expected);
+        }
+
         plan.split(summary, &records, &deletes_in_use(summary, &records));
         if plan.status.is_open() {
-            plan.status = match self.why_all_is_stale(summary, &records).await? {
+            plan.status = match self.why_all_is_stale(summary, &records, baseline).await? {
                 Some(reason) => PlanStatus::Stale(reason),
                 None => plan.by_changes(summary),
             };
@@ -86,7 +133,16 @@ impl Locker {
     /// Reads the progress of a plan without comparing the plan with the state. The status is
     /// applied, expired or else pending, and the lists of changes are empty.
     pub(super) async fn read_progress(&self, summary: &Summary) -> Result<Stored, Error> {
-        let mut plan = Stored::new(self.state().progress(&summary.id).await?);
+        self.with_progress(summary, self.state().progress(&summary.id).await?)
+            .await
+    }
+
+    async fn with_progress(
+        &self,
+        summary: &Summary,
+        progress: Versioned<Progress>,
+    ) -> Result<Stored, Error> {
+        let mut plan = Stored::new(progress);
         let claims = &mut plan.progress.claims;
         let dead: Vec<Claim> = claims.extract_if(.., |claim| self.is_dead(claim)).collect();
         if let Some(at) = plan.progress.finished {
@@ -106,36 +162,6 @@ impl Locker {
         Ok(plan)
     }
 
-    /// Reads the records that decide the status of a plan, without the moves of later plans.
-    async fn records_to_compare(
-        &self,
-        summary: &Summary,
-        progress: &Progress,
-    ) -> Result<Records, Error> {
-        let mut expected = Expected::from_iter(&summary.reads);
-        expected.extend(summary.changes.iter().map(|it| (&it.addr, &it.expects)));
-        expected.extend(
-            progress
-                .applied
-                .iter()
-                .map(|(addr, done)| (addr, &done.left)),
-        );
-
-        let addrs = Vec::from_iter(expected.keys().copied().cloned());
-        let named = self.state().listed_records(&addrs).await?;
-        let may_be_moved = |(addr, revision): (&&Address, &&Revision)| match named.get(*addr) {
-            Some(record) => record.trail().is_some() && !record.fits(revision),
-            None => revision.count > 0,
-        };
-        if deletes(summary).is_empty() && !expected.iter().any(may_be_moved) {
-            return Ok(named);
-        }
-
-        let mut all = self.state().records().await?;
-        as_expected(&mut all, &expected);
-        Ok(all)
-    }
-
     fn is_dead(&self, claim: &Claim) -> bool {
         let liveness = self
             .processes
@@ -147,6 +173,7 @@ impl Locker {
         &self,
         summary: &Summary,
         records: &Records,
+        baseline: &Baseline,
     ) -> Result<Option<&'static str>, Error> {
         if self.state().lineage() != Some(&summary.lineage) {
             return Ok(Some("another lineage"));
@@ -161,7 +188,7 @@ impl Locker {
         if summary.policies.is_empty() {
             return Ok(None);
         }
-        let policies = self.state().policies().await?;
+        let policies = baseline.policies(self.state()).await?;
         let mut conflicts = summary
             .policies
             .iter()
@@ -262,6 +289,29 @@ impl Stored {
     }
 }
 
+/// Returns the revision that a plan expects of each record, after the parts that are applied.
+fn expected<'a>(summary: &'a Summary, progress: &'a Progress) -> Expected<'a> {
+    let mut expected = Expected::from_iter(&summary.reads);
+    expected.extend(summary.changes.iter().map(|it| (&it.addr, &it.expects)));
+    expected.extend(
+        progress
+            .applied
+            .iter()
+            .map(|(addr, done)| (addr, &done.left)),
+    );
+    expected
+}
+
+/// Returns true if a later plan may have moved one of the expected records.
+fn may_be_moved(records: &Records, expected: &Expected<'_>) -> bool {
+    expected
+        .iter()
+        .any(|(addr, revision)| match records.get(*addr) {
+            Some(record) => record.trail().is_some() && !record.fits(revision),
+            None => revision.count > 0,
+        })
+}
+
 fn deletes(summary: &Summary) -> BTreeSet<&Address> {
     let deletes = summary.changes.iter().filter(|it| it.action == "delete");
     deletes.map(|entry| &entry.addr).collect()
@@ -271,6 +321,10 @@ fn deletes(summary: &Summary) -> BTreeSet<&Address> {
 /// That record is newer than the plan, which would have changed it otherwise.
 fn deletes_in_use(summary: &Summary, records: &Records) -> BTreeSet<Address> {
     let deletes = deletes(summary);
+    if deletes.is_empty() {
+        return BTreeSet::new();
+    }
+
     let planned = BTreeSet::from_iter(summary.changes.iter().map(|entry| &entry.addr));
 
     // The edges of a data source may be out of date.

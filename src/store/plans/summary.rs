@@ -1,6 +1,7 @@
 //! The summary of a stored plan, `plans/ID.meta.json`: all that a listing needs.
 
-use pravo_state::policy::{Approval, Approved, PolicyChange, Role};
+use super::Authors;
+use pravo_state::policy::PolicyChange;
 use pravo_state::transaction::Commit;
 use pravo_state::{Address, Revision, Time, json};
 use serde::{Deserialize, Serialize};
@@ -24,9 +25,12 @@ pub struct Summary {
     /// The value of `--actor`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
-    /// The actors of earlier stored plans with the same changes. They count as authors too.
+    /// The authors other than the actor.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub coauthors: Vec<String>,
+    /// The authors of each change. Without them, the actor and the coauthors wrote all of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authors: Option<Authors>,
     /// The value of `--reason`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
@@ -125,14 +129,6 @@ impl Summary {
             && changes.all(|entry| progress.applied.contains_key(&entry.addr))
     }
 
-    /// Returns true for an approval by an author: the key that stored the plan, or the key of
-    /// somebody for whom a job stored it or an earlier plan with the same changes.
-    pub fn is_by_author(&self, approval: &Approval) -> bool {
-        let is_named = |actor: &String| actor.trim().to_lowercase() == approval.name.to_lowercase();
-        let mut actors = self.actor.iter().chain(&self.coauthors);
-        self.key.as_ref() == Some(&approval.key) || actors.any(is_named)
-    }
-
     /// Returns true if both plans change a resource from the same revision, an output or a policy.
     pub fn overlaps(&self, other: &Self) -> bool {
         let own: BTreeMap<&Address, &Revision> = (self.changes.iter())
@@ -143,21 +139,6 @@ impl Summary {
             || other.outputs.iter().any(|name| self.outputs.contains(name))
                 && self.changes.is_empty()
             || other.policies.iter().any(|it| self.policies.contains(it))
-    }
-
-    /// Summarises verified approvals, each with the role of its key, for this plan.
-    pub fn approved(&self, approvals: &[(Approval, Role)]) -> Approved {
-        let keys = approvals
-            .iter()
-            .map(|(approval, role)| (*role, self.is_by_author(approval)));
-        let mut approvals = approvals.iter().map(|(approval, _)| approval);
-        let actor =
-            approvals.find(|one| self.is_by_author(one) && self.key.as_ref() != Some(&one.key));
-        Approved::Stored {
-            id: self.id.clone(),
-            keys: keys.collect(),
-            actor: actor.map(|approval| approval.name.clone()),
-        }
     }
 
     /// Returns the entries that people count as changes. The others only write a record.

@@ -16,7 +16,7 @@ pub(crate) struct Salvaged<T> {
 impl State {
     /// Reads all records. It fails only if the backend itself can't be read.
     pub(crate) async fn salvage_records(&self) -> Result<Salvaged<Records>, Error> {
-        match self.records().await {
+        match self.uncached_records().await {
             Err(error) if error.is_damage() => {}
             read => {
                 return read.map(|whole| Salvaged {

@@ -1,9 +1,9 @@
 //! Records of a state, each written on its own.
 
 use super::{RECORDS, State, Versioned, is_own};
-use crate::{Error, Indexed, Object, Version, Written};
+use crate::{Error, Indexed, Listed, Object, Version, Written};
 use pravo_state::{Address, Record, name};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;
 
@@ -18,6 +18,9 @@ const PIECE: usize = 512;
 
 /// The number of batches that are read concurrently.
 const PIECES: usize = 4;
+
+/// The number of records that are read one by one, rather than through a listing.
+const FEW: usize = 16;
 
 impl State {
     /// Returns the record of a node; `None` if there is none.
@@ -51,16 +54,18 @@ impl State {
             records.extend(self.records_of(&others).await?);
             return Ok(records);
         }
-        if let Some(directory) = self.objects.get_directory(RECORDS).await? {
-            let own = directory
-                .into_iter()
-                .filter(|(key, _)| is_own(key, RECORDS, ".json"));
-            return own
-                .map(|(key, object)| self.parse_listed(&key, &object))
-                .collect();
-        }
-        let keys = self.keys(RECORDS, ".json").await?;
-        self.records_of(&keys).await
+
+        let mut listing = self.objects.list_versions(RECORDS).await?;
+        listing.retain(|listed| is_own(&listed.key, RECORDS, ".json"));
+        self.records_in(&listing).await
+    }
+
+    /// Like [`State::records`], but it trusts no cache.
+    ///
+    /// # Errors
+    /// See [`State::records`].
+    pub async fn uncached_records(&self) -> Result<Records, Error> {
+        self.records_of(&self.keys(RECORDS, ".json").await?).await
     }
 
     /// Reads all records that can be read, and returns the errors of the others. This is for
@@ -94,11 +99,26 @@ impl State {
     /// # Errors
     /// Fails like [`State::record`], for the first broken one.
     pub(crate) async fn listed_records(&self, addrs: &[Address]) -> Result<Records, Error> {
-        let keys: Vec<String> = addrs.iter().map(record_key).collect();
-        let objects = self.objects.get_listed(&keys).await?;
-        let found = keys.iter().zip(objects);
-        found
-            .filter_map(|(key, object)| Some(self.parse_listed(key, &object?)))
+        if addrs.len() <= FEW {
+            return self.some_records(addrs).await;
+        }
+
+        let wanted: HashSet<String> = addrs.iter().map(record_key).collect();
+        let mut listing = self.objects.list_versions(RECORDS).await?;
+        listing.retain(|listed| wanted.contains(&listed.key));
+        self.records_in(&listing).await
+    }
+
+    async fn records_in(&self, listing: &[Listed]) -> Result<Records, Error> {
+        if listing.iter().all(|listed| listed.version.is_none()) {
+            return self.records_of(&Listed::keys(listing)).await;
+        }
+
+        let objects = self.objects.get_listed(listing).await?;
+        listing
+            .iter()
+            .zip(objects)
+            .filter_map(|(listed, object)| Some(self.parse_listed(&listed.key, &object?)))
             .collect()
     }
 

@@ -1,6 +1,6 @@
 //! The log of a state: one object for each run.
 
-use super::{Listing, State, Versioned};
+use super::{Listing, State, Versioned, is_own};
 use crate::{Durability, Error, Object, Seal, Version, Written};
 use pravo_state::transaction::{Authorship, Status, Touched, Transaction};
 use pravo_state::{Address, Time, TransactionId};
@@ -28,17 +28,22 @@ impl State {
     /// # Errors
     /// Fails if the backend can't be read.
     pub async fn transactions(&self, limit: usize) -> Result<Listing<Transaction>, Error> {
-        let mut ids = self.transaction_ids().await?;
+        let mut ids = self.transaction_ids_after("").await?;
         ids.truncate(limit);
         Ok(self.some_transactions(&ids).await)
     }
 
-    /// Returns the IDs of the transactions, newest first, as the names of their objects give them.
+    /// Returns the IDs of the transactions from `start` on, newest first.
     ///
     /// # Errors
     /// Fails if the log can't be listed.
-    pub async fn transaction_ids(&self) -> Result<Vec<String>, Error> {
-        let keys = self.keys("txn/", ".json").await?;
+    pub async fn transaction_ids_after(&self, start: &str) -> Result<Vec<String>, Error> {
+        let mut keys = self
+            .objects
+            .list_after("txn/", &format!("txn/{start}"))
+            .await?;
+        keys.retain(|key| is_own(key, "txn/", ".json"));
+
         let id = |key: &String| Some(key.strip_prefix("txn/")?.strip_suffix(".json")?.to_owned());
         Ok(keys.iter().rev().filter_map(id).collect())
     }

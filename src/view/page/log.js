@@ -62,7 +62,7 @@ export function lockText(overview, lock) {
  * @param {number} older
  */
 export function olderNote(older) {
-  return older > 0 && note(`${counted(older, "older transaction")} not read. “pravo state log” shows all.`);
+  return older > 0 && note(`At least ${counted(older, "older transaction")} not read. “pravo state log” shows all.`);
 }
 
 /** @param {View} view */

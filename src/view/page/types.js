@@ -120,7 +120,7 @@
  * @property {Page<Row>} dependencies
  * @property {Page<Row>} dependents
  * @property {Page<{transaction: LogRow, did: string, revision: number, isUnknown: boolean}>} history
- * @property {number} older The number of transactions that were not read.
+ * @property {number} older The number of transactions that were listed but not read.
  */
 
 /**

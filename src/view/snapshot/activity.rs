@@ -2,7 +2,7 @@
 
 use super::Resources;
 use pravo_engine::Error;
-use pravo_engine::state::Reader;
+use pravo_engine::state::{Reader, Survey};
 use pravo_state::{Address, Lock, LockKind, Standing, Status, Touched, Transaction};
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
@@ -53,7 +53,7 @@ pub(crate) struct Held {
 pub(crate) struct Activity {
     /// Newest first.
     pub(crate) log: Vec<Arc<Logged>>,
-    /// The number of older transactions that were not read.
+    /// The number of older transactions that were listed but not read. There may be more.
     pub(crate) older: usize,
     pub(crate) locks: BTreeMap<Address, Held>,
 }
@@ -65,10 +65,13 @@ impl Activity {
         last: &Self,
         errors: &mut Vec<Error>,
     ) -> Result<Self, Error> {
-        let locks = reader.list_locks()?;
-        let mut ids = reader.transaction_ids()?;
-        let older = ids.len().saturating_sub(MOST_TRANSACTIONS);
-        ids.truncate(MOST_TRANSACTIONS);
+        let Survey {
+            read: locks,
+            skipped,
+            ..
+        } = reader.survey_locks()?;
+        let (ids, older) = last.newest_ids(reader)?;
+
         let ended = last
             .log
             .iter()
@@ -89,12 +92,39 @@ impl Activity {
             }));
         }
         log.sort_by(|a, b| b.transaction.id.cmp(&a.transaction.id));
-        let locks = locks.found.into_iter().map(|stored| {
-            let (is_stale, lock) = (reader.standing(&stored) == Standing::Stale, stored.value);
-            (lock.addr.clone(), Held { lock, is_stale })
+
+        let read = locks.found.into_iter().map(|stored| Held {
+            is_stale: reader.standing(&stored) == Standing::Stale,
+            lock: stored.value,
         });
-        let locks = locks.collect();
+        let skipped = skipped.into_iter().map(|lock| Held {
+            lock,
+            is_stale: false,
+        });
+        let locks = read
+            .chain(skipped)
+            .map(|held| (held.lock.addr.clone(), held))
+            .collect();
         Ok(Self { log, older, locks })
+    }
+
+    /// Lists the transactions for the next snapshot, and counts the older ones that were seen.
+    fn newest_ids(&self, reader: &Reader) -> Result<(Vec<String>, usize), Error> {
+        let Some(oldest) = self.log.last() else {
+            let mut cursor = reader.log_cursor();
+            let ids = reader.next_transaction_ids(&mut cursor, MOST_TRANSACTIONS)?;
+            return Ok((ids, cursor.older()));
+        };
+
+        let start = if self.older > 0 {
+            oldest.transaction.id.as_str()
+        } else {
+            ""
+        };
+        let mut ids = reader.transaction_ids_after(start)?;
+        let older = self.older + ids.len().saturating_sub(MOST_TRANSACTIONS);
+        ids.truncate(MOST_TRANSACTIONS);
+        Ok((ids, older))
     }
 
     /// Returns true if a command is working on the state, so that records may change at any time.

@@ -1,6 +1,7 @@
 //! The keys whose approval counts.
 
-use super::{APPLY, CAREFUL, REKEY, TEAM, readers, seal, store};
+use super::{APPLY, CAREFUL, REKEY, SEAL, TEAM, readers, seal, store};
+use crate::estate::Estate;
 use crate::plans::{edit, standing};
 use crate::world::has;
 
@@ -117,13 +118,78 @@ fn the_key_that_the_actor_names_is_no_second_person() {
     estate.by("dan").ends(0, apply);
 }
 
+const REVIEWED: &str = "all: pravo.#Policy & {rule: approvals: min: 1};";
+
+/// Returns an estate whose plans `ci` stores for `dan` and `eve`.
+fn with_job() -> Estate {
+    let estate = standing(&format!("{REVIEWED}a: T"));
+    readers(&estate, "ada:admin dan:writer eve:writer ci:writer");
+    estate.ends(0, SEAL);
+    estate
+}
+
+fn job(estate: &Estate, actor: &str, declared: &str) -> String {
+    edit(estate, &format!("{REVIEWED}{declared}"));
+    store(estate.by("ci"), &format!("--actor {actor}"))
+}
+
+/// Returns true if the approvals of these people are enough for the newest plan.
+fn is_enough(estate: &Estate, id: &str, people: &[&'static str]) -> bool {
+    let each = |line: String| {
+        people
+            .iter()
+            .for_each(|who| drop(estate.by(who).ends(0, &line)))
+    };
+    each(format!("plan approve {id}"));
+    let listing = estate.json("plan list");
+    each(format!("plan approve {id} --withdraw"));
+
+    assert_eq!(listing["plans"][0]["id"], id);
+    listing["plans"][0]["approvals_missing"] == 0
+}
+
+/// Returns the people who can approve a plan alone.
+fn reviewers(estate: &Estate, id: &str) -> Vec<&'static str> {
+    ["dan", "eve"]
+        .into_iter()
+        .filter(|who| is_enough(estate, id, &[who]))
+        .collect()
+}
+
 #[test]
-fn the_actor_of_an_earlier_plan_with_the_same_changes_is_an_author_too() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T")));
-    store(estate.by("dan"), "-destroy --actor eve");
-    let id = store(estate.by("dan"), "-destroy --actor merger");
-    estate.by("eve").ends(0, &format!("plan approve {id}"));
-    has(&estate.by("dan").ends(5, &format!("apply {id}")), "has 0");
+fn a_change_belongs_to_the_first_actor_for_whom_it_was_stored() {
+    let estate = with_job();
+    job(&estate, "dan", "a: T & {size: 2}");
+
+    let rival = job(&estate, "eve", "a: T & {size: 3}");
+    assert_eq!(reviewers(&estate, &rival), ["dan"]);
+
+    let merged = job(&estate, "eve", "a: T & {size: 2}");
+    assert_eq!(reviewers(&estate, &merged), ["eve"]);
+}
+
+#[test]
+fn the_authors_of_a_plan_approve_the_changes_of_each_other() {
+    for both in ["a: T & {size: 2}; b: T", "a: T & {size: 2, note: \"x\"}"] {
+        let estate = with_job();
+        job(&estate, "dan", "a: T & {size: 2}");
+        let id = job(&estate, "eve", both);
+
+        assert_eq!(reviewers(&estate, &id), [""; 0]);
+        assert!(is_enough(&estate, &id, &["dan", "eve"]));
+    }
+}
+
+#[test]
+fn a_change_that_is_made_again_has_a_new_author() {
+    let estate = with_job();
+    job(&estate, "dan", "a: T; b: T");
+    let merged = job(&estate, "eve", "a: T; b: T");
+    estate.by("ada").ends(0, &format!("apply {merged}"));
+    estate.ends(0, "destroy -auto-approve -only b");
+
+    let again = job(&estate, "eve", "a: T; b: T");
+    assert_eq!(reviewers(&estate, &again), ["dan"]);
 }
 
 #[test]

@@ -42,12 +42,12 @@ fn estates_of_two_sizes_differ_by_the_listing_alone() {
 }
 
 #[test]
-fn a_create_takes_five_requests_and_a_delete_four() {
-    let [small, large] = [10, 30].map(|size| {
+fn in_bulk_a_create_takes_four_requests_and_a_delete_three() {
+    let [small, large] = [40, 60].map(|size| {
         let (estate, server) = served(&[], &things(size, 1));
         [APPLY, "destroy -auto-approve"].map(|line| cost(&estate, &server, line).0.len())
     });
-    assert_eq!([large[0] - small[0], large[1] - small[1]], [20 * 5, 20 * 4]);
+    assert_eq!([large[0] - small[0], large[1] - small[1]], [20 * 4, 20 * 3]);
 }
 
 #[test]

@@ -19,11 +19,9 @@ pub(super) fn run(
     };
     let state = Reader::open(&context.project)?;
     let limit = limit.unwrap_or(usize::MAX);
-    let every = wanted.all && wanted.below.is_none();
-    let log = state.transactions(if every { limit } else { usize::MAX })?;
-    warn(context, &log);
+    let log = read(context, &state, &wanted, limit)?;
     let (shown, silent): (Vec<_>, Vec<_>) =
-        (log.found.iter().filter(|t| wanted.touched(t))).partition(|t| wanted.takes(t));
+        (log.iter().filter(|t| wanted.touched(t))).partition(|t| wanted.takes(t));
     let chosen = &shown[..shown.len().min(limit)];
     if context.global.json {
         let values: Result<Vec<serde_json::Value>, _> = chosen
@@ -34,7 +32,7 @@ pub(super) fn run(
         context.ui.result(&json::pretty(&values));
         return Ok(Code::Done);
     }
-    let locks = state.list_locks()?.found;
+    let locks = state.survey_locks()?.read.found;
     let mut out = String::new();
     for transaction in chosen {
         let interrupted = state.is_interrupted(transaction, &locks);
@@ -42,6 +40,7 @@ pub(super) fn run(
     }
     context.ui.result(&out);
     if let Some(address) = address
+        && limit > 0
         && shown.is_empty()
         && silent.is_empty()
     {
@@ -54,6 +53,36 @@ pub(super) fn run(
         });
     }
     Ok(Code::Done)
+}
+
+/// Reads the newest transactions, until `limit` of them are worth showing.
+fn read(
+    context: &Context,
+    state: &Reader,
+    wanted: &Wanted,
+    limit: usize,
+) -> Result<Vec<Transaction>, Failure> {
+    let mut cursor = state.log_cursor();
+    let mut log = Vec::new();
+    let mut shown = 0;
+
+    while shown < limit {
+        // The batches double, so a rare address takes few rounds.
+        let count = log.len().max(limit - shown);
+        let batch = state.some_transactions(&state.next_transaction_ids(&mut cursor, count)?)?;
+        warn(context, &batch);
+
+        shown += batch
+            .found
+            .iter()
+            .filter(|it| wanted.touched(it) && wanted.takes(it))
+            .count();
+        log.extend(batch.found);
+        if cursor.older() == 0 {
+            break;
+        }
+    }
+    Ok(log)
 }
 
 /// Selects the entries of the log to show.

@@ -1,0 +1,194 @@
+//! Reads listed objects from the local copy, the pack or the bucket, and keeps the pack useful.
+//!
+//! The pack serves machines whose own copy is missing or old. It is only a cache: nobody has to
+//! write it, the last writer wins, and one that can't be read counts as empty.
+
+use crate::copy::{Entries, find, is_copied};
+use crate::{Store, lock};
+use flate2::Compression;
+use flate2::read::DeflateDecoder;
+use flate2::write::DeflateEncoder;
+use pravo_store::cache::Key;
+use pravo_store::{Error, Listed, META, Object, RECORDS};
+use std::collections::{BTreeMap, HashSet};
+use std::io::{self, Read, Write};
+
+/// The key of the pack. The number names its encoding.
+const PACK: &str = "cache/records.1";
+
+/// The number of single reads that are never worth a pack.
+const FEW: usize = 32;
+
+/// The work of one command, which decides what happens to the pack.
+#[derive(Default)]
+pub(crate) struct Usage {
+    /// True once the state is open for writing.
+    pub(crate) may_write: bool,
+    /// The number of objects in each directory that was listed.
+    listed: BTreeMap<String, usize>,
+    /// The objects that were read, written or deleted one by one.
+    touched: HashSet<String>,
+    has_deleted_records: bool,
+    /// True if the key of the pack is gone, because the metadata was replaced or deleted.
+    is_void: bool,
+}
+
+impl Usage {
+    /// Returns true for more than a few objects, and more than one in a hundred.
+    fn is_many(&self, count: usize) -> bool {
+        count > FEW && count * 100 > self.listed.values().sum()
+    }
+}
+
+/// The request that ends a command.
+enum Update {
+    Write(Vec<u8>),
+    Delete,
+}
+
+impl Store {
+    pub(crate) async fn list_versions(&self, directory: String) -> Result<Vec<Listed>, Error> {
+        let listing =
+            Vec::from_iter(
+                self.list(&directory, None)
+                    .await?
+                    .into_iter()
+                    .map(|entry| Listed {
+                        key: entry.key,
+                        version: entry.tag.map(|tag| tag.version()),
+                    }),
+            );
+
+        lock(&self.copy).prune(&directory, &listing);
+        lock(&self.usage).listed.insert(directory, listing.len());
+        Ok(listing)
+    }
+
+    pub(crate) async fn get_listed(
+        &self,
+        listing: Vec<Listed>,
+    ) -> Result<Vec<Option<Object>>, Error> {
+        let mut objects = Vec::from_iter(
+            listing
+                .iter()
+                .map(|it| find(lock(&self.copy).entries(), it)),
+        );
+        let mut unknown = Vec::from_iter(
+            listing
+                .iter()
+                .zip(&mut objects)
+                .filter(|(_, it)| it.is_none()),
+        );
+
+        if self.is_pack_worth_reading(unknown.len()) {
+            let pack = self
+                .pack
+                .get_or_init(async || self.read_pack().await.unwrap_or_default())
+                .await;
+            for (listed, slot) in &mut unknown {
+                **slot = find(pack, listed)
+                    .inspect(|object| lock(&self.copy).insert(&listed.key, object));
+            }
+            unknown.retain(|(_, slot)| slot.is_none());
+        }
+
+        let keys = unknown
+            .iter()
+            .map(|(listed, _)| listed.key.clone())
+            .collect();
+        for ((listed, slot), object) in unknown.into_iter().zip(self.get_many(keys).await?) {
+            *slot = object.inspect(|object| self.note_object(&listed.key, object));
+        }
+        Ok(objects)
+    }
+
+    fn is_pack_worth_reading(&self, unknown: usize) -> bool {
+        let usage = lock(&self.usage);
+        unknown > 0 && (self.pack.initialized() || usage.is_many(usage.touched.len() + unknown))
+    }
+
+    /// Adds an object that was read or written to the copy.
+    pub(crate) fn note_object(&self, key: &str, object: &Object) {
+        if is_copied(key) {
+            lock(&self.copy).insert(key, object);
+            lock(&self.usage).touched.insert(key.to_owned());
+        }
+    }
+
+    pub(crate) fn note_replaced(&self, key: &str) {
+        lock(&self.usage).is_void |= key == META;
+    }
+
+    pub(crate) fn note_deleted(&self, key: &str) {
+        self.note_replaced(key);
+        if is_copied(key) {
+            lock(&self.copy).remove(key);
+            let mut usage = lock(&self.usage);
+            usage.touched.insert(key.to_owned());
+            usage.has_deleted_records |= key.starts_with(RECORDS);
+        }
+    }
+
+    fn pack_key(&self) -> Option<Key> {
+        lock(&self.copy).key(&format!("pack {}", self.requests.backend))
+    }
+
+    async fn read_pack(&self) -> Option<Entries> {
+        let key = self.pack_key()?;
+        decode(&key, self.requests.get_cache(PACK).await?)
+    }
+
+    /// Writes the pack if that spares others many requests, or deletes one that is of no more use.
+    pub(crate) async fn update_pack(&self) -> Result<(), Error> {
+        match self.next_pack() {
+            Some(Update::Write(bytes)) => self.requests.put_cache(PACK, bytes).await,
+            Some(Update::Delete) => drop(self.requests.delete(PACK, None).await?),
+            None => {}
+        }
+        Ok(())
+    }
+
+    fn next_pack(&self) -> Option<Update> {
+        let usage = std::mem::take(&mut *lock(&self.usage));
+        if usage.is_void {
+            return Some(Update::Delete);
+        }
+        if !usage.may_write || !usage.listed.contains_key(RECORDS) {
+            return None;
+        }
+
+        let key = self.pack_key();
+        let mut copy = lock(&self.copy);
+        let own = &*copy.entries();
+        if usage.has_deleted_records && !own.keys().any(|key| key.starts_with(RECORDS)) {
+            return Some(Update::Delete);
+        }
+        if !usage.is_many(usage.touched.len()) {
+            return None;
+        }
+
+        // The stored plans of the old pack stay if this command has not looked at them.
+        let is_listed = |key: &str| usage.listed.keys().any(|it| key.starts_with(it));
+        let kept = self
+            .pack
+            .get()
+            .into_iter()
+            .flatten()
+            .filter(|(key, _)| !is_listed(key));
+        let entries = BTreeMap::from_iter(own.iter().chain(kept));
+        encode(&key?, &entries).ok().map(Update::Write)
+    }
+}
+
+fn encode(key: &Key, entries: &impl serde::Serialize) -> io::Result<Vec<u8>> {
+    let mut deflated = DeflateEncoder::new(Vec::new(), Compression::new(2));
+    deflated.write_all(&postcard::to_allocvec(entries).map_err(io::Error::other)?)?;
+    key.encrypt(&deflated.finish()?)
+}
+
+fn decode(key: &Key, mut bytes: Vec<u8>) -> Option<Entries> {
+    let deflated: &[u8] = key.decrypt(&mut bytes)?;
+    let mut plain = Vec::new();
+    DeflateDecoder::new(deflated).read_to_end(&mut plain).ok()?;
+    postcard::from_bytes(&plain).ok()
+}

@@ -1,0 +1,90 @@
+//! Finds the running applies that conflict with an [`Intent`].
+
+use super::all::LOOK;
+use super::{Intent, LockError, Locker, lock_key};
+use pravo_state::transaction::Scope;
+use pravo_state::{Address, Lock, Standing, Status, TransactionId};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The pause between two looks for the transaction of an apply that is still taking its locks.
+const PAUSE: Duration = Duration::from_millis(200);
+
+impl Locker {
+    /// Fails if a running apply conflicts with an intent. The `own` locks are not read.
+    ///
+    /// # Errors
+    /// Names the first lock of such an apply, or one that can't be read.
+    pub async fn refuse_conflicts(
+        &self,
+        intent: &Intent,
+        own: impl Iterator<Item = &Address>,
+    ) -> Result<(), LockError> {
+        self.refuse_conflicts_within(LOOK, intent, own).await
+    }
+
+    /// Like [`Locker::refuse_conflicts`]. An apply that builds on too many records to name them in
+    /// its locks gets some time to begin, and to list them in its transaction.
+    pub(super) async fn refuse_conflicts_within(
+        &self,
+        patience: Duration,
+        intent: &Intent,
+        own: impl Iterator<Item = &Address>,
+    ) -> Result<(), LockError> {
+        let mut keys = BTreeSet::from_iter(self.state.keys("locks/", ".lock").await?);
+        for addr in own {
+            keys.remove(&lock_key(addr));
+        }
+        let used = Vec::from_iter(
+            intent
+                .uses
+                .iter()
+                .filter_map(|addr| keys.take(&lock_key(addr))),
+        );
+        let survey = self.survey_of(keys).await;
+
+        let mut others = self.state.read_locks(&used).await;
+        others.append(survey.read);
+        let mut suspects = others.into_whole()?;
+        suspects
+            .retain(|lock| intent.conflicts_with(lock) && self.standing(lock) != Standing::Stale);
+        suspects.sort_by(|a, b| a.addr.cmp(&b.addr));
+
+        let mut scopes = survey.scopes;
+        let deadline = Instant::now() + patience;
+        let vague = suspects.iter().filter(|lock| Intent::is_vague(lock));
+        for txn in BTreeSet::from_iter(vague.filter_map(|lock| lock.txn.as_ref())) {
+            if !scopes.contains_key(txn)
+                && let Some(scope) = self.wait_for_scope(txn, deadline).await
+            {
+                scopes.insert(txn.clone(), scope);
+            }
+        }
+
+        scopes.retain(|_, scope| intent.is_compatible_with(scope));
+        let is_cleared = |lock: &Lock| {
+            lock.txn
+                .as_ref()
+                .is_some_and(|txn| scopes.contains_key(txn))
+        };
+        self.refuse_if_live(suspects, |lock| !is_cleared(lock))
+    }
+
+    /// Returns the list of an apply. It is empty once the apply has succeeded, because its records
+    /// then show what it did.
+    async fn wait_for_scope(&self, txn: &TransactionId, deadline: Instant) -> Option<Scope> {
+        loop {
+            match self.state.transaction(txn).await.ok()? {
+                Some(transaction) if transaction.status == Status::Running => {
+                    return transaction.scope;
+                }
+                Some(transaction) => {
+                    return (transaction.status == Status::Applied).then(Scope::default);
+                }
+                None if Instant::now() >= deadline => return None,
+                None => tokio::time::sleep(PAUSE).await,
+            }
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Looks at the locks of a state without reading every lock of a running apply.
+//!
+//! The transaction of such an apply lists its locks. The survey reads a growing sample, and when it
+//! meets a live apply for the second time, it skips all that the apply lists. Reservations, the
+//! locks of stopped applies and those of earlier releases are all read.
+
+use super::{Locker, lock_key};
+use crate::{Error, Listing, Versioned};
+use pravo_state::transaction::Scope;
+use pravo_state::{Lock, LockKind, Standing, TransactionId};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The number of locks that are simply read.
+const FEW: usize = 32;
+
+/// The locks of a state.
+#[derive(Debug)]
+pub struct Survey {
+    /// The locks that were read, by address. Every holder has at least one among them.
+    pub read: Listing<Versioned<Lock>>,
+    /// The other locks of running applies, each made from one of the same apply that was read.
+    pub skipped: Vec<Lock>,
+    /// The lists of those applies.
+    pub(super) scopes: BTreeMap<TransactionId, Scope>,
+}
+
+impl Locker {
+    /// Surveys all locks and reservations.
+    ///
+    /// # Errors
+    /// Fails if the locks can't be listed.
+    pub async fn survey(&self) -> Result<Survey, Error> {
+        let keys = self.state.keys("locks/", ".lock").await?;
+        Ok(self.survey_of(keys.into_iter().collect()).await)
+    }
+
+    pub(super) async fn survey_of(&self, mut unread: BTreeSet<String>) -> Survey {
+        let mut survey = Survey {
+            read: Listing::default(),
+            skipped: Vec::new(),
+            scopes: BTreeMap::new(),
+        };
+        let mut times_met = BTreeMap::<TransactionId, usize>::new();
+        let mut sample_size = 2;
+
+        while !unread.is_empty() {
+            let sample = self
+                .state
+                .read_locks(&take_sample(&mut unread, sample_size))
+                .await;
+            for lock in sample
+                .found
+                .iter()
+                .filter(|lock| lock.kind == LockKind::Lock)
+            {
+                let Some(txn) = &lock.txn else { continue };
+                let times = times_met.entry(txn.clone()).or_default();
+                *times += 1;
+
+                if *times == 2
+                    && unread.len() > FEW
+                    && let Some(scope) = self.scope_of(lock).await
+                {
+                    let skipped = scope
+                        .holds
+                        .iter()
+                        .filter(|addr| unread.remove(&lock_key(addr)));
+                    survey.skipped.extend(skipped.map(|addr| Lock {
+                        addr: addr.clone(),
+                        ..lock.value.clone()
+                    }));
+                    survey.scopes.insert(txn.clone(), scope);
+                }
+            }
+            survey.read.append(sample);
+            sample_size *= 4;
+        }
+
+        survey.read.found.sort_by(|a, b| a.addr.cmp(&b.addr));
+        survey
+    }
+
+    /// Returns the list of the live apply that holds a lock, if that can be read.
+    async fn scope_of(&self, lock: &Lock) -> Option<Scope> {
+        if self.standing(lock) == Standing::Stale {
+            return None;
+        }
+        let transaction = self.state.transaction(lock.txn.as_ref()?).await.ok()??;
+
+        // The lock of a plan names a stopped apply if it has taken that apply's lock over.
+        let process = &transaction.holder;
+        let is_holder = process.host == lock.holder.host
+            && process.pid == lock.holder.pid
+            && process.pid_start == lock.holder.pid_start;
+        transaction.scope.filter(|_| is_holder)
+    }
+}
+
+/// Takes out about `size` keys that are evenly spread, or all of them if they are few.
+fn take_sample(keys: &mut BTreeSet<String>, size: usize) -> Vec<String> {
+    let step = if keys.len() <= FEW {
+        1
+    } else {
+        keys.len().div_ceil(size)
+    };
+    let sample = Vec::from_iter(keys.iter().skip(step / 2).step_by(step).cloned());
+    for key in &sample {
+        keys.remove(key);
+    }
+    sample
+}
