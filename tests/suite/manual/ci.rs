@@ -1,4 +1,4 @@
-//! Runs the commands of the workflows in `docs/guides/ci.md` on a repository with two branches.
+//! Runs the commands of the workflows in `docs/guides/ci.md` on a repository with several branches.
 
 use super::blocks;
 use crate::world::{KEYS, World, has, text};
@@ -7,6 +7,7 @@ use serde_json::Value;
 
 const GITHUB: &str = ".github/workflows/pravo.yml";
 
+const BRANCHES: &str = ".github/workflows/pravo-branches.yml";
 const GITLAB: &str = ".gitlab-ci.yml";
 
 const MAIN: &str = r#"package infra
@@ -98,11 +99,17 @@ impl Project {
             Some(jobs) => self.github_job(&jobs[name]),
             None => self.gitlab_job(&self.workflow[name]),
         };
-        let Job { cache, .. } = &job;
+        let restore = match job.cache.as_str() {
+            "" => String::new(),
+            cache => {
+                format!("mkdir -p ../kept \"$(dirname {cache})\"; ln -s \"$HOME/kept\" {cache}")
+            }
+        };
         let script = format!(
-            "rm -rf job; git clone -q repo job; cd job; git checkout -q --detach origin/{branch}
-             mkdir -p ../kept \"$(dirname {cache})\"; ln -s \"$HOME/kept\" {cache}
-             export PATH=$HOME/bin:$PATH HOME=$PWD/home\n{}",
+            "rm -rf job-{branch}; git clone -q repo job-{branch}; cd job-{branch}
+            git checkout -q --detach origin/{branch}
+            {restore}
+            export PATH=$HOME/bin:$PATH HOME=$PWD/home\n{}",
             job.commands.join("\n")
         );
         self.shell(code, &script, &job.variables)
@@ -231,4 +238,62 @@ fn the_github_workflow_applies_what_was_approved() {
 #[ignore = "needs git and jq; .ci/run runs it"]
 fn the_gitlab_workflow_applies_what_was_approved() {
     merge_two_branches(GITLAB);
+}
+
+/// Makes eight branches with a part each, and one more for the first part.
+const PARTS: &str = r#"
+cd repo
+for branch in p0 p1 p2 p3 p4 p5 p6 p7 p0-late; do
+  git checkout -qb $branch main
+  part=${branch%-*}
+  printf 'package infra\n%s: pet: #Pet & {prefix: "%s"}\n' $part $branch > infra/part_$part.cue
+  git add -A; git commit -qm $branch
+done
+git checkout -q main
+"#;
+
+#[test]
+#[ignore = "needs git and jq; .ci/run runs it"]
+fn eight_pull_requests_are_applied_from_their_branches_with_one_approval_each() {
+    let project = &Project::new(BRANCHES);
+    project.shell(0, PARTS, &[]);
+    let branches = Vec::from_iter((0..8).map(|n| format!("p{n}")));
+
+    let printed = Vec::from_iter(branches.iter().map(|branch| project.job(0, "plan", branch)));
+    project.job(5, "apply", "p0");
+    for printed in &printed {
+        project.by("eve", &format!("plan approve {}", stored_id(printed)));
+    }
+
+    // The second half is behind main when it is applied.
+    for half in branches.chunks(4) {
+        std::thread::scope(|scope| {
+            for branch in half {
+                scope.spawn(move || {
+                    has(
+                        &project.job(0, "apply", branch),
+                        "1 added, 0 changed, 0 des",
+                    )
+                });
+            }
+        });
+        project.job(2, "report", "main");
+        project.shell(
+            0,
+            &format!("git -C repo merge -q -m merge {}", half.join(" ")),
+            &[],
+        );
+    }
+
+    has(&project.job(0, "report", "main"), "No changes");
+    for behind in ["p0-late", "a"] {
+        has(&project.job(1, "plan", behind), "Rebase this branch");
+    }
+
+    let removal = "cd repo; git checkout -qb gone; git rm -q infra/part_p7.cue
+        git commit -qm gone; git checkout -q main";
+    project.shell(0, removal, &[]);
+    let printed = project.job(0, "plan", "gone");
+    project.by("eve", &format!("plan approve {}", stored_id(&printed)));
+    has(&project.job(0, "apply", "gone"), "1 destroyed");
 }
