@@ -78,6 +78,7 @@ pub trait Specified: Send + 'static {
     fn plain_evaluation(
         &mut self,
         _answers: Vec<Answer>,
+        _focus: Option<&[Address]>,
     ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
         Ok(None)
     }
@@ -351,8 +352,9 @@ impl Specified for CachedConfig {
     fn plain_evaluation(
         &mut self,
         answers: Vec<Answer>,
+        focus: Option<&[Address]>,
     ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
-        Self::plain_evaluation(self, answers)
+        Self::plain_evaluation(self, answers, focus)
     }
 
     fn open_containers(&self) -> Vec<OpenContainer> {

@@ -297,13 +297,14 @@ impl Specified for Sketch {
     fn plain_evaluation(
         &mut self,
         answers: Vec<Answer>,
+        focus: Option<&[Address]>,
     ) -> Result<Option<Box<dyn pravo_spec::SecondOpinion>>, SpecErrors> {
         let load = |root| {
             let options = LoadOptions {
                 root,
                 ..LoadOptions::default()
             };
-            PlainEvaluation::load(&Default::default(), &options, answers)
+            PlainEvaluation::load(&Default::default(), &options, answers, focus)
                 .map(|it| Box::new(it) as _)
         };
         self.text.clone().map(load).transpose()

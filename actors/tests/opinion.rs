@@ -31,6 +31,7 @@ fn it_stops_the_delete_of_a_resource_that_the_text_declares() {
         "a: #Thing, b: #Thing",
         r#"a: #Thing, _id: *"" | string, _id: a.id, if _id != "" {b: #Thing}"#,
         r#"a: #Thing, env: string, if env == "prod" {b: #Thing}"#,
+        r#"a: #Thing, on: bool, _x: y: {n: *1 | 2, if on {n: 2}}, if _x.y.n > 1 {b: #Thing}"#,
         r#"a: #Thing, env: string, _n: *1 | int, if env == "prod" {_n: 2}, if _n > 1 {b: #Thing}"#,
     ] {
         let error = plan(wrong);

@@ -12,7 +12,8 @@ use path::Path;
 use pravo_state::{
     Attribute, AttributeKind, Block, Data, Diagnostic, Entries, Label, NestedBlock, Nesting, Type,
 };
-use std::collections::{BTreeMap, HashMap};
+use rustc_hash::FxHashMap;
+use std::collections::BTreeMap;
 
 /// The node or provider that is being converted.
 pub(crate) struct Subject<'a> {
@@ -110,7 +111,7 @@ impl Conversion<'_> {
     }
 
     fn block(&mut self, block: &Block, entries: &[&Entry]) -> Data {
-        let mut found: HashMap<&str, &Entry> =
+        let mut found: FxHashMap<&str, &Entry> =
             entries.iter().map(|e| (e.label.as_str(), *e)).collect();
         let mut data = self.attributes(&block.attributes, &mut found);
         for nested in &block.blocks {
@@ -134,7 +135,7 @@ impl Conversion<'_> {
     fn attributes(
         &mut self,
         attributes: &[Attribute],
-        found: &mut HashMap<&str, &Entry>,
+        found: &mut FxHashMap<&str, &Entry>,
     ) -> Entries {
         let mut data = Entries::with_capacity(attributes.len());
         for attribute in attributes {
@@ -147,7 +148,7 @@ impl Conversion<'_> {
     }
 
     /// Reports the fields that the schema does not have.
-    fn strangers(&mut self, entries: &[&Entry], left: &HashMap<&str, &Entry>) {
+    fn strangers(&mut self, entries: &[&Entry], left: &FxHashMap<&str, &Entry>) {
         for entry in entries {
             if left.contains_key(entry.label.as_str()) {
                 let mark = self.path.attribute(&entry.label);
@@ -300,7 +301,7 @@ impl Conversion<'_> {
     }
 
     fn plain_object(&mut self, kinds: &BTreeMap<String, Type>, entries: &[Entry]) -> Data {
-        let mut left: HashMap<&str, &Entry> =
+        let mut left: FxHashMap<&str, &Entry> =
             entries.iter().map(|e| (e.label.as_str(), e)).collect();
         let mut data = Entries::with_capacity(kinds.len());
         for (name, kind) in kinds {

@@ -177,11 +177,7 @@ fn children(view: &View, path: &[Label], v: VId) -> Vec<(Path, VId)> {
 }
 
 fn below(view: &View, path: &[Label], children: Vec<VId>) -> Vec<(Path, VId)> {
-    let with_path = |child: VId| {
-        let mut path = path.to_vec();
-        path.push(view.ev.label(child));
-        (path, child)
-    };
+    let with_path = |child: VId| ([path, &[view.ev.label(child)]].concat(), child);
     children.into_iter().map(with_path).collect()
 }
 
@@ -233,19 +229,20 @@ fn read(view: &mut View, path: Path, v: VId, kind: Kind) -> Result<Found, SpecEr
 
 /// Checks a found struct for nested declarations and unsupported fields.
 fn check(view: &mut View, path: &[Label], v: VId, kind: Kind) -> Result<(), SpecErrors> {
-    let name = view.text(path);
-
     let mut errors = SpecErrors::default();
     if kind.is_node() {
         refuse_fields(view, path, v, &mut errors);
     }
-    let mut stack = children(view, path, v);
-    stack.retain(|(path, _)| !is_own(view, path));
+
+    let mut fields = view.children(v);
+    fields.retain(|field| !view.is_meta_field(*field) && view.composite(*field).is_some());
+    let mut stack = below(view, path, fields);
     stack.reverse();
     while let Some((inner, v)) = stack.pop() {
         match kind_of(view, &inner, v) {
             Ok(Some(found)) => {
                 let (words, inner_words) = (kind.words(), found.words());
+                let name = view.text(path);
                 let inner = view.text(&inner);
                 errors.0.push(Diagnostic::error(format!(
                     "{name} is {words}, so it cannot contain {inner}, which is {inner_words}"
@@ -258,28 +255,18 @@ fn check(view: &mut View, path: &[Label], v: VId, kind: Kind) -> Result<(), Spec
     errors.into_result()
 }
 
-/// Returns true if the last step is one of pravo's own fields, such as `$depends_on`.
-fn is_own(view: &View, path: &[Label]) -> bool {
-    let label = path.last().map(|label| view.label(*label));
-    label.is_some_and(|label| label.starts_with('$'))
-}
-
 /// Rejects those of pravo's fields that it does not implement, so that they are not silently
 /// ignored.
 fn refuse_fields(view: &mut View, path: &[Label], v: VId, errors: &mut SpecErrors) {
-    let Some(inner) = view.composite(v) else {
+    let Some(settings) = view
+        .composite(v)
+        .and_then(|inner| view.named(inner, "$lifecycle"))
+    else {
         return;
     };
-    let mut refused: Vec<(Path, VId)> = Vec::new();
-    for (path, field) in children(view, path, inner) {
-        let label = path.last().map(|l| view.label(*l)).unwrap_or_default();
-        if label == "$lifecycle" {
-            let mut fields = children(view, &path, field);
-            let is_kept = |l: &Label| lifecycle::FIELDS.contains(&view.label(*l).as_str());
-            fields.retain(|(p, _)| !p.last().is_some_and(is_kept));
-            refused.extend(fields);
-        }
-    }
+
+    let mut refused = children(view, &[path, &[view.ev.label(settings)]].concat(), settings);
+    refused.retain(|(_, field)| !lifecycle::FIELDS.contains(&view.name(*field)));
     for (path, field) in refused {
         let name = view.text(&path);
         errors.append(SpecErrors::at(

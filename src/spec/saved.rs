@@ -19,7 +19,7 @@ use crate::{
     ProviderDecl, SecondOpinion, Settings, SpecErrors,
 };
 use pravo_load::{Disk, Seen, Snapshot};
-use pravo_state::ProviderConfig;
+use pravo_state::{Address, ProviderConfig};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -316,6 +316,7 @@ impl CachedConfig {
     pub fn plain_evaluation(
         &mut self,
         answers: Vec<Answer>,
+        focus: Option<&[Address]>,
     ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
         if let Some(folder) = self.folder() {
             return folder.second_opinion(&answers).map(Some);
@@ -327,6 +328,7 @@ impl CachedConfig {
             &Disk::of(files),
             &self.options,
             answers,
+            focus,
         )?)))
     }
 

@@ -352,6 +352,13 @@ impl View {
     /// Returns the vertex that holds the fields or elements of a struct or list. This works even if
     /// it has an error, so that cycles can be diagnosed.
     pub(crate) fn composite(&self, v: VId) -> Option<VId> {
+        // Most values are texts, which `shape` would copy.
+        if matches!(self.ev.base(self.ev.deref(v)).data, Data::Str(_))
+            && self.ev.arcs(self.ev.deref(v)).is_empty()
+        {
+            return None;
+        }
+
         match self.shape(v) {
             Shape::Struct(inner) | Shape::List(inner) => Some(inner),
             // An open value with fields is a struct of which something is not decided.
@@ -382,7 +389,7 @@ impl View {
     /// Returns true if a field of `v` is the `$depends_on` of a resource that could not be made.
     /// It declares nothing, and a search through it would follow each chain of dependencies.
     pub(crate) fn only_refers(&self, v: VId, field: VId) -> bool {
-        self.label(self.ev.label(field)) == references::DEPENDS_ON
+        self.name(field) == references::DEPENDS_ON
             && (self.unmade(v).is_some() || !matches!(self.shape(v), Shape::Struct(_)))
     }
 
@@ -491,6 +498,21 @@ impl View {
     /// Returns the text of a label, without quotes.
     pub(crate) fn label(&self, label: Label) -> String {
         label_text(&self.ev.names, label)
+    }
+
+    /// Returns the name of a regular field, and an empty text for anything else.
+    pub(crate) fn name(&self, field: VId) -> &str {
+        let label = self.ev.label(field);
+        if label.is_string() {
+            self.ev.names.get(label.name())
+        } else {
+            ""
+        }
+    }
+
+    /// Returns true for one of pravo's own fields, such as `$depends_on`.
+    pub(crate) fn is_meta_field(&self, field: VId) -> bool {
+        self.name(field).starts_with('$')
     }
 
     /// Returns the text of a path as the specification names it.

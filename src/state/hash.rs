@@ -74,7 +74,7 @@ fn digest(value: Value) -> String {
 }
 
 fn block_value(data: &Data, block: &Block) -> Result<Value, Error> {
-    let mut object = Map::new();
+    let mut object = Map::with_capacity(block.attributes.len() + block.blocks.len());
     for attribute in &block.attributes {
         let value = data.get(&attribute.name).unwrap_or(&Data::Null);
         let value = attribute_value(value, attribute).map_err(|e| e.below(&attribute.name))?;

@@ -62,7 +62,7 @@ impl EvalState {
                 .any(|up| is_affected[*up]);
             let dirty_reason = match all.next_if(|(node, _)| *node == index) {
                 Some((_, DirtyReason::Unchecked)) if !is_below => {
-                    (!self.is_skipped(index)).then_some(DirtyReason::Changed)
+                    (!self.is_skipped_with_known_inputs(index)).then_some(DirtyReason::Changed)
                 }
                 other => other.map(|(_, dirty_reason)| dirty_reason),
             };
@@ -74,7 +74,12 @@ impl EvalState {
 
     /// Evaluates a node, and returns true if its record is up to date.
     pub(crate) fn is_skipped(&mut self, index: usize) -> bool {
-        let is_skipped = matches!(self.diff(index), NodeDecision::Skipped);
+        self.nodes[index].inputs = self.inputs(index);
+        self.is_skipped_with_known_inputs(index)
+    }
+
+    fn is_skipped_with_known_inputs(&mut self, index: usize) -> bool {
+        let is_skipped = matches!(self.diff_with_known_inputs(index), NodeDecision::Skipped);
         if is_skipped {
             self.settle(index);
         }

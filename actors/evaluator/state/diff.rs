@@ -16,9 +16,13 @@ use std::sync::Arc;
 impl EvalState {
     /// Evaluates a node and compares it with its record.
     pub(crate) fn diff(&mut self, index: usize) -> NodeDecision {
-        let graph = Arc::clone(&self.graph);
         self.nodes[index].inputs = self.inputs(index);
-        if graph.open.holds(index) {
+        self.diff_with_known_inputs(index)
+    }
+
+    /// Like [`EvalState::diff`], for a node whose input digest is up to date.
+    pub(super) fn diff_with_known_inputs(&mut self, index: usize) -> NodeDecision {
+        if self.graph.open.holds(index) {
             return NodeDecision::Held;
         }
         if self.lacks_call(Reader::Node(index)) {

@@ -55,8 +55,39 @@ pub(crate) struct Opinion {
 impl EvalState {
     /// Evaluates the specification plainly with the values that the nodes have now, and compares.
     pub(crate) fn second_opinion(&mut self, claims: &Claims) -> Result<Opinion, RunError> {
+        if let Some(focus) = self.focus(claims) {
+            let opinion = self.opinion_on(claims, Some(&focus))?;
+            if opinion.objections.is_empty() && !opinion.has_doubts {
+                return Ok(opinion);
+            }
+            tracing::debug!("the second opinion needs the whole specification");
+        }
+        self.opinion_on(claims, None)
+    }
+
+    /// Returns the addresses of the claims, if it is worth evaluating them without the rest.
+    fn focus(&self, claims: &Claims) -> Option<Vec<Address>> {
+        let graph = &self.graph;
+        let is_about_all =
+            claims.has_all_nodes || !claims.outputs.is_empty() || !graph.open.containers.is_empty();
+        if is_about_all || graph.is_terraform() {
+            return None;
+        }
+
+        let declared = claims
+            .hashes
+            .iter()
+            .map(|(index, _)| graph.graph.address(*index));
+        Some(declared.chain(&claims.absent).cloned().collect())
+    }
+
+    fn opinion_on(
+        &mut self,
+        claims: &Claims,
+        focus: Option<&[Address]>,
+    ) -> Result<Opinion, RunError> {
         let answers = (0..self.nodes.len()).filter_map(|index| self.answer(index));
-        let plain = self.spec.plain_evaluation(answers.collect());
+        let plain = self.spec.plain_evaluation(answers.collect(), focus);
         let Some(mut plain) = self.discreet(plain)? else {
             return Ok(Opinion::default());
         };
@@ -98,7 +129,7 @@ impl EvalState {
             }
             Some(answer)
         });
-        let plain = self.spec.plain_evaluation(answers.collect());
+        let plain = self.spec.plain_evaluation(answers.collect(), None);
         let Some(mut plain) = self.discreet(plain)? else {
             return Ok(false);
         };

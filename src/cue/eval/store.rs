@@ -5,6 +5,7 @@ pub(crate) mod caches;
 pub(crate) mod errors;
 pub(crate) mod frames;
 pub(crate) mod groups;
+mod paged;
 pub(crate) mod reads;
 pub(crate) mod registers;
 pub(crate) mod tasks;

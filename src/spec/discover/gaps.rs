@@ -128,7 +128,7 @@ fn holds_nodes(view: &View, v: VId) -> bool {
             continue;
         }
         let children = view.children(v);
-        let kind = |child: &VId| view.label(view.ev.label(*child)) == KIND;
+        let kind = |child: &VId| view.name(*child) == KIND;
         if children.iter().any(kind) {
             return true;
         }

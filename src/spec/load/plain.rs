@@ -1,13 +1,14 @@
 //! The plain evaluation: what CUE makes of the whole specification with every answer written in.
 //!
 //! It checks the normal evaluation, so it shares none of its shortcuts. It has its own evaluator,
-//! knows nothing about edges or unknown values, and always evaluates the whole package.
+//! and knows nothing about edges or unknown values.
 //!
 //! An answer is filled in only where the text leaves an attribute open, and what the text leaves
 //! open depends on the other answers. So the first pass writes what only a provider can know, and
 //! each [`PlainEvaluation::refine`] corrects all nodes at once. The number of passes does not grow
 //! with the length of a chain.
 
+mod focus;
 mod read;
 mod write;
 
@@ -50,6 +51,8 @@ pub struct PlainEvaluation {
     expressions: Option<RangeInclusive<XId>>,
     /// The bodies of undecided conditions that are assumed to hold.
     assumed: Vec<XId>,
+    /// The only paths that are evaluated, unless the whole package is.
+    focus: Option<Vec<Path>>,
     /// The path and the `$kind` of each struct that has one.
     found: Vec<(Path, String)>,
 }
@@ -58,6 +61,10 @@ impl SecondOpinion for PlainEvaluation {
     /// Writes each answer exactly where the text now leaves its node open, and evaluates again.
     /// Returns false if that changes nothing.
     fn refine(&mut self) -> bool {
+        if self.focus.is_some() {
+            return false;
+        }
+
         let mut has_changed = false;
         for (path, answer) in self.answers.clone() {
             let filling = match self.own_body(&path) {
@@ -159,12 +166,16 @@ impl SecondOpinion for PlainEvaluation {
 impl PlainEvaluation {
     /// Loads the package in the root and evaluates it with these answers.
     ///
+    /// With a `focus`, only those addresses and what they read are evaluated. The result then says
+    /// nothing about other addresses, and can't be refined.
+    ///
     /// # Errors
     /// Fails if the files do not load. Errors of the evaluation only leave values undecided.
     pub fn load(
         disk: &Disk,
         options: &LoadOptions,
         answers: Vec<Answer>,
+        focus: Option<&[Address]>,
     ) -> Result<Self, SpecErrors> {
         let mut ev = super::memory::evaluator();
         ev.copies_scalars = true;
@@ -172,24 +183,28 @@ impl PlainEvaluation {
         let mut this = Self {
             view: View::new(ev, package, options.root.to_string_lossy().into_owned()),
             environment: options.environment.clone(),
-            answers: Vec::with_capacity(answers.len()),
+            answers: Vec::new(),
             written: BTreeMap::new(),
             expressions: None,
             assumed: Vec::new(),
+            focus: None,
             found: Vec::new(),
         };
         this.view.keeps_states = this.view.mentions_state();
+        this.focus = focus.map(|all| all.iter().map(|it| this.path_of(it)).collect());
         for answer in answers {
             let path = this.path_of(&answer.address);
             let filling = this.with_state(first_filling(&answer), &answer);
             set(&mut this.written, &path, filling);
-            this.answers.push((path, answer));
+            if focus.is_none() {
+                this.answers.push((path, answer));
+            }
         }
         this.evaluate();
         Ok(this)
     }
 
-    /// Evaluates the whole package, until all variables and remote outputs are written in.
+    /// Evaluates the package, until all variables and remote outputs are written in.
     fn evaluate(&mut self) {
         loop {
             let (expressions, data) = write::all(&mut self.view, &self.written);
@@ -197,7 +212,10 @@ impl PlainEvaluation {
             let ev = &mut self.view.ev;
             let file = ev.data_file(&[&[data], &self.assumed[..]].concat());
             ev.fill(self.view.package, &[], file);
-            ev.finalize(ev.root(self.view.package));
+            match &self.focus {
+                Some(paths) => focus::evaluate(&mut self.view, paths),
+                None => ev.finalize(ev.root(self.view.package)),
+            }
             self.found = read::kinds(&mut self.view);
             if !self.write_environment() {
                 return;

@@ -296,15 +296,13 @@ pub(super) fn missing(view: &View, path: &[Label], top: VId) -> Vec<Path> {
         for arc in view.ev.arcs(inner).iter().rev() {
             let label = view.ev.label(*arc);
             let is_own =
-                v == top && ["$depends_on", "$lifecycle", IMPORT].contains(&&*view.label(label));
-            if !label.is_regular() || is_own {
-                continue;
-            }
-            let mut below = path.clone();
-            below.push(label);
+                || v == top && ["$depends_on", "$lifecycle", IMPORT].contains(&view.name(*arc));
+            let below = || [&path[..], &[label]].concat();
             match view.ev.arc_type(*arc) {
-                ArcType::Required if !view.ev.may_get_field(inner, label) => found.push(below),
-                ArcType::Member => stack.push((below, *arc)),
+                ArcType::Optional => {}
+                _ if !label.is_regular() || is_own() => {}
+                ArcType::Required if !view.ev.may_get_field(inner, label) => found.push(below()),
+                ArcType::Member if view.composite(*arc).is_some() => stack.push((below(), *arc)),
                 _ => {}
             }
         }

@@ -46,7 +46,7 @@ fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<Diag
             let shape = view.shape(child);
             let below = || [&path[..], &[view.ev.label(child)]].concat();
             match shape {
-                Shape::Struct(_) | Shape::List(_) if !is_own_field(view, child) => {
+                Shape::Struct(_) | Shape::List(_) if !view.is_meta_field(child) => {
                     stack.push((below(), child));
                 }
                 Shape::Open if is_left_open(view, child) => {
@@ -64,10 +64,6 @@ fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<Diag
             }
         }
     }
-}
-
-fn is_own_field(view: &View, v: VId) -> bool {
-    view.label(view.ev.label(v)).starts_with('$')
 }
 
 /// Returns true if the user wrote a field that is only a type or a choice, and waits for nothing.

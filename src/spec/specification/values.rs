@@ -324,7 +324,7 @@ impl Specification {
 
     /// Returns true if the specification constrains a filled attribute, so that the value may
     /// conflict with it.
-    fn is_constrained(&self, path: &[Label], filling: &Filling) -> bool {
+    fn is_constrained(&mut self, path: &[Label], filling: &Filling) -> bool {
         let Filling::Struct(fields) = filling else {
             return false;
         };
@@ -332,8 +332,13 @@ impl Specification {
             return true;
         };
         fields.iter().any(|(name, _)| {
-            let arcs = self.view.ev.arcs(v).iter();
-            let mut named = arcs.filter(|a| self.view.label(self.view.ev.label(**a)) == *name);
+            let label = self.view.ev.string_label(name);
+            let mut named = self
+                .view
+                .ev
+                .arcs(v)
+                .iter()
+                .filter(|arc| self.view.ev.label(**arc) == label);
             named.any(|arc| self.view.position(*arc).is_some())
         })
     }

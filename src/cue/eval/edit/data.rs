@@ -24,7 +24,7 @@ impl Evaluator {
         let table = self
             .inserter()
             .inline_vertex([Conjunct { item, env, info }]);
-        self.finalize(table);
+        self.eval_fields(table);
         let (table, filter) = (self.data_vertex(table), self.editor().any_label_of(fields));
         let label = Label::NONE;
         let index = Expr::LabelRef { up: 0, label };

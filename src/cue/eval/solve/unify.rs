@@ -29,6 +29,13 @@ impl Evaluator {
         // Without a running task, nothing can be suspended.
         let _ = self.unifier().finalize_inner(v);
     }
+
+    /// Evaluates a vertex far enough to decide which fields it has, but not their values.
+    pub fn eval_fields(&mut self, v: VId) {
+        let saved = self.reg;
+        let _ = self.unifier().complete_arcs_only(v);
+        self.reg = saved;
+    }
 }
 
 impl Unifier<'_> {

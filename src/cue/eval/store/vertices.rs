@@ -3,6 +3,7 @@
 mod queries;
 
 use super::index_by;
+use super::paged::Paged;
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::state::VertexState;
@@ -11,7 +12,7 @@ use crate::eval::model::vertex::{Conjunct, NId, VId, Vertex};
 /// The arena of vertices. Entry 0 stands for no vertex.
 #[derive(Clone)]
 pub(crate) struct Vertices {
-    list: Vec<Vertex>,
+    list: Paged<Vertex>,
     /// The entries that can be reused, because nothing points to them.
     free: Vec<VId>,
     /// The watched vertices whose evaluation has begun.
@@ -26,8 +27,12 @@ index_by!(mut Vertices, states, NId, VertexState);
 
 impl Vertices {
     pub(crate) fn new() -> Self {
+        let blank = || Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
+        let mut list = Paged::new(blank);
+        list.push(blank());
+
         Self {
-            list: vec![Vertex::new(VId::NONE, Label::NONE, ArcType::Member)],
+            list,
             free: Vec::new(),
             touched: Vec::new(),
             states: vec![VertexState::new()],
@@ -68,7 +73,7 @@ impl Vertices {
 
     /// Returns a copy of all vertices, without working states.
     pub(crate) fn snapshot(&self) -> Vec<Vertex> {
-        let mut vertices = self.list.clone();
+        let mut vertices = Vec::from_iter(self.list.iter().cloned());
         for vertex in &mut vertices {
             vertex.state = NId::NONE;
         }
@@ -78,7 +83,9 @@ impl Vertices {
     /// Replaces all vertices with a [`Vertices::snapshot`], and drops all working states.
     pub(crate) fn restore(&mut self, snapshot: Vec<Vertex>) {
         self.list.clear();
-        self.list.extend(snapshot);
+        for vertex in snapshot {
+            self.list.push(vertex);
+        }
         self.free.clear();
         self.states.truncate(1);
         self.free_states.clear();

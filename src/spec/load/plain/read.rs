@@ -11,7 +11,7 @@ use pravo_cue::eval::vertex::VId;
 use pravo_state::{Data, Number};
 
 /// The nesting depth at which a value is no longer read, to bound the recursion.
-const MAX_DEPTH: usize = 256;
+pub(super) const MAX_DEPTH: usize = 256;
 
 /// Returns the path and the `$kind` of each struct that has one.
 pub(super) fn kinds(view: &mut View) -> Vec<(Path, String)> {
@@ -81,7 +81,7 @@ pub(super) fn may_bring(view: &View, v: VId, path: &[Label]) -> bool {
 /// Returns the fields of a node, except for pravo's own.
 pub(super) fn attributes(view: &View, v: VId) -> Body {
     let mut fields = view.children(v);
-    fields.retain(|field| !view.label(view.ev.label(*field)).starts_with('$'));
+    fields.retain(|field| !view.is_meta_field(*field));
     entries(view, &fields, 0)
 }
 

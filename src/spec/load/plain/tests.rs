@@ -30,7 +30,7 @@ fn evaluate(text: &str, answers: &Value) -> (PlainEvaluation, usize) {
         root: root.path().to_owned(),
         ..LoadOptions::default()
     };
-    let mut plain = PlainEvaluation::load(&Disk::default(), &options, answers).unwrap();
+    let mut plain = PlainEvaluation::load(&Disk::default(), &options, answers, None).unwrap();
     let mut passes = 1;
     while plain.refine() {
         passes += 1;

@@ -3,6 +3,7 @@
 //! There all answers are written down from the start, so nothing is unknown and nothing is
 //! evaluated twice. The specification gets the same answers one by one, as in an apply.
 
+mod focus;
 mod forms;
 
 use super::laws::{covers, load};
