@@ -27,6 +27,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::OnceCell;
+use tokio::task::JoinHandle;
 
 /// The number of objects that are read concurrently.
 const AT_ONCE: usize = 32;
@@ -55,6 +56,7 @@ struct Store {
     requests: Requests,
     options: Options,
     support: OnceCell<Support>,
+    early_probe: Mutex<Option<JoinHandle<()>>>,
     checks_tags_in_bulk: OnceCell<bool>,
     copy: Mutex<LocalCopy>,
     /// The entries of the pack, once it is read.
@@ -84,6 +86,7 @@ impl Bucket {
             options,
             support: OnceCell::new(),
             copy: Mutex::new(LocalCopy::new(file)),
+            early_probe: Mutex::default(),
             checks_tags_in_bulk: OnceCell::new(),
             pack: OnceCell::new(),
             usage: Mutex::default(),
@@ -113,18 +116,34 @@ impl Bucket {
         lock(&self.store.copy).save()
     }
 
-    /// Brings the pack up to date at the end of a command, if that is worth a request.
+    /// Ends a command: lets a probe remove its object, and brings the pack up to date.
     ///
     /// # Errors
     /// Fails if a pack with old values can't be deleted.
-    pub fn update_pack(&self) -> Result<(), Error> {
+    pub fn finish(&self) -> Result<(), Error> {
         // This runs while an operation is dropped, which may be inside of another runtime.
         let (done, result) = std::sync::mpsc::channel();
         let store = Arc::clone(&self.store);
         if let Some(runtime) = &self.runtime {
-            runtime.spawn(async move { done.send(store.update_pack().await) });
+            let probe = lock(&store.early_probe).take();
+            runtime.spawn(async move {
+                if let Some(probe) = probe {
+                    probe.await.ok();
+                }
+                done.send(store.update_pack().await)
+            });
         }
         result.recv().unwrap_or(Ok(()))
+    }
+
+    /// Starts the probe that the first write needs, so that it runs while the plan is made.
+    pub fn expect_writes(&self) {
+        let store = Arc::clone(&self.store);
+        let mut running = lock(&self.store.early_probe);
+        if let (None, Some(runtime)) = (&*running, &self.runtime) {
+            // After a failure the first write probes again, and reports the error.
+            *running = Some(runtime.spawn(async move { drop(store.support().await) }));
+        }
     }
 
     /// Probes which conditions the store supports, ignoring any cached result.

@@ -23,7 +23,7 @@ use pravo_seal::Sealed;
 use pravo_spec::CachedConfig;
 use pravo_spec::terraform::Backend;
 use pravo_state::policy::{Policies, Role};
-use pravo_state::{Address, Event, Time};
+use pravo_state::{Address, Event, StateLocation, Time};
 use pravo_store::plans::Baseline;
 use pravo_store::{Locker, State, moves};
 use std::cell::RefCell;
@@ -136,6 +136,18 @@ impl Run {
             return Err(Error::failed(
                 "a plan can be saved only once pravo has its own state here; leave out -read-only",
             ));
+        }
+
+        let is_writer = seal
+            .as_ref()
+            .is_none_or(|it| it.acting_as(Role::Writer).is_ok());
+        if options.writes == Writes::All
+            && is_writer
+            && !is_temporary
+            && found.meta().is_some()
+            && let StateLocation::Bucket(location) = &settings.state
+        {
+            context.bucket(location)?.expect_writes();
         }
 
         let will_plan = !matches!(mode, StartMode::Saved(_));

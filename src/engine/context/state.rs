@@ -92,7 +92,7 @@ impl Context {
             if let Err(error) = bucket.save_copy() {
                 self.warn(&format!("could not cache {location} locally: {error}"));
             }
-            if let Err(error) = bucket.update_pack() {
+            if let Err(error) = bucket.finish() {
                 self.warn(&format!(
                     "a copy of old records may be left in the bucket: {error}"
                 ));
