@@ -5,4 +5,5 @@
 pub mod estate;
 pub mod process;
 pub mod programs;
+pub mod root;
 pub mod together;

@@ -17,13 +17,12 @@ mod common;
 
 use common::estate;
 use common::process::{Figure, earlier, exists, median, middle, once, ran_one, row, sizes};
+use common::root::{PRAVO, released_plugins};
 use std::error::Error;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
-
-const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
 
 const PEERS: [&str; 2] = ["tofu", "terraform"];
 
@@ -77,15 +76,6 @@ fn in_a_directory(work: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
     let done = install(&dir).and_then(|()| work(&dir));
     fs::remove_dir_all(&dir)?;
     done
-}
-
-/// Returns the directory of the released plugin, if that one is to be used.
-#[expect(
-    clippy::disallowed_methods,
-    reason = "a bench reads its own environment"
-)]
-fn released_plugins() -> Option<PathBuf> {
-    std::path::absolute(std::env::var_os("PRAVO_BENCH_PLUGINS")?).ok()
 }
 
 /// Gives both programs their plugin. The bundled one writes a line for each call into the file

@@ -23,6 +23,15 @@ pub fn write(dir: &Path, count: usize) -> std::io::Result<()> {
     fs::write(dir.join("tf/main.tf"), hcl(zones))
 }
 
+/// Returns the text of the estate for one program, with the default of each for reading objects.
+pub fn with_defaults(count: usize, is_peer: bool) -> String {
+    if is_peer {
+        hcl(count / 10)
+    } else {
+        cue(count / 10).replace("\"24h\"", "\"always\"")
+    }
+}
+
 fn cue(zones: usize) -> String {
     let mut out = String::from(
         "package estate\n\nimport (\n\t\"pravo.dev/pravo\"\n\tnul \"pravo.dev/providers/hashicorp/null:null_\"\n)\n\n\

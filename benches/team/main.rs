@@ -14,15 +14,18 @@
 #![allow(unreachable_pub, reason = "what benches share is theirs alone")]
 
 #[path = "../common/estate.rs"]
+#[allow(dead_code, reason = "no bench uses all of it")]
 mod estate;
 mod latency;
 #[path = "../common/process.rs"]
 #[allow(dead_code, reason = "no bench uses all of it")]
 mod process;
+#[path = "../common/root.rs"]
+mod root;
 #[path = "../common/together.rs"]
 mod together;
 
-use pravo_test_bucket::{BUCKET, Server};
+use pravo_test_bucket::Server;
 use process::{middle, sizes};
 use std::error::Error;
 use std::fs;
@@ -47,10 +50,8 @@ fn main() -> Result<()> {
     if !std::env::args().any(|word| word == "latency") {
         without_latency()?;
     }
-    let plugins = std::env::var_os("PRAVO_BENCH_PLUGINS").map(std::path::absolute);
-    let plugins = plugins.transpose()?;
     for size in sizes(&[2000]) {
-        latency::run(size, plugins.as_deref())?;
+        latency::run(size)?;
     }
     Ok(())
 }
@@ -137,10 +138,9 @@ fn sealed(dir: &Path) -> Result<()> {
 }
 
 fn keep_at(dir: &Path, endpoint: &str) -> std::io::Result<()> {
-    let state = format!("bucket: {BUCKET:?}, endpoint: {endpoint:?}, path_style: true");
     fs::write(
         dir.join("state.cue"),
-        format!("package estate\n$settings: state: {{{state}}}\n"),
+        format!("package estate\n{}", root::settings(endpoint)),
     )
 }
 

@@ -1,6 +1,6 @@
 //! A specification without text: the `input` of each node reads the `id` of those above it.
 
-use crate::provider::{KIND, object, schema};
+use super::provider::{KIND, object, schema};
 use pravo_actors::Specified;
 use pravo_plan::order::Graph;
 use pravo_spec::saved::{Configured, InputDigest, Subject};

@@ -1,0 +1,143 @@
+//! A temporary root of pravo or OpenTofu, in which both use the same plugins.
+
+use super::process::exists;
+use super::together::succeeded;
+use pravo_test_bucket::BUCKET;
+use std::error::Error;
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+use tempfile::TempDir;
+
+pub const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
+pub const PEER: &str = "tofu";
+
+/// Returns the directory of the released plugins, if they are to be used.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "a bench reads its own environment"
+)]
+pub fn released_plugins() -> Option<PathBuf> {
+    std::path::absolute(std::env::var_os("PRAVO_BENCH_PLUGINS")?).ok()
+}
+
+/// Returns OpenTofu, if it is installed and has plugins.
+pub fn peer() -> Option<&'static str> {
+    (released_plugins().is_some() && exists(PEER)).then_some(PEER)
+}
+
+pub struct Root {
+    program: String,
+    dir: TempDir,
+}
+
+impl Root {
+    /// Writes and initialises a root. Its state is in the bucket of an endpoint, or else local.
+    ///
+    /// # Errors
+    /// Fails if a file can't be written, or if `init` fails.
+    pub fn new(program: &str, text: &str, endpoint: Option<&str>) -> Result<Self, Box<dyn Error>> {
+        let root = Self {
+            program: program.to_owned(),
+            dir: tempfile::tempdir()?,
+        };
+        fs::write(root.path("cli.tfrc"), cli_config())?;
+
+        if program == PEER {
+            fs::write(
+                root.path("backend.tf"),
+                endpoint.map(backend).unwrap_or_default(),
+            )?;
+            // Without a resource, OpenTofu asks no registry for the provider.
+            root.run("init")?;
+            root.write(text)?;
+        } else {
+            let settings = endpoint.map(settings).unwrap_or_default();
+            fs::write(
+                root.path("state.cue"),
+                format!("package estate\n{settings}"),
+            )?;
+            root.write(text)?;
+            root.run("init")?;
+        }
+        Ok(root)
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name)
+    }
+
+    /// Replaces the resources.
+    ///
+    /// # Errors
+    /// Fails if the file can't be written.
+    pub fn write(&self, text: &str) -> std::io::Result<()> {
+        let name = if self.program == PEER {
+            "main.tf"
+        } else {
+            "main.cue"
+        };
+        fs::write(self.path(name), text)
+    }
+
+    pub fn command(&self, words: &str) -> Command {
+        let mut command = Command::new(&self.program);
+        command.current_dir(self.dir.path()).args(words.split(' '));
+        command.envs([
+            ("TF_CLI_CONFIG_FILE", "cli.tfrc"),
+            ("CHECKPOINT_DISABLE", "1"),
+            ("PRAVO_CACHE_DIR", ".cache"),
+            ("AWS_ACCESS_KEY_ID", "pravo-test"),
+            ("AWS_SECRET_ACCESS_KEY", "pravo-test-secret"),
+            ("AWS_EC2_METADATA_DISABLED", "true"),
+        ]);
+        command
+    }
+
+    /// Runs a command, and returns its output.
+    ///
+    /// # Errors
+    /// Fails if the command does.
+    pub fn run(&self, words: &str) -> Result<String, Box<dyn Error>> {
+        let output = self.command(words).output()?;
+        succeeded(&output)?;
+        Ok(String::from_utf8(output.stdout)?)
+    }
+}
+
+fn cli_config() -> String {
+    released_plugins().map_or_else(String::new, |plugins| {
+        let lines = ["null", "time"].map(|name| format!("\"hashicorp/{name}\" = {plugins:?}\n"));
+        format!(
+            "provider_installation {{\ndev_overrides {{\n{}}}\n}}\n",
+            lines.concat()
+        )
+    })
+}
+
+/// Returns the line of CUE that keeps a state in the bucket of an endpoint.
+pub fn settings(endpoint: &str) -> String {
+    format!("$settings: state: {{bucket: {BUCKET:?}, endpoint: {endpoint:?}, path_style: true}}\n")
+}
+
+fn backend(endpoint: &str) -> String {
+    format!(
+        r#"terraform {{
+  backend "s3" {{
+    bucket                      = "{BUCKET}"
+    key                         = "terraform.tfstate"
+    region                      = "us-east-1"
+    endpoints                   = {{ s3 = "{endpoint}" }}
+    access_key                  = "pravo-test"
+    secret_key                  = "pravo-test-secret"
+    use_path_style              = true
+    use_lockfile                = true
+    skip_credentials_validation = true
+    skip_metadata_api_check     = true
+    skip_requesting_account_id  = true
+    skip_s3_checksum            = true
+  }}
+}}
+"#
+    )
+}
