@@ -163,7 +163,7 @@ pub(crate) struct ResourceGraph {
     pub(crate) with_secrets: Vec<usize>,
     pub(crate) ephemerals: Ephemerals,
     /// The declarations that only a Terraform folder has.
-    terraform: Option<Arc<pravo_spec::terraform::Extras>>,
+    terraform: Option<terraform::Terraform>,
 }
 
 /// The schemas of types by source, each prepared when it is first needed.
@@ -275,9 +275,9 @@ impl ResourceGraph {
             let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
             RunError::specification(format!("dependency cycle between {}", names.join(", ")))
         })?;
-        let terraform = spec.terraform();
-        let moved_elsewhere = terraform.as_ref().map_or_else(Vec::new, |folder| {
-            terraform::add_former_addresses(folder, records, &graph, &mut nodes)
+        let terraform = terraform::Terraform::of(spec);
+        let moved_elsewhere = terraform.as_ref().map_or_else(Vec::new, |part| {
+            terraform::add_former_addresses(part, records, &graph, &mut nodes)
         });
         let renewed = graph.needed(created_first(&nodes, records));
         let mut instances = BTreeMap::new();
@@ -294,7 +294,7 @@ impl ResourceGraph {
         }
         let outputs = spec.outputs();
         let mut warnings = spec.warnings();
-        if terraform.is_none() {
+        if spec.terraform().is_none() {
             warnings.extend(unwatched_rotations(&nodes));
         }
         let mut open = Open::new(spec, &graph, &outputs, records, &types);

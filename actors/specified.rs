@@ -1,6 +1,7 @@
 //! The interface between a run and its specification. `pravo_spec` implements it, and tests use a
 //! small fake.
 
+use pravo_spec::modules::CallRules;
 use pravo_spec::saved::{CachedConfig, Configured, InputDigest, Subject, UnreadProtection};
 use pravo_spec::terraform::Extras;
 use pravo_spec::{
@@ -162,6 +163,11 @@ pub trait Specified: Send + 'static {
         None
     }
 
+    /// Returns the declarations that only CUE with Terraform modules has, if it has any.
+    fn calls(&self) -> Option<Arc<CallRules>> {
+        None
+    }
+
     /// Gives the functions that are unknown in a plan their values.
     fn begin_apply(&mut self) {}
 
@@ -288,16 +294,18 @@ impl Specified for CachedConfig {
         self.declarations().terraform.clone()
     }
 
+    fn calls(&self) -> Option<Arc<CallRules>> {
+        self.declarations().calls.clone()
+    }
+
     fn begin_apply(&mut self) {
-        if let Some(folder) = self.folder() {
-            folder.evaluation().begin_apply();
+        if let Some(root) = self.evaluated() {
+            root.begin_apply();
         }
     }
 
     fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors> {
-        Ok(self
-            .folder()
-            .map_or(Ok(Vec::new()), |folder| folder.evaluation().check())?)
+        self.evaluated().map_or(Ok(Vec::new()), Language::check)
     }
 
     fn settings(&self) -> Settings {

@@ -371,7 +371,7 @@ impl EvalState {
     /// Has a node filled in together with the next ones. A local of Terraform that reads all
     /// instances of a block would otherwise be computed again for each of them.
     fn settle(&mut self, index: usize) {
-        if self.graph.is_terraform()
+        if self.graph.is_terraform_node(index)
             && !self.nodes[index].is_held()
             && !self.graph.graph.downstream(index).is_empty()
         {
@@ -421,7 +421,7 @@ impl EvalState {
         let node = &graph.nodes[index];
         self.nodes[index].waits = false;
         // In Terraform, readers see the object and never the text.
-        if graph.is_terraform()
+        if graph.is_terraform_node(index)
             || node.ignored.is_empty()
             || self.pending_upstream(index).is_empty()
         {

@@ -147,7 +147,10 @@ impl Ephemerals {
 /// Looks up the schema of an ephemeral resource or a function.
 fn what(decl: &EphemeralDecl, installed: &BTreeMap<String, Installed>) -> Result<What, RunError> {
     let (resource_type, word) = match &decl.what {
-        Ephemeral::Variable(_) | Ephemeral::Sensitive(_) | Ephemeral::Unread => {
+        Ephemeral::Variable(_)
+        | Ephemeral::Sensitive(_)
+        | Ephemeral::Unread
+        | Ephemeral::OfCall { .. } => {
             return Ok(What::Variable);
         }
         Ephemeral::Ephemeral(resource_type) => (resource_type, "ephemeral resource"),

@@ -308,7 +308,7 @@ async fn declared(
     };
     let has_cause = !task.causes.iter().all(Reason::is_about_record);
     let is_read = work.found(prior.found()).is_some();
-    if has_cause && !context.graph.is_terraform() {
+    if has_cause && !context.graph.is_terraform_address(&work.address) {
         warn_about_foreign(context, &work.address, &task.config).await;
     }
     let proposed = if has_cause || is_read || work.has_other_provider_config() {

@@ -200,7 +200,7 @@ impl Gate {
             _ => format!("{address}: would be destroyed, but {objection}"),
         });
         let advice = match objection {
-            Objection::Protected if self.graph.is_terraform() => {
+            Objection::Protected if self.graph.is_terraform_address(address) => {
                 match self.graph.lifecycle_of_block(record) {
                     Some(_) => "take prevent_destroy out of its block to allow that".to_owned(),
                     None => "if it has a new name, add a moved block; to destroy it, add a \

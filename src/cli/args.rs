@@ -131,14 +131,14 @@ pub(crate) struct Schema {
     /// A type, a block of it, or a part of a name; without it, the providers are listed
     #[arg(value_name = "TYPE[.BLOCK]")]
     pub(crate) name: Option<String>,
-    /// Only this kind: resource, data, ephemeral, function or provider
+    /// Only this kind: resource, data, ephemeral, function, provider or module
     #[arg(long, value_name = "KIND", value_parser = category)]
     pub(crate) kind: Option<Category>,
 }
 
 fn category(word: &str) -> Result<Category, &'static str> {
     serde_json::from_value(word.into())
-        .map_err(|_| "want resource, data, ephemeral, function or provider")
+        .map_err(|_| "want resource, data, ephemeral, function, provider or module")
 }
 
 /// Arguments of `mcp`.

@@ -1,8 +1,13 @@
-//! Looks up types in the schemas that `pravo init` has saved. No plugin is started.
+//! Looks up types in the schemas that `pravo init` has saved, and the modules that it has
+//! installed.
 
+mod modules;
+
+use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use pravo_spec::generate::{StoredTypes, generated_sources, schema_path};
+use pravo_spec::modules::Source;
 use pravo_state::{Attribute, AttributeKind, Block, Type};
 use serde::Serialize;
 
@@ -16,7 +21,7 @@ const CATEGORIES: [Category; 5] = [
     Category::Function,
 ];
 
-/// A type of a provider, or the provider itself.
+/// A type of a provider, the provider itself, or a module.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Entry {
     /// Its name, such as `aws_s3_bucket`.
@@ -24,10 +29,16 @@ pub struct Entry {
     /// Its category.
     #[serde(rename = "kind")]
     pub category: Category,
-    /// The source address of its provider.
+    /// The source address of its provider, or the source of a module.
     pub provider: String,
     /// The version of that provider, if it is known.
     pub version: Option<String>,
+}
+
+/// The place that has the schema of an entry.
+enum Origin<'a> {
+    Provider(&'a StoredTypes),
+    Module(&'a Source),
 }
 
 /// The result of a lookup.
@@ -54,7 +65,16 @@ pub enum Found {
 /// # Errors
 /// Fails if nothing matches, or if the schemas are missing or damaged.
 pub fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<Found, Error> {
+    let context = &Context::begin(project);
     let providers = read_schemas(project)?;
+    let modules = pravo_spec::modules::sources(&context.load_options())?;
+    if providers.is_empty() && modules.is_empty() {
+        return Err(Error::failed(
+            "this root has no provider schemas; import a provider and run \"pravo init\"",
+        ));
+    }
+
+    let wants_modules = category.is_none_or(|it| it == Category::Module);
     let mut steps = text.split('.');
     let (name, path) = (steps.next().unwrap_or_default(), steps.map(str::to_owned));
     let category = category.or(text.is_empty().then_some(Category::Provider));
@@ -70,7 +90,17 @@ pub fn look_up(project: &Project, text: &str, category: Option<Category>) -> Res
                 .take(usize::from(of == Category::Provider));
             let names = types.names(of).chain(own);
             let names = names.filter(|name| words.iter().all(|word| name.contains(word)));
-            matches.extend(names.map(|name| (entry(name, of, source, types), types)));
+            matches.extend(
+                names.map(|name| (entry(name, of, source, types), Origin::Provider(types))),
+            );
+        }
+    }
+    for source in modules.iter().filter(|_| wants_modules) {
+        if words
+            .iter()
+            .all(|word| source.module.key.to_lowercase().contains(word))
+        {
+            matches.push((modules::entry(source), Origin::Module(source)));
         }
     }
     matches.sort_by(|a, b| a.0.cmp(&b.0));
@@ -78,7 +108,7 @@ pub fn look_up(project: &Project, text: &str, category: Option<Category>) -> Res
         matches.iter().filter(|it| it.0.name == name),
         Vec::from_iter(path),
     );
-    let Some((entry, types)) = exact.next() else {
+    let Some((entry, origin)) = exact.next() else {
         if matches.is_empty() || !path.is_empty() {
             let verb = if path.is_empty() { "contains" } else { "is" };
             return Err(Error::failed(format!(
@@ -88,7 +118,11 @@ pub fn look_up(project: &Project, text: &str, category: Option<Category>) -> Res
         }
         return Ok(Found::Matches(matches.into_iter().map(|it| it.0).collect()));
     };
-    let mut block = types.find(entry.category, name)?.unwrap_or_default().block;
+
+    let mut block = match origin {
+        Origin::Provider(types) => types.find(entry.category, name)?.unwrap_or_default().block,
+        Origin::Module(source) => modules::block(context, source)?,
+    };
     for step in &path {
         block = inner_block(&block, step).ok_or_else(|| {
             format!("{name} has no block {step:?}; \"pravo schema {name}\" lists the blocks")
@@ -120,11 +154,7 @@ fn read_schemas(project: &Project) -> Result<Vec<(String, StoredTypes)>, Error> 
         let path = path.strip_prefix(project.root()).unwrap_or(&path).display();
         providers.push((source, types.map_err(|error| format!("{path}: {error}"))?));
     }
-    if providers.is_empty() {
-        return Err(Error::failed(
-            "this root has no provider schemas; import a provider and run \"pravo init\"",
-        ));
-    }
+
     Ok(providers)
 }
 

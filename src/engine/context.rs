@@ -120,10 +120,7 @@ impl Context {
             environment: values.collect(),
             remote: self.pinned.outputs().clone(),
             files: specification.files().clone(),
-            terraform: specification
-                .folder()
-                .map(|it| self.terraform_inputs(it))
-                .transpose()?,
+            terraform: self.terraform_inputs(specification)?,
         })
     }
 
@@ -166,6 +163,7 @@ impl Context {
             environment: Environment::new(Arc::new(self.clone())),
             unfinished: false,
             terraform: None,
+            called: Some(self.module_loader().into()),
         }
     }
 

@@ -8,6 +8,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
+use crate::terraform::init::install_called;
 use packages::Module;
 use pravo_actors::Found;
 use pravo_actors::plugins::LOCK_FILE;
@@ -60,7 +61,7 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
 
     look(context)?;
     warn_of_missing_configuration(context);
-    let imports = provider_imports(&context.root);
+    let imports = provider_imports(&context.load_options());
     let listener = |event: pravo_install::Event<'_>| emit(context, event);
     let module = Module::of(&context.root);
     let made = module.make()?;
@@ -91,7 +92,7 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
              a tag, give that to \"pravo init\" too"
         ));
     }
-    work.install(imports.into_keys(), versions.constraints)?;
+    work.install_with_modules(imports.into_keys().collect(), versions.constraints)?;
     if made {
         work.module.lower_language(|| {
             context
@@ -202,6 +203,30 @@ struct Work<'a> {
 }
 
 impl Work<'_> {
+    /// Installs the Terraform modules, then their providers with these, and writes all packages.
+    fn install_with_modules(
+        &mut self,
+        mut providers: BTreeSet<String>,
+        mut constraints: BTreeMap<String, String>,
+    ) -> Result<(), Error> {
+        let modules = pravo_spec::modules::sources(&self.context.load_options())?;
+        for (source, mut requirement) in install_called(self.context, &self.installer, &modules)? {
+            requirement.versions.extend(constraints.remove(&source));
+            if !requirement.versions.is_empty() {
+                constraints.insert(source.clone(), requirement.constraint());
+            }
+            providers.insert(source);
+        }
+        self.install(providers.into_iter(), constraints)?;
+
+        let loader = self.context.module_loader();
+        for module in &modules {
+            self.wrote
+                .extend(self.module.write_package(&[loader.package(module)?])?);
+        }
+        Ok(())
+    }
+
     /// Installs providers, asks each for its schema and writes its package.
     fn install(
         &mut self,

@@ -22,8 +22,10 @@ pub(crate) fn sources(
     let mut sources: BTreeMap<String, bool> = recorded.collect();
     if specification.waits() {
         // An open container may declare the only instance of a provider.
-        let imported = pravo_spec::provider_imports(&context.root).into_keys();
-        sources.extend(imported.map(|source| (source, false)));
+        let imported = pravo_spec::provider_imports(&context.load_options()).into_keys();
+        let calls = specification.declarations().calls.iter();
+        let of_modules = calls.flat_map(|it| it.providers.clone());
+        sources.extend(imported.chain(of_modules).map(|source| (source, false)));
     }
     sources.extend(
         specification

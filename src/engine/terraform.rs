@@ -14,10 +14,12 @@ use crate::error::Error;
 use installation::Installed;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_plan::saved::TerraformInputs;
-use pravo_spec::LoadOptions;
-use pravo_spec::terraform::{Folder, Options};
+use pravo_spec::modules::Loader;
+use pravo_spec::terraform::Options;
+use pravo_spec::{CachedConfig, LoadOptions};
 use pravo_state::Diagnostic;
 use pravo_terraform::{Configuration, Inputs};
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::sync::Arc;
 
@@ -65,22 +67,52 @@ impl Context {
             assignments: self.options.variables.clone(),
             planned_values: self.planned.as_ref().map(|it| it.variables.clone()),
             workspace: workspace::of(self)?,
-            plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),
+            ..self.module_inputs()
         })
     }
 
-    /// Returns the inputs of a folder that a saved plan has to keep.
-    pub(crate) fn terraform_inputs(&self, folder: &mut Folder) -> Result<TerraformInputs, Error> {
-        let inputs = self.folder_inputs()?;
-        Ok(TerraformInputs {
-            variables: folder
-                .evaluation()
-                .configuration()
-                .given_values()
-                .map_err(Error::Specification)?,
+    /// Returns the loader of the Terraform modules that a root in CUE calls.
+    pub(crate) fn module_loader(&self) -> Loader {
+        Loader::new(
+            Arc::new(self.clone()),
+            Arc::new(Installed::new(self)),
+            self.module_inputs(),
+        )
+    }
+
+    fn module_inputs(&self) -> Inputs {
+        Inputs {
+            assignments: Vec::new(),
+            planned_values: None,
+            workspace: "default".to_owned(),
+            plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),
+        }
+    }
+
+    /// Returns the inputs that a saved plan has to keep, if any part of the root is in Terraform's
+    /// language.
+    pub(crate) fn terraform_inputs(
+        &self,
+        root: &mut CachedConfig,
+    ) -> Result<Option<TerraformInputs>, Error> {
+        let has_calls = root.declarations().calls.is_some();
+        let (inputs, variables) = match root.folder() {
+            Some(folder) => (
+                self.folder_inputs()?,
+                folder
+                    .evaluation()
+                    .configuration()
+                    .given_values()
+                    .map_err(Error::Specification)?,
+            ),
+            None if has_calls => (self.module_inputs(), BTreeMap::new()),
+            None => return Ok(None),
+        };
+        Ok(Some(TerraformInputs {
+            variables,
             workspace: inputs.workspace,
             time: inputs.plan_time,
-        })
+        }))
     }
 
     /// Returns the directory in which Terraform keeps its own files, from the root.

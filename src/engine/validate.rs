@@ -31,8 +31,8 @@ pub fn validate(
     for (address, rule) in &declared.rules {
         warnings.extend(doubts(address, rule).into_iter().map(Diagnostic::warning));
     }
+    warnings.extend(specification.check()?);
     if let Some(folder) = specification.as_terraform() {
-        warnings.extend(folder.evaluation().check().map_err(Error::Specification)?);
         warnings.extend(version_warnings(folder.evaluation().configuration()));
     }
 

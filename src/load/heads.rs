@@ -3,12 +3,12 @@
 use crate::disk::Disk;
 use crate::file::{self, Source};
 use crate::instance::Set;
-use crate::module::{self, Module};
+use crate::module;
 use crate::path;
 use crate::text::decode;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::syntax::literal::unquote_string;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -42,17 +42,40 @@ impl Head {
 /// Returns the heads of all files of the language in a directory, sorted by name; none if it cannot
 /// be read. Files that cannot be read are left out: loading says why.
 pub fn heads(disk: &Disk, dir: &Path) -> Vec<Head> {
-    read_heads(disk, dir, &HashMap::new())
+    read_heads(disk, dir, &HashMap::new(), |text| text)
+}
+
+/// Like [`heads`], but parses each file only up to its first field.
+pub(crate) fn preambles(disk: &Disk, dir: &Path) -> Vec<Head> {
+    read_heads(disk, dir, &HashMap::new(), preamble)
+}
+
+fn preamble(text: &str) -> &str {
+    // Before the first field, a colon can stand only in an import path, a comment or an attribute.
+    let is_field = |line: &str| {
+        line.split(['"', '/', '@', ')'])
+            .next()
+            .is_some_and(|it| it.contains(':'))
+    };
+    let lines = text
+        .split_inclusive('\n')
+        .take_while(|line| !is_field(line));
+    &text[..lines.map(str::len).sum()]
 }
 
 impl Set {
     /// Like [`heads`], without parsing the files again that this set has loaded.
     pub fn heads(&self, dir: &Path) -> Vec<Head> {
-        read_heads(&self.disk, dir, &self.sources)
+        read_heads(&self.disk, dir, &self.sources, |text| text)
     }
 }
 
-fn read_heads(disk: &Disk, dir: &Path, parsed: &HashMap<String, Rc<Source>>) -> Vec<Head> {
+fn read_heads(
+    disk: &Disk,
+    dir: &Path,
+    parsed: &HashMap<String, Rc<Source>>,
+    part: fn(&str) -> &str,
+) -> Vec<Head> {
     let mut ev = Evaluator::new(std::sync::Arc::new(pravo_cue::builtin::StandardLibrary));
     let names = disk.files(dir).unwrap_or_default().known;
     let dir = path::clean(&dir.to_string_lossy());
@@ -60,7 +83,7 @@ fn read_heads(disk: &Disk, dir: &Path, parsed: &HashMap<String, Rc<Source>>) -> 
         let path = path::join(&dir, &name);
         let bytes = disk.bytes(&path).ok()?;
         let decoded = decode(&bytes);
-        let text = decoded.text.replace("\r\n", "\n");
+        let text = part(&decoded.text).replace("\r\n", "\n");
         // The package clause and imports of such a file may be wrong.
         let garbled = decoded.bad.is_some() || text.contains('\r');
         let source = match parsed.get(&path) {
@@ -87,38 +110,6 @@ pub fn module_root(disk: &Disk, dir: &Path) -> Option<PathBuf> {
     let mut directories = dir.ancestors();
     let root = directories.find(|directory| disk.kind(directory.join("cue.mod")).is_some());
     root.map(Path::to_owned)
-}
-
-/// Returns the import paths in the files of a directory, and in the packages of its own module that
-/// these import, as far as they can be read.
-pub fn imports(disk: &Disk, dir: &Path) -> BTreeSet<String> {
-    let mut ev = Evaluator::new(std::sync::Arc::new(pravo_cue::builtin::StandardLibrary));
-    let start = path::clean(&dir.to_string_lossy());
-    let module = module::find(&mut ev, disk, &start, false).ok().flatten();
-    let mut found = BTreeSet::new();
-    let mut seen = BTreeSet::new();
-    let mut directories = vec![start];
-    while let Some(directory) = directories.pop() {
-        if !seen.insert(directory.clone()) {
-            continue;
-        }
-        for head in heads(disk, Path::new(&directory)) {
-            let module = module.as_ref();
-            let inner = |path: &String| own_directory(module?, path);
-            directories.extend(head.imports.iter().filter_map(inner));
-            found.extend(head.imports);
-        }
-    }
-    found
-}
-
-/// Returns the directory of an imported package, where it belongs to a module itself.
-fn own_directory(module: &Module, import: &str) -> Option<String> {
-    let without_major = |path: &str| path.split('@').next().unwrap_or(path).to_owned();
-    let name = without_major(&module.path);
-    let import = import.split(':').next().unwrap_or(import);
-    let rest = path::below(&name, &without_major(import))?.to_owned();
-    (!name.is_empty()).then(|| path::join(&module.root, rest.trim_start_matches('/')))
 }
 
 /// Endings that editors and Windows put behind the name of a text.

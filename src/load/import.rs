@@ -1,6 +1,8 @@
 //! Resolves import paths to packages.
 
 pub(crate) mod members;
+mod places;
+pub(crate) mod survey;
 
 use crate::args::is_name;
 use crate::directory::Listing;
@@ -256,13 +258,7 @@ impl Set {
         name: &str,
     ) -> Result<Found, Problems> {
         let mut found = Found::default();
-        let path = &parts.path;
-        let fits = parts.version.as_deref().is_none_or(|v| v == module.major());
-        if let Some(rest) = path::below(module.base(), path)
-            && fits
-            && !module.path.is_empty()
-        {
-            let dir = path::join(&module.root, rest);
+        if let Some(dir) = module.own_directory(parts) {
             let listing = self.listing(ev, &dir, true)?;
             found.add(&listing, name);
             if listing
@@ -274,8 +270,7 @@ impl Set {
                 return Ok(found);
             }
         }
-        for sub in ["gen", "usr", "pkg"] {
-            let dir = path::join(&module.root, &format!("cue.mod/{sub}/{path}"));
+        for dir in module.vendored_directories(parts) {
             let listing = self.listing(ev, &dir, false)?;
             found.add(&listing, name);
             found
@@ -290,15 +285,9 @@ impl Set {
 
     /// Returns the directory of a module that the main one depends on.
     fn root_of(&self, main: &Module, dep: &Dependency, parts: &Parts) -> Result<String, Problems> {
-        if let Some(directory) = dep.directory() {
-            return Ok(path::join(&main.root, directory));
-        }
         let (base, version) = (dep.path.split('@').next().unwrap_or(""), &dep.version);
-        let root = self.modules.as_ref().map(|cache| {
-            let directory = format!("mod/extract/{}@{version}", escaped(base));
-            path::join(cache, &directory)
-        });
-        match root.filter(|r| self.disk.kind(r).is_some()) {
+        let root = main.root_of(dep, self.modules.as_deref());
+        match root.filter(|r| dep.directory().is_some() || self.disk.kind(r).is_some()) {
             Some(root) => Ok(root),
             None if self.no_registry => fail(format!(
                 "cannot find package \"{}\": cannot fetch {base}@{version}: module not found",
@@ -333,21 +322,11 @@ impl Set {
         name: &str,
         found: &mut Found,
     ) -> Result<(), Problems> {
-        let fits = |dep: &&Dependency| {
-            let (base, major) = dep.path.split_once('@').unwrap_or((&dep.path, "v0"));
-            let fits = match parts.version.as_deref() {
-                Some(v) => v == major,
-                None => !dep.version.is_empty(),
-            };
-            fits && path::below(base, &parts.path).is_some()
-        };
-        let found_dep = main.deps.iter().filter(fits).max_by_key(|d| d.path.len());
-        let Some(dep) = found_dep else {
+        let Some((dep, rest)) = main.dependency_with(parts) else {
             return Ok(());
         };
-        let (base, major) = dep.path.split_once('@').unwrap_or((&dep.path, "v0"));
+        let major = dep.path.split_once('@').map_or("v0", |(_, major)| major);
         let root = self.root_of(main, dep, parts)?;
-        let rest = path::below(base, &parts.path).unwrap_or("");
         let dir = path::join(&root, rest);
         let listing = self.listing(ev, &dir, false)?;
         found.add(&listing, name);
@@ -360,18 +339,6 @@ impl Set {
         found.files = self.package_files(ev, &dir, name, Some(&module), false)?;
         Ok(())
     }
-}
-
-/// A module path as the name of a directory: capital letters are marked.
-fn escaped(path: &str) -> String {
-    let mut out = String::with_capacity(path.len());
-    for c in path.chars() {
-        if c.is_ascii_uppercase() {
-            out.push('!');
-        }
-        out.push(c.to_ascii_lowercase());
-    }
-    out
 }
 
 /// The files that were found for an import path.

@@ -131,6 +131,7 @@ fn origin(entry: &Entry) -> String {
         Category::Data => "data source of",
         Category::Ephemeral => "ephemeral resource of",
         Category::Function => "function of",
+        Category::Module => return format!("module from {}", one_line(&entry.provider)),
     };
     let source = entry
         .provider
@@ -236,6 +237,10 @@ fn skeleton(entry: &Entry, path: &[String], block: &Block) -> String {
         Category::Data => declare("Data"),
         Category::Ephemeral => declare("Ephemeral"),
         Category::Function => declare("Function"),
+        Category::Module => format!(
+            "example: {}.#Module\nexample: inputs: ",
+            package_name(&entry.name)
+        ),
     };
     head + &required(block)
 }

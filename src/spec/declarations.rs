@@ -48,6 +48,8 @@ pub struct Declarations {
     pub(crate) fingerprint: Fingerprint,
     /// The part that only a Terraform folder has.
     pub terraform: Option<Arc<crate::terraform::Extras>>,
+    /// The part that only a specification with Terraform modules has.
+    pub calls: Option<Arc<crate::modules::CallRules>>,
 }
 
 impl Declarations {

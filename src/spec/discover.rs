@@ -27,6 +27,10 @@ pub(crate) enum Kind {
     /// Remote outputs in a command that reads no state.
     UnreadOutputs,
     Policy,
+    /// A call of a Terraform module.
+    Module,
+    /// A part of such a call that is no resource, such as an input.
+    OfCall,
 }
 
 impl Kind {
@@ -42,6 +46,7 @@ impl Kind {
             "secret_env" => Self::SecretEnv,
             "remote_outputs" => Self::RemoteOutputs,
             "policy" => Self::Policy,
+            "module" => Self::Module,
             _ => return None,
         })
     }
@@ -60,6 +65,8 @@ impl Kind {
             Self::SensitiveEnv => "a sensitive environment variable",
             Self::RemoteOutputs | Self::UnreadOutputs => "remote outputs",
             Self::Policy => "a policy",
+            Self::Module => "a call of a module",
+            Self::OfCall => "a value of a module",
         }
     }
 
@@ -77,6 +84,7 @@ impl Kind {
                 | Self::Ephemeral
                 | Self::Call
                 | Self::UnreadOutputs
+                | Self::OfCall
         )
     }
 }
@@ -92,6 +100,8 @@ pub(crate) struct Found {
     pub kind: Kind,
     /// The position of its declaration.
     pub position: Option<Position>,
+    /// Its place in a call, if it comes from a Terraform module.
+    pub part: Option<crate::specification::Part>,
 }
 
 /// The field that marks a struct as a resource, provider, output and so on.
@@ -224,6 +234,7 @@ fn read(view: &mut View, path: Path, v: VId, kind: Kind) -> Result<Found, SpecEr
         address,
         kind,
         position,
+        part: None,
     })
 }
 

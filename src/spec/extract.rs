@@ -86,6 +86,41 @@ impl<'a> Extract<'a> {
         self.value(&mut path.to_vec(), v, 0)
     }
 
+    /// Extracts one field of the struct at a path, whatever is undecided about the others. Returns
+    /// `None` if it is certainly absent.
+    pub(crate) fn field(
+        &mut self,
+        path: &[Label],
+        v: VId,
+        label: Label,
+    ) -> Result<Option<Body>, SpecErrors> {
+        let inner = match self.view.shape(v) {
+            Shape::Struct(inner) => inner,
+            Shape::Open if self.view.is_partial(v) && self.view.ev.unknown_operand(v).is_none() => {
+                self.view.ev.deref(v)
+            }
+            _ => {
+                let open = match self
+                    .view
+                    .ev
+                    .unknown_operand(v)
+                    .or(self.view.ev.noted_unknown(v))
+                {
+                    Some(unknown) => self.waiting(unknown),
+                    None => self.open(path, v),
+                };
+                return Ok(Some(Body::Open(open)));
+            }
+        };
+
+        let field = self.view.ev.field(inner, label);
+        if let Some(field) = field.filter(|it| self.view.ev.arc_type(*it) == ArcType::Member) {
+            return self.value_at(&[path, &[label]].concat(), field).map(Some);
+        }
+        let unknown = self.view.ev.unknown_field(inner, label, None);
+        Ok(unknown.map(|unknown| Body::Open(self.waiting(unknown))))
+    }
+
     fn value(&mut self, path: &mut Path, v: VId, depth: usize) -> Result<Body, SpecErrors> {
         if depth > MAX_DEPTH {
             return Ok(Body::Foreign("a value nested too deeply"));

@@ -6,6 +6,7 @@
 //! schema lacks is an error.
 
 mod body;
+mod module;
 mod names;
 mod package;
 mod partial;
@@ -20,6 +21,8 @@ use serde_json::value::RawValue;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+pub use module::module_import;
+pub(crate) use module::{module_file, module_of_import, module_package};
 pub use names::{import_path, module_path, package_name, source_of_import};
 pub(crate) use package::member_of;
 pub use package::{is_part, parameter_name};
@@ -198,6 +201,8 @@ pub enum Category {
     Ephemeral,
     /// Functions.
     Function,
+    /// A Terraform module, which belongs to no provider.
+    Module,
 }
 
 /// A stored schema whose types are parsed on demand.
@@ -270,7 +275,7 @@ impl StoredTypes {
             Category::Data => Some(&self.schema.data_sources),
             Category::Ephemeral => Some(&self.schema.ephemerals),
             Category::Function => Some(&self.schema.functions),
-            Category::Provider => None,
+            Category::Provider | Category::Module => None,
         }
     }
 
@@ -281,7 +286,10 @@ impl StoredTypes {
     /// See [`read_schema`].
     pub fn ephemeral(&self, what: &Ephemeral) -> Result<Option<Schema>, String> {
         match what {
-            Ephemeral::Variable(_) | Ephemeral::Sensitive(_) | Ephemeral::Unread => Ok(None),
+            Ephemeral::Variable(_)
+            | Ephemeral::Sensitive(_)
+            | Ephemeral::Unread
+            | Ephemeral::OfCall { .. } => Ok(None),
             Ephemeral::Ephemeral(resource_type) => {
                 self.find(Category::Ephemeral, &resource_type.type_name)
             }

@@ -100,6 +100,11 @@ impl<S: Clone + Eq + Hash + Ord> Step for S {}
 pub(crate) enum Target {
     /// A node, by its number. References end there.
     Node(usize),
+    /// A value that is numbered like a node, and is no struct with `$kind`. References end there
+    /// too.
+    Value(usize),
+    /// Like `Value`, but references go on as they do through plain data.
+    Plain(usize),
     /// A provider, by its number. A reference to it depends on what its configuration reads.
     Provider(usize),
     /// A gap, by its number.
@@ -124,6 +129,8 @@ pub(crate) struct Graph<S> {
     nodes: Vec<Vec<S>>,
     /// The number of those paths that are nodes.
     count: usize,
+    /// The numbers of those that are a [`Target::Value`].
+    values: FxHashSet<usize>,
     providers: Vec<Vec<S>>,
     /// For each provider, the paths that its configuration reads without a reference that shows it.
     provider_reads: FxHashMap<usize, Vec<Vec<S>>>,
@@ -179,10 +186,20 @@ impl<S: Step> Graph<S> {
     pub(crate) fn new(found: &[(Vec<S>, Target)]) -> Self {
         let mut index = Index::default();
         let (mut nodes, mut providers) = (Vec::new(), Vec::new());
+        let mut values = FxHashSet::default();
         for (path, target) in found {
-            index.insert(path, *target);
+            match *target {
+                Target::Value(number) => {
+                    values.insert(number);
+                    index.insert(path, Target::Node(number));
+                }
+                Target::Plain(_) => {}
+                other => index.insert(path, other),
+            }
             match target {
-                Target::Node(number) => nodes.push((*number, path.clone())),
+                Target::Node(number) | Target::Value(number) | Target::Plain(number) => {
+                    nodes.push((*number, path.clone()))
+                }
                 Target::Provider(number) => providers.push((*number, path.clone())),
                 Target::Gap(_) => {}
             }
@@ -193,6 +210,7 @@ impl<S: Step> Graph<S> {
         };
         Self {
             index,
+            values,
             count: nodes.len(),
             nodes: by_number(nodes),
             providers: by_number(providers),
@@ -356,6 +374,7 @@ impl<S: Step> Graph<S> {
                         found.insert(number);
                         continue;
                     }
+                    PathKind::Node(number, _) if self.values.contains(&number) => continue,
                     PathKind::Node(_, length) => {
                         copy |= length == reference.path.len();
                         reference.path
@@ -406,7 +425,9 @@ impl<S: Step> Graph<S> {
             return Some(true);
         }
         match self.kind_of(path, source) {
-            PathKind::Node(_, length) => Some(length == path.len()),
+            PathKind::Node(number, length) => {
+                Some(length == path.len() && !self.values.contains(&number))
+            }
             PathKind::Container(_) | PathKind::Gap(..) => Some(true),
             PathKind::Provider(_) => Some(false),
             PathKind::Plain => None,
@@ -588,7 +609,12 @@ impl<S: Step> Graph<S> {
     }
 
     /// Returns the references behind a plain value, or behind its shape.
-    fn behind(&self, path: &[S], shape: bool, source: &mut dyn References<S>) -> Vec<Reference<S>> {
+    pub(crate) fn behind(
+        &self,
+        path: &[S],
+        shape: bool,
+        source: &mut dyn References<S>,
+    ) -> Vec<Reference<S>> {
         let mut references = if shape {
             source.shape_references(path)
         } else {

@@ -113,6 +113,16 @@ pub trait Language: Send {
     /// Returns the references in a node's configuration to other nodes.
     fn references(&mut self, address: &Address) -> Vec<Reference>;
 
+    /// Gives the functions that are unknown in a plan their values.
+    fn begin_apply(&mut self);
+
+    /// Checks the conditions in Terraform's language that no changed node reads. Returns those that
+    /// only warn.
+    ///
+    /// # Errors
+    /// Returns the others that are false.
+    fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors>;
+
     /// Returns the root as a Terraform folder, if it is one.
     fn as_terraform(&mut self) -> Option<&mut Folder> {
         None

@@ -5,6 +5,7 @@
 //!   dependencies and converts them to provider data. [`Specification::fill`] puts a provider's
 //!   result (its *answer*) back, so that whatever reads it becomes concrete.
 //! - [`terraform::Folder`] is a root in Terraform's language. Both are a [`Language`].
+//! - [`modules`] reads the Terraform modules that a specification calls.
 //! - [`CachedConfig`] wraps either with the evaluation cache.
 //! - [`generate`] writes the CUE package of a provider from its schema.
 //! - [`SpecErrors`] holds errors that are ready to print.
@@ -28,6 +29,7 @@ mod graph;
 mod language;
 mod lifecycle;
 mod load;
+pub mod modules;
 pub mod node;
 mod reason;
 mod rounds;

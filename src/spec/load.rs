@@ -2,10 +2,12 @@
 
 mod memory;
 mod plain;
+mod sources;
 mod tags;
 mod versions;
 
 pub use plain::{Answer, PlainEvaluation};
+pub(crate) use sources::module_sources;
 pub use versions::{Versions, provider_versions};
 
 use crate::codes;
@@ -14,6 +16,7 @@ use crate::explain::Files;
 use crate::explain::load::{self as explain, LOADING, Stage};
 use crate::fingerprint::Fingerprint;
 use crate::generate::{built_in_packages, member_of, source_of_import};
+use crate::modules::Library;
 use crate::specification::{LoadOptions, Specification};
 use crate::view::View;
 use pravo_cue::eval::Evaluator;
@@ -26,7 +29,7 @@ use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::Sources;
 use pravo_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
 use pravo_state::{Diagnostic, Position};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 impl Specification {
@@ -58,7 +61,8 @@ impl Specification {
         member_of: Option<MemberOf>,
     ) -> Result<Self, SpecErrors> {
         let mut ev = memory::evaluator();
-        let loaded = package(&mut ev, disk, options, member_of);
+        let library = Library::of(disk, options)?;
+        let loaded = package(&mut ev, disk, options, &library, member_of);
         let heads = match &loaded {
             Ok((_, set)) => set.heads(&options.root),
             Err(_) => pravo_load::heads(disk, &options.root),
@@ -71,7 +75,17 @@ impl Specification {
         shadowed(&view.ev, &set, view.directory()).into_result()?;
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);
         tags::wrong(&mut view, set.taken()).into_result()?;
-        Self::of_package(view, fingerprint, options.environment.clone())
+
+        let loader = options
+            .called
+            .as_ref()
+            .filter(|_| !library.modules.is_empty());
+        let mut specification =
+            Self::of_package(view, fingerprint, options.environment.clone(), library)?;
+        if let Some(loader) = loader {
+            loader.add_files(&mut specification.fingerprint);
+        }
+        Ok(specification)
     }
 }
 
@@ -81,7 +95,9 @@ impl Specification {
 /// Fails if it can't be loaded, or if values conflict.
 pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
     let mut ev = memory::evaluator();
-    let (package, _) = package(&mut ev, &Disk::default(), options, Some(member_of))?;
+    let disk = Disk::default();
+    let library = Library::of(&disk, options)?;
+    let (package, _) = package(&mut ev, &disk, options, &library, Some(member_of))?;
     let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
     view.expect_answers();
     let root = view.root();
@@ -102,12 +118,18 @@ fn package(
     ev: &mut Evaluator,
     disk: &Disk,
     options: &LoadOptions,
+    library: &Library,
     member_of: Option<MemberOf>,
 ) -> Result<(PackageId, Set), SpecErrors> {
-    let generated = Generated {
+    let mut generated = Generated {
         given: built_in_packages(),
         member_of,
     };
+    generated.given.extend(
+        library
+            .packages()
+            .map(|(path, text)| (path.into(), text.into())),
+    );
     package_with(ev, disk, options, &generated)
 }
 
@@ -137,15 +159,22 @@ fn package_with(
     }
 }
 
-/// Returns the source of each provider that a root imports, directly or through packages of its
-/// module, with its import path. It works even if the specification does not load, using what can
+/// Returns the source of each provider that a root imports, directly or through other packages,
+/// with its import path. It works even if the specification does not load, using what can
 /// be read of files with errors.
-pub fn provider_imports(root: &Path) -> BTreeMap<String, String> {
-    let root = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
-    let imports = pravo_load::imports(&Disk::default(), &root).into_iter();
+pub fn provider_imports(options: &LoadOptions) -> BTreeMap<String, String> {
+    let imports = options.imports(&Disk::default()).into_iter();
     imports
         .filter_map(|path| Some((source_of_import(&path)?, path)))
         .collect()
+}
+
+impl LoadOptions {
+    /// Returns the paths that the root imports, directly or not.
+    pub(crate) fn imports(&self, disk: &Disk) -> BTreeSet<String> {
+        let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());
+        pravo_load::imports(disk, &root, self.modules.as_deref())
+    }
 }
 
 /// Returns the directory of the module that a root belongs to, or the root itself if there is none.

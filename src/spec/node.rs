@@ -41,6 +41,8 @@ pub struct NodeExtras {
     pub awaited: Option<Vec<Address>>,
     /// True for the data source of a `check` block, whose failure is only a warning.
     pub may_fail: bool,
+    /// True if it is in a Terraform module that CUE calls.
+    pub is_in_call: bool,
 }
 
 impl Usual for NodeExtras {
@@ -50,6 +52,7 @@ impl Usual for NodeExtras {
         from: Vec::new(),
         awaited: None,
         may_fail: false,
+        is_in_call: false,
     };
 }
 
@@ -155,6 +158,14 @@ pub enum Ephemeral {
     Call(ResourceType),
     /// The outputs of another root, in a command that reads no state.
     Unread,
+    /// A value that passes between CUE and a module. A specification computes these itself, and
+    /// declares none.
+    OfCall {
+        /// True for an output that says `sensitive`.
+        is_sensitive: bool,
+        /// True for an output that says `ephemeral`.
+        is_ephemeral: bool,
+    },
 }
 
 /// The type of a node, an ephemeral resource or a function, together with its provider.
@@ -189,6 +200,10 @@ impl Ephemeral {
             Self::Ephemeral(_) => "an ephemeral resource",
             Self::Call(_) => "a function call",
             Self::Unread => "remote outputs",
+            Self::OfCall {
+                is_ephemeral: true, ..
+            } => "an ephemeral output",
+            Self::OfCall { .. } => "a value of a module",
         }
     }
 }

@@ -105,8 +105,9 @@ impl CachedConfig {
         } else {
             this.reload()?;
         }
-        if this.waits() {
-            // The nodes depend on the values of each plan.
+        if this.waits() || this.declared.calls.is_some() {
+            // The nodes depend on the values of each plan, or on files that the cache does not
+            // watch.
             this.cache = None;
         }
         Ok(this)
@@ -183,6 +184,12 @@ impl CachedConfig {
     pub fn language(&mut self) -> Result<&mut dyn Language, SpecErrors> {
         let language = self.take_language()?;
         Ok(self.language.insert(language).as_mut())
+    }
+
+    /// Returns the root if it has been evaluated, as one with any part in Terraform's language
+    /// always is.
+    pub fn evaluated(&mut self) -> Option<&mut dyn Language> {
+        Some(self.language.as_mut()?.as_mut())
     }
 
     /// Returns the root if it is in CUE and has been evaluated.

@@ -1,6 +1,7 @@
 //! A loaded, evaluated root.
 
 mod build;
+mod calls;
 mod check;
 mod containers;
 mod doubts;
@@ -25,6 +26,7 @@ mod undecided;
 mod values;
 
 pub(crate) use build::text_of;
+pub(crate) use calls::Part;
 pub(crate) use environment::Answers;
 pub use environment::{Environment, ExternalValues};
 pub(crate) use ephemeral::secrets;
@@ -74,6 +76,8 @@ pub struct LoadOptions {
     pub environment: Environment,
     /// The further options of a Terraform folder, or `None` for a root in CUE.
     pub terraform: Option<crate::terraform::Options>,
+    /// The source of the Terraform modules that CUE calls. Without one it can call none.
+    pub called: Option<Arc<crate::modules::Loader>>,
 }
 
 /// Returns the recorded values of a node with their schema, or `None` if it has no record.
@@ -115,11 +119,14 @@ pub struct Specification {
     secrets: secrets::Secrets,
     /// The schemas of the types that were seen.
     schemas: values::Schemas,
+    calls: calls::Calls,
 }
 
 /// Facts about a node or an ephemeral value beyond its declaration.
 struct Links {
     path: Path,
+    /// Its place in a call, if it comes from a Terraform module.
+    part: Option<Part>,
     dependencies: Vec<Address>,
     /// True if it is built from another node, so that it may contain attributes computed for that
     /// one.
@@ -215,8 +222,8 @@ impl Specification {
             providers: self.providers.clone(),
             provider_dependencies: self.provider_dependencies.clone(),
             nodes: self.nodes.clone(),
-            dependencies: self.links.iter().map(indexes).collect(),
-            ephemerals: self.ephemerals.clone(),
+            dependencies: self.links[..self.nodes.len()].iter().map(indexes).collect(),
+            ephemerals: self.ephemerals().to_vec(),
             needs: self.needs.clone(),
             reads: self.reads.clone(),
             answers: self.answers.clone(),
@@ -227,6 +234,7 @@ impl Specification {
             rules: self.rules.clone(),
             fingerprint: self.fingerprint.clone(),
             terraform: None,
+            calls: self.calls.rules.clone(),
         }
     }
 

@@ -5,22 +5,24 @@
 
 mod backend;
 mod declare;
+pub(crate) mod flow;
 mod opinion;
 mod settings;
 mod watched;
 
 pub use backend::{Backend, Tfstate};
+pub(crate) use declare::node_declaration;
 pub use pravo_terraform::{Assignment, Fate, parse_address};
 pub use settings::{SETTINGS_FILE, settings};
+pub(crate) use watched::Watched;
 
 use crate::fingerprint::Fingerprint;
 use crate::{
     Declarations, Language, LoadOptions, OutputValue, Position, Reference, SensitiveInputs,
     SpecErrors,
 };
-use pravo_state::{
-    Address, AttributePath, Data, Diagnostic, Entries, PathStep, Schema, SecretOrigins,
-};
+use flow::{ConfigSecrets, add_scalars};
+use pravo_state::{Address, AttributePath, Data, Diagnostic, Entries, Schema, SecretOrigins};
 use pravo_terraform::{Configuration, Evaluation, Host, Inputs, Installation, Moves};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
@@ -28,7 +30,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
-use watched::Watched;
 
 /// The options for loading a folder.
 #[derive(Clone)]
@@ -79,8 +80,7 @@ pub struct Folder {
     indexes: FxHashMap<Address, usize>,
     /// The label of each output and its sensitivity, by the name that it is recorded under.
     outputs: BTreeMap<String, (String, bool)>,
-    /// The secrets in the last configuration of each node that had any.
-    secrets: FxHashMap<Address, Vec<(AttributePath, Data)>>,
+    secrets: ConfigSecrets,
 }
 
 /// Returns true if a root is in Terraform's language. One with a file that CUE would read is not,
@@ -118,7 +118,7 @@ impl Folder {
             declared,
             indexes: FxHashMap::default(),
             outputs: BTreeMap::new(),
-            secrets: FxHashMap::default(),
+            secrets: ConfigSecrets::default(),
         };
 
         if own.is_lenient {
@@ -163,23 +163,15 @@ impl Language for Folder {
     fn evaluate_config(&mut self, address: &Address, _: &Schema) -> Result<Data, SpecErrors> {
         let config = self.evaluation.config(self.node(address)?)?;
 
-        let secrets = config.secrets();
-        if secrets.is_empty() {
-            self.secrets.remove(address);
-        } else {
-            self.secrets.insert(address.clone(), secrets);
-        }
-        Ok(config.data)
+        Ok(self.secrets.note(address, config))
     }
 
     fn provider_config(&mut self, key: &str, _: &Schema) -> Result<Data, SpecErrors> {
         let provider = self.provider(key)?;
         let config = self.evaluation.provider_config(provider)?;
-        self.secrets.insert(
-            self.declared.providers[provider].address.clone(),
-            config.secrets(),
-        );
-        Ok(config.data)
+        Ok(self
+            .secrets
+            .note(&self.declared.providers[provider].address, config))
     }
 
     fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
@@ -235,13 +227,7 @@ impl Language for Folder {
     }
 
     fn sensitive_inputs(&mut self, address: &Address) -> SensitiveInputs {
-        let mut inputs = SensitiveInputs::default();
-        for (path, value) in self.secrets.get(address).into_iter().flatten() {
-            inputs.paths.push(path.clone());
-            add_scalars(value, path, &mut inputs.values);
-        }
-        inputs.paths.sort();
-        inputs
+        self.secrets.of(address)
     }
 
     fn sensitive_provider_inputs(&mut self, key: &str) -> SensitiveInputs {
@@ -257,22 +243,10 @@ impl Language for Folder {
         self.sensitive_provider_inputs(key).paths
     }
 
-    /// The references are not followed through locals, so they never prove two secrets equal.
     fn secret_origins(&mut self, key: &str, secrets: &[AttributePath]) -> SecretOrigins {
-        let mut found = SecretOrigins {
-            is_computed: !secrets.is_empty(),
-            ..SecretOrigins::default()
-        };
-        if let Ok(provider) = self.provider(key) {
-            for path in secrets {
-                let names =
-                    BTreeSet::from_iter(self.evaluation.provider_references(provider, path));
-                found
-                    .origins
-                    .insert(path.to_string(), names.into_iter().collect());
-            }
-        }
-        found
+        self.provider(key)
+            .map(|provider| flow::secret_origins(&self.evaluation, provider, secrets))
+            .unwrap_or_default()
     }
 
     fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
@@ -304,43 +278,19 @@ impl Language for Folder {
         };
         let dependencies = self.declared.dependencies_at(*index);
 
-        let mut all = Vec::new();
-        for written in self.evaluation.references(node) {
-            let instances = dependencies
-                .iter()
-                .filter(|it| it.is_in(written.block.as_str()));
-            all.extend(instances.map(|to| Reference {
-                from: AttributePath::attribute(&written.argument),
-                to: to.clone(),
-                attribute: written.attribute.clone(),
-            }));
-        }
-        all
+        flow::references(self.evaluation.references(node), &dependencies)
+    }
+
+    fn begin_apply(&mut self) {
+        self.evaluation.begin_apply();
+    }
+
+    fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors> {
+        Ok(self.evaluation.check()?)
     }
 
     fn as_terraform(&mut self) -> Option<&mut Self> {
         Some(self)
-    }
-}
-
-/// Adds the known scalars of a value to a list, each with its path.
-fn add_scalars(value: &Data, path: &AttributePath, found: &mut Vec<(AttributePath, Data)>) {
-    match value {
-        Data::Null | Data::Unknown => {}
-        Data::Dynamic(_, inner) => add_scalars(inner, path, found),
-        Data::List(items) => {
-            for (at, item) in items.iter().enumerate() {
-                add_scalars(item, &path.then(PathStep::Index(at)), found);
-            }
-        }
-        Data::Map(entries) => {
-            for (key, entry) in entries {
-                add_scalars(entry, &path.then(PathStep::Key(key.to_owned())), found);
-            }
-        }
-        Data::Bool(_) | Data::Number(_) | Data::String(_) => {
-            found.push((path.clone(), value.clone()))
-        }
     }
 }
 

@@ -26,7 +26,7 @@ use pravo_cue::print::{ReportStyle, position_file};
 use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_state::address::push_step;
 use pravo_state::{Address, AttributePath, Name, PathStep, Step};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use std::cell::{RefCell, RefMut};
 
 /// A path in the specification, from the root of its package.
@@ -66,6 +66,8 @@ pub(crate) struct View {
     answers: FxHashMap<Path, Filling>,
     /// The paths of the nodes whose answers were set or removed, oldest first.
     pub(crate) answer_log: Vec<Path>,
+    /// The paths of the calls of Terraform modules.
+    pub(crate) calls: FxHashSet<Path>,
     /// For nodes that have any, the parts of their answers that can't be read.
     pub(crate) ambiguous: FxHashMap<Path, Vec<Ambiguous>>,
     /// True if answers include `$state`, because some text may read it.
@@ -111,6 +113,7 @@ impl View {
             guesses: true,
             answers: FxHashMap::default(),
             answer_log: Vec::new(),
+            calls: FxHashSet::default(),
             ambiguous: FxHashMap::default(),
             keeps_states: false,
             built_from: FxHashMap::default(),
@@ -124,6 +127,7 @@ impl View {
     pub(crate) fn fork(&self) -> Self {
         let mut fork = Self::new(self.ev.clone(), self.package, self.directory.clone());
         fork.answers = self.answers.clone();
+        fork.calls = self.calls.clone();
         fork.ev.discard_values();
         fork
     }
@@ -474,6 +478,15 @@ impl View {
         };
         let steps: Option<Vec<Step>> = path.iter().map(step).collect();
         steps.map(|steps| Address::from_steps(&steps))
+    }
+
+    /// Returns the path that an address stands for.
+    pub(crate) fn path_of(&mut self, address: &Address) -> Path {
+        let label = |step| match step {
+            Step::Field(name) => self.ev.string_label(&name),
+            Step::Index(index) => Label::index_of(index),
+        };
+        address.steps().into_iter().map(label).collect()
     }
 
     /// Returns the path of an attribute of the node or provider at `top`.

@@ -60,7 +60,11 @@ impl Waits {
         through_gaps: &BTreeSet<usize>,
     ) -> Vec<Reference<Label>> {
         let own = graph.is_in_node(path).then(|| view.ev.address(path));
-        let unknown = view.vertex(path).and_then(|v| view.ev.unknown_data(v, own));
+        let unknown = match view.vertex(path) {
+            Some(v) if view.exists(path) => view.ev.unknown_data(v, own),
+            Some(_) => view.unknown_of_absent(path),
+            None => None,
+        };
         let mut attributes = self.unexplained(view, graph, unknown, hits);
         attributes.retain(|(node, _)| !through_gaps.contains(node) && graph.node(*node) != path);
         let direct = hits.iter().filter(|hit| !hit.by_provider);
@@ -160,8 +164,19 @@ fn attributes(view: &View, graph: &Graph<Label>, unknown: Option<ErrId>) -> Vec<
         else {
             return None;
         };
-        let node = graph.node_of(&view.ev.address_path(node), view)?;
-        (node < graph.nodes()).then_some((node, attribute))
+        // The attribute may be the output of a call, which is a vertex itself.
+        let path = view.ev.attribute_path(node, attribute);
+        let node = graph
+            .node_of(&path, view)
+            .filter(|it| *it < graph.nodes())?;
+        Some((
+            node,
+            if graph.node(node) == path {
+                Label::NONE
+            } else {
+                attribute
+            },
+        ))
     };
     causes.into_iter().flatten().filter_map(attribute).collect()
 }

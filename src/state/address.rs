@@ -55,6 +55,17 @@ impl Address {
         Self(text.into())
     }
 
+    /// Returns the address that has the steps of `inner` after its own.
+    pub fn join(&self, inner: &Self) -> Self {
+        Self::from_steps(&[self.steps(), inner.steps()].concat())
+    }
+
+    /// Reverses [`Address::join`]. Returns `None` if the address is not in `outer`.
+    pub fn strip_prefix(&self, outer: &Self) -> Option<Self> {
+        self.is_in(outer.as_str())
+            .then(|| Self::from_steps(&self.steps()[outer.steps().len()..]))
+    }
+
     /// Returns the text form.
     pub fn as_str(&self) -> &str {
         &self.0

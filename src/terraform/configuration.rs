@@ -39,6 +39,8 @@ pub struct Configuration {
     /// The root and one module for each path of calls. Each comes after its caller.
     pub(crate) modules: Vec<Called>,
     pub(crate) warnings: Vec<Diagnostic>,
+    /// The name that a caller in another language has for the root, if it has such a caller.
+    called_as: Option<String>,
 }
 
 /// A module at one place in the tree of calls.
@@ -67,21 +69,57 @@ impl Configuration {
         );
         errors.check()?;
 
+        let mut configuration = Self::of(host, inputs, root);
+        configuration.assign_variables()?;
+        Ok(configuration)
+    }
+
+    /// Reads a module that another language calls, with all that it calls in turn. Its source may
+    /// also be a local path.
+    ///
+    /// # Errors
+    /// Fails if it is not installed, or has mistakes.
+    pub fn read_callable(
+        host: Arc<dyn Host>,
+        inputs: Inputs,
+        module: &RemoteModule,
+        locate: &mut Locate<'_>,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let directory = find_directory(".", module, locate).map_err(Error::invalid)?;
+        let files = files::configuration(&*host, &directory)?;
+        if files.is_empty() {
+            return Err(Error::invalid(format!("{directory} has no .tf file")).into());
+        }
+        let root = read_called(&*host, &directory, &files)?;
+
+        let configuration = Self {
+            values: root.variables.iter().map(|it| Some(it.unknown())).collect(),
+            called_as: Some(module.key.clone()),
+            ..Self::of(host, inputs, root)
+        };
+        configuration.with_modules(locate)
+    }
+
+    fn of(host: Arc<dyn Host>, inputs: Inputs, root: Module) -> Self {
         let root = Called {
             text: root.into(),
             path: Vec::new(),
             caller: None,
             children: Vec::new(),
         };
-        let mut configuration = Self {
+        Self {
             host,
             inputs,
             values: Vec::new(),
             modules: vec![root],
             warnings: Vec::new(),
-        };
-        configuration.assign_variables()?;
-        Ok(configuration)
+            called_as: None,
+        }
+    }
+
+    /// Returns true if the root is a module that another language calls.
+    pub(crate) fn is_called(&self) -> bool {
+        self.called_as.is_some()
     }
 
     /// Reads the modules that the root calls, directly or not.
@@ -103,7 +141,11 @@ impl Configuration {
                 let directory = self.directory_of(parent, call, &path, locate)?;
                 let text = match by_directory.get(&directory) {
                     Some(text) => Arc::clone(text),
-                    None => self.read_called(&directory, call)?.into(),
+                    None => {
+                        let files = files::configuration(&*self.host, &directory)
+                            .map_err(|error| error.at(call.source.span()))?;
+                        read_called(&*self.host, &directory, &files)?.into()
+                    }
                 };
                 by_directory.insert(directory, Arc::clone(&text));
 
@@ -159,34 +201,13 @@ impl Configuration {
             .transpose()?
             .flatten();
 
-        let local = source.replace('\\', "/");
-        let directory = match local.split('/').next() {
-            Some("" | "." | "..") if version.is_some() => {
-                return Err(wrong("a local module has no version".into()));
-            }
-            Some("." | "..") => format!("{}/{local}", self.modules[parent].text.directory),
-            Some("") if !local.is_empty() => local,
-            _ => locate(&RemoteModule {
-                key: path.join("."),
-                source,
-                version,
-            })
-            .map_err(wrong)?,
+        let key = [self.called_as.as_slice(), path].concat().join(".");
+        let module = RemoteModule {
+            key,
+            source,
+            version,
         };
-        Ok(clean(&directory))
-    }
-
-    fn read_called(&self, directory: &str, call: &Call) -> Result<Module, Vec<Diagnostic>> {
-        let files = files::configuration(&*self.host, directory)
-            .map_err(|error| error.at(call.source.span()))?;
-
-        let mut errors = Errors::default();
-        let module = Module::read(&*self.host, directory, &files, &mut errors);
-        for import in &module.imports {
-            errors.add(import.span.invalid("only the root may have import blocks"));
-        }
-        errors.check()?;
-        Ok(module)
+        find_directory(&self.text(parent).directory, &module, locate).map_err(wrong)
     }
 
     /// Returns the providers that any module needs, by their sources.
@@ -271,4 +292,36 @@ impl Called {
             .map(|call| format!("module.{call}."))
             .collect()
     }
+}
+
+/// Returns the directory of a module that is called from the one in `caller`.
+fn find_directory(
+    caller: &str,
+    module: &RemoteModule,
+    locate: &mut Locate<'_>,
+) -> Result<String, String> {
+    let local = module.source.replace('\\', "/");
+    let directory = match local.split('/').next() {
+        Some("" | "." | "..") if module.version.is_some() => {
+            return Err("a local module has no version".into());
+        }
+        Some("." | "..") => format!("{caller}/{local}"),
+        Some("") if !local.is_empty() => local,
+        _ => locate(module)?,
+    };
+    Ok(clean(&directory))
+}
+
+fn read_called(
+    host: &dyn Host,
+    directory: &str,
+    files: &[String],
+) -> Result<Module, Vec<Diagnostic>> {
+    let mut errors = Errors::default();
+    let module = Module::read(host, directory, files, &mut errors);
+    for import in &module.imports {
+        errors.add(import.span.invalid("only the root may have import blocks"));
+    }
+    errors.check()?;
+    Ok(module)
 }

@@ -8,6 +8,7 @@
 //! computed once, until an object that it has read changes. So two modules may read each other's
 //! outputs.
 
+mod caller;
 mod cells;
 mod checks;
 mod decode;
@@ -55,6 +56,8 @@ pub struct Evaluation {
     objects: FxHashMap<Address, Value>,
     /// The marked parts of each node's last configuration. Its object gets the same marks.
     marks: FxHashMap<Address, Vec<(AttributePath, Marks)>>,
+    /// The values that a caller has given, by the indexes of their variables.
+    inputs: FxHashMap<usize, caller::Input>,
     cells: Cells,
     /// The cells that fail while the nodes are unknown, and are tried again at the end.
     doubtful: FxHashSet<(usize, Item)>,
@@ -106,12 +109,13 @@ impl Evaluation {
         Ok(other)
     }
 
-    fn of(program: Arc<Program>) -> Self {
+    pub(crate) fn of(program: Arc<Program>) -> Self {
         Self {
             program,
             tree: Tree::default(),
             objects: FxHashMap::default(),
             marks: FxHashMap::default(),
+            inputs: FxHashMap::default(),
             cells: Cells::default(),
             doubtful: FxHashSet::default(),
             is_lenient: false,

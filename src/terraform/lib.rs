@@ -13,9 +13,11 @@
 //! 5. `configuration`: the tree of modules, and the values of the root's variables.
 //! 6. `program` and `moves`: references, providers, and the edges between blocks.
 //! 7. `evaluation`: instances, their edges, and their configurations.
+//! 8. `called`: a module whose caller is written in CUE.
 //!
 //! The crate reaches the world only through [`Host`] and [`Installation`].
 
+mod called;
 mod codes;
 mod configuration;
 mod console;
@@ -38,6 +40,7 @@ mod tests;
 mod types;
 mod value;
 
+pub use called::{Callable, Parameter, Passed, PassedProvider};
 pub use configuration::{Assignment, Backend, Configuration, Inputs};
 pub use evaluation::Evaluation;
 pub use host::{CallError, FileKind, Host, Installation, RemoteModule, Requirement};

@@ -52,6 +52,7 @@ pub(crate) struct Output {
     pub(crate) name: String,
     pub(crate) span: Span,
     pub(crate) value: Expression,
+    pub(crate) description: String,
     pub(crate) is_sensitive: bool,
     pub(crate) is_ephemeral: bool,
     pub(crate) deprecated: Option<String>,
@@ -213,12 +214,12 @@ impl Output {
     fn read(mut block: Block) -> Result<Self> {
         let value = block.require("value")?.with_templates()?;
         let mut body = block.body;
-        body.take_text("description")?;
 
         let output = Self {
             name: block.labels.concat(),
             span: block.span,
             value,
+            description: body.take_text("description")?.unwrap_or_default(),
             is_sensitive: body.take_flag("sensitive")?.unwrap_or(false),
             is_ephemeral: body.take_flag("ephemeral")?.unwrap_or(false),
             deprecated: body.take_text("deprecated")?,

@@ -1,6 +1,6 @@
 //! The examples of the manual, run in the order of the page.
 //!
-//! A block of `cue` that begins with a comment such as `// web.cue` is that file; one without a
+//! A block of code that begins with a comment such as `// web.cue` is that file; one without a
 //! name has to be well formed. A block of `console` holds commands (`$ pravo plan`) and what they
 //! print; a line `…` there stands for any lines. Those of `console terminal` run on a terminal.
 
@@ -49,7 +49,7 @@ fn blocks(page: &str) -> Vec<Block> {
 /// The name of the file that a block is.
 fn file_name(text: &str) -> Option<&str> {
     let name = text.lines().next()?.strip_prefix("// ")?;
-    (name.ends_with(".cue") && !name.contains(' ')).then_some(name)
+    ((name.ends_with(".cue") || name.ends_with(".tf")) && !name.contains(' ')).then_some(name)
 }
 
 /// Whether what was printed is what the page says.
@@ -112,6 +112,11 @@ fn the_examples_of_the_manual_print_what_it_says() {
 }
 
 #[test]
+fn the_guide_on_modules_can_be_followed() {
+    check("docs/guides/modules.md");
+}
+
+#[test]
 fn the_tutorial_can_be_followed() {
     check("docs/start/tutorial.md");
 }
@@ -143,7 +148,7 @@ fn check(page: &str) {
     let (mut faults, mut ran) = (Vec::new(), 0);
     for block in blocks(&page) {
         match (block.language.as_str(), file_name(&block.text)) {
-            ("cue", Some(name)) => world.write(name, &block.text),
+            ("cue" | "hcl", Some(name)) => world.write(name, &block.text),
             ("cue", None) => {
                 let other = World::new("manual-block");
                 other.write("block.cue", &block.text);

@@ -105,7 +105,7 @@ impl EvalState {
         let node = &self.graph.nodes[index];
         let block = &node.typed.schema.block;
         let mut config = Cow::Borrowed(config);
-        if self.graph.is_terraform() && !node.ignored.is_empty() {
+        if self.graph.is_terraform_node(index) && !node.ignored.is_empty() {
             config = Cow::Owned(pravo_plan::ignored::without_unknown(&config, &node.ignored));
         }
 

@@ -21,7 +21,7 @@ impl EvalState {
 
     fn outcome(&self, index: usize, published: &PublishedValue, reached: bool) -> Outcome {
         // In Terraform, dependents see only the object.
-        let reached = reached && !self.graph.is_terraform();
+        let reached = reached && !self.graph.is_terraform_node(index);
         let attributes = match published {
             PublishedValue::Failed => return Outcome::Failed,
             PublishedValue::Held => return Outcome::New,

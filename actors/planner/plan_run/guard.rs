@@ -210,7 +210,7 @@ impl PlanRun<'_> {
         }
         lines.dedup();
         lines.push(match why {
-            Objection::Protected if self.context.graph.is_terraform() => {
+            Objection::Protected if self.context.graph.is_terraform_address(address) => {
                 "  undo the change, or take prevent_destroy out of its block".to_owned()
             }
             Objection::Protected => {

@@ -13,9 +13,10 @@ use pravo_actors::plugins::{LOCK_FILE, Lock, Source};
 use pravo_install::Installer;
 use pravo_install::modules::Modules;
 use pravo_spec::generate::{schema_path, stored_schema};
+use pravo_spec::modules;
 use pravo_spec::terraform::Initialised;
 use pravo_state::{Data, StateLocation, json};
-use pravo_terraform::{Assignment, Configuration};
+use pravo_terraform::{Assignment, Configuration, Requirement};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Permissions};
@@ -97,6 +98,32 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<Report,
         was_incomplete: false,
         loads: true,
     })
+}
+
+/// Installs the modules that a root in CUE names. Returns each provider that one needs, with its
+/// constraints.
+pub(crate) fn install_called(
+    context: &Context,
+    installer: &Installer<'_>,
+    sources: &[modules::Source],
+) -> Result<Vec<(String, Requirement)>, Error> {
+    if sources.is_empty() {
+        return Ok(Vec::new());
+    }
+    let loader = context.module_loader();
+    let mut modules = Modules::read(&context.root, &context.data_directory())?;
+
+    let mut requirements = Vec::new();
+    for source in sources {
+        let configuration =
+            loader.read(source, &mut |it| modules.install(installer, wanted(it)))?;
+        for warning in super::version_warnings(&configuration) {
+            context.report(warning);
+        }
+        requirements.extend(configuration.requirements());
+    }
+    modules.finish()?;
+    Ok(requirements)
 }
 
 /// Starts pravo's lock file as a copy of Terraform's, and returns the latter.

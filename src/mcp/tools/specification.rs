@@ -21,7 +21,7 @@ pub(super) fn validate(call: &Call, _: Nothing) -> Result<Answer, Error> {
 pub(super) struct Schema {
     /// TYPE, TYPE.BLOCK or a part of a name; empty for the providers
     name: String,
-    /// resource, data, ephemeral, function or provider
+    /// resource, data, ephemeral, function, provider or module
     #[schemars(with = "Option<String>")]
     kind: Option<catalog::Category>,
 }

@@ -12,6 +12,12 @@ package pravo
 #Settings: {
 	refresh?: #RefreshAge
 	state?:   #State
+
+	// The Terraform modules that can be imported as "pravo.dev/modules/NAME".
+	modules?: [string]: {
+		source!:  string
+		version?: string
+	}
 }
 
 // Where the state is kept.

@@ -139,7 +139,7 @@ impl Sheet {
 }
 
 /// Returns the first sentence of a text, on one line, without its dot; `None` if there is none.
-fn first_sentence(text: &str) -> Option<String> {
+pub(super) fn first_sentence(text: &str) -> Option<String> {
     let paragraph = text.trim().split("\n\n").next()?;
     let words: Vec<&str> = paragraph.split_whitespace().collect();
     let line = words.join(" ");

@@ -8,6 +8,7 @@
 //! each [`PlainEvaluation::refine`] corrects all nodes at once. The number of passes does not grow
 //! with the length of a chain.
 
+mod calls;
 mod focus;
 mod read;
 mod write;
@@ -17,6 +18,7 @@ use crate::body::Body;
 use crate::config::{Subject, convert};
 use crate::fill::{self, Filling, overlay};
 use crate::generate::member_of;
+use crate::modules::Library;
 use crate::specification::text_of;
 use crate::specification::{Environment, LoadOptions, state_location};
 use crate::view::{Path, View};
@@ -24,10 +26,14 @@ use crate::{SecondOpinion, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
 use pravo_load::Disk;
-use pravo_state::{Address, Block, Data, Step, json};
+use pravo_state::{Address, Block, Data, json};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
+
+/// The most passes that are made for values from outside of CUE. A chain of them takes one for each
+/// link.
+const MAX_PASSES: usize = 1000;
 
 /// The values that a provider gave for a node.
 #[derive(Clone, Debug)]
@@ -55,6 +61,8 @@ pub struct PlainEvaluation {
     focus: Option<Vec<Path>>,
     /// The path and the `$kind` of each struct that has one.
     found: Vec<(Path, String)>,
+    library: Arc<Library>,
+    calls: BTreeMap<Path, Option<calls::PlainCall>>,
 }
 
 impl SecondOpinion for PlainEvaluation {
@@ -104,8 +112,14 @@ impl SecondOpinion for PlainEvaluation {
     /// Returns the addresses of all resources and data sources.
     fn nodes(&self) -> Vec<Address> {
         let nodes = self.found.iter().filter(|(_, kind)| is_node(kind));
+        let in_calls = self
+            .calls
+            .values()
+            .flatten()
+            .flat_map(|call| call.nodes.clone());
         nodes
             .filter_map(|(path, _)| self.view.address(path))
+            .chain(in_calls)
             .collect()
     }
 
@@ -119,7 +133,10 @@ impl SecondOpinion for PlainEvaluation {
 
     /// Returns true if something undecided on the path of an address could still put a node there.
     fn may_appear(&mut self, address: &Address) -> bool {
-        let path = self.path_of(address);
+        let path = self.view.path_of(address);
+        if let Some(call) = self.call_around(&path) {
+            return call.as_ref().is_none_or(|call| call.may_appear(address));
+        }
         let around = (0..=path.len()).map_while(|length| self.view.vertex(&path[..length]));
         let mut around = around.enumerate();
         around.any(|(length, v)| read::may_bring(&self.view, v, &path[length..]))
@@ -128,7 +145,10 @@ impl SecondOpinion for PlainEvaluation {
     /// Returns true if a struct or list around an address has an error or an undecided clause, so
     /// that it is not certain that the address is absent.
     fn is_uncertain(&mut self, address: &Address) -> bool {
-        let path = self.path_of(address);
+        let path = self.view.path_of(address);
+        if self.call_around(&path).is_some() {
+            return self.may_appear(address);
+        }
         let around = (0..=path.len()).map_while(|length| self.view.vertex(&path[..length]));
         around
             .into_iter()
@@ -138,7 +158,10 @@ impl SecondOpinion for PlainEvaluation {
     /// Returns the configuration of a node, which has unknown parts where the evaluation is
     /// incomplete. Returns `None` if there is no such node, or it has an error.
     fn config(&mut self, address: &Address, block: &Block) -> Option<Data> {
-        let path = self.path_of(address);
+        let path = self.view.path_of(address);
+        if let Some(call) = self.call_around(&path) {
+            return call.as_mut()?.config(address);
+        }
         let is_decided = |view: &View, length| {
             let v = view.vertex(&path[..length]);
             v.is_some_and(|v| !read::may_write(view, v, &path[length..]))
@@ -157,7 +180,7 @@ impl SecondOpinion for PlainEvaluation {
 
     /// Returns the value of an output, or `None` if it is not concrete.
     fn output(&mut self, address: &Address) -> Option<Data> {
-        let mut path = self.path_of(address);
+        let mut path = self.view.path_of(address);
         path.push(self.view.ev.string_label("value"));
         read::concrete(&read::body(&self.view, self.view.vertex(&path)?, 0))
     }
@@ -179,7 +202,10 @@ impl PlainEvaluation {
     ) -> Result<Self, SpecErrors> {
         let mut ev = super::memory::evaluator();
         ev.copies_scalars = true;
-        let (package, _) = package(&mut ev, disk, options, Some(member_of))?;
+        let library = Library::of(disk, options)?;
+        // A focus would not lead through the modules.
+        let focus = focus.filter(|_| library.modules.is_empty());
+        let (package, _) = package(&mut ev, disk, options, &library, Some(member_of))?;
         let mut this = Self {
             view: View::new(ev, package, options.root.to_string_lossy().into_owned()),
             environment: options.environment.clone(),
@@ -189,11 +215,13 @@ impl PlainEvaluation {
             assumed: Vec::new(),
             focus: None,
             found: Vec::new(),
+            library,
+            calls: BTreeMap::new(),
         };
         this.view.keeps_states = this.view.mentions_state();
-        this.focus = focus.map(|all| all.iter().map(|it| this.path_of(it)).collect());
+        this.focus = focus.map(|all| all.iter().map(|it| this.view.path_of(it)).collect());
         for answer in answers {
-            let path = this.path_of(&answer.address);
+            let path = this.view.path_of(&answer.address);
             let filling = this.with_state(first_filling(&answer), &answer);
             set(&mut this.written, &path, filling);
             if focus.is_none() {
@@ -204,9 +232,10 @@ impl PlainEvaluation {
         Ok(this)
     }
 
-    /// Evaluates the package, until all variables and remote outputs are written in.
+    /// Evaluates the package, until all variables, and the outputs of roots and modules, are
+    /// written in.
     fn evaluate(&mut self) {
-        loop {
+        for _ in 0..MAX_PASSES {
             let (expressions, data) = write::all(&mut self.view, &self.written);
             self.expressions = Some(expressions);
             let ev = &mut self.view.ev;
@@ -217,10 +246,12 @@ impl PlainEvaluation {
                 None => ev.finalize(ev.root(self.view.package)),
             }
             self.found = read::kinds(&mut self.view);
-            if !self.write_environment() {
+            if !self.write_environment() && !self.write_calls() {
                 return;
             }
         }
+        // Calls that never settle prove nothing.
+        self.calls.values_mut().for_each(|call| *call = None);
     }
 
     /// Returns true if a variable or the outputs of another root were added.
@@ -284,14 +315,6 @@ impl PlainEvaluation {
         let (v, written) = (self.view.vertex(path)?, self.expressions.clone()?);
         let own = self.view.ev.evaluate_without(v, |x| written.contains(&x));
         Some(read::attributes(&self.view, self.view.composite(own)?))
-    }
-
-    fn path_of(&mut self, address: &Address) -> Path {
-        let label = |step| match step {
-            Step::Field(name) => self.view.ev.string_label(&name),
-            Step::Index(index) => Label::index_of(index),
-        };
-        address.steps().into_iter().map(label).collect()
     }
 }
 

@@ -6,7 +6,7 @@
 
 use super::{package_with, provider_imports};
 use crate::discover::{Found, Kind, discover_despite_errors};
-use crate::generate::{built_in_packages, package_name};
+use crate::generate::{built_in_packages, module_import, module_of_import, package_name};
 use crate::settings::Part;
 use crate::specification::{Answers, text_of};
 use crate::view::View;
@@ -58,10 +58,10 @@ pub fn provider_versions(options: &LoadOptions) -> Result<Versions, SpecErrors> 
     })
 }
 
-/// Returns a package for each imported provider, whose instances take any configuration.
-fn placeholders(options: &LoadOptions) -> Generated {
+/// Returns a package for each imported provider and module, which takes any configuration.
+pub(super) fn placeholders(options: &LoadOptions) -> Generated {
     let mut given = built_in_packages();
-    for (source, import) in provider_imports(&options.root) {
+    for (source, import) in provider_imports(options) {
         let path = import.split([':', '@']).next().unwrap_or_default();
         let package = package_name(source.rsplit('/').next().unwrap_or_default());
         let text = format!(
@@ -69,6 +69,12 @@ fn placeholders(options: &LoadOptions) -> Generated {
              #Provider: {{$kind: \"provider\", $source: #source, $version?: string, ...}}\n"
         );
         given.push((path.to_owned().into(), text.into()));
+    }
+    for import in options.imports(&Disk::default()) {
+        if let Some(name) = module_of_import(&import) {
+            let text = format!("package {}\n#Module: {{...}}\n", package_name(name));
+            given.push((module_import(name).into(), text.into()));
+        }
     }
     Generated {
         given,
@@ -82,6 +88,22 @@ fn evaluate(
     options: &LoadOptions,
     generated: &Generated,
 ) -> Result<Option<Versions>, SpecErrors> {
+    let Some((mut view, found)) = evaluate_early(disk, options, generated)? else {
+        return Ok(None);
+    };
+    let mut versions = Versions::default();
+    for instance in found.iter().filter(|found| found.kind == Kind::Provider) {
+        versions.add(&mut view, instance);
+    }
+    Ok(Some(versions))
+}
+
+/// Evaluates a package with placeholders and the environment, in at most [`MAX_STEPS`] steps.
+pub(super) fn evaluate_early(
+    disk: &Disk,
+    options: &LoadOptions,
+    generated: &Generated,
+) -> Result<Option<(View, Vec<Found>)>, SpecErrors> {
     let mut ev = Evaluator::new(Arc::new(StandardLibrary));
     ev.set_limits(Limits {
         steps: MAX_STEPS,
@@ -92,7 +114,7 @@ fn evaluate(
     view.expect_answers();
     let mut answers = Answers::default();
     // Errors are reported by the load that has the real packages.
-    let found = loop {
+    loop {
         let _ = view.evaluate();
         if view.ev.over_limit() != ErrId::default() {
             return Ok(None);
@@ -104,14 +126,9 @@ fn evaluate(
             is_filled |= filled.unwrap_or(false);
         }
         if !is_filled {
-            break found;
+            return Ok(Some((view, found)));
         }
-    };
-    let mut versions = Versions::default();
-    for instance in found.iter().filter(|found| found.kind == Kind::Provider) {
-        versions.add(&mut view, instance);
     }
-    Ok(Some(versions))
 }
 
 impl Versions {

@@ -39,6 +39,7 @@ impl Cache {
             modules,
             environment: _,
             terraform: _,
+            called: _,
             unfinished,
         } = options;
         let key = format!(

@@ -26,7 +26,7 @@ impl CachedConfig {
         // Both run only for the files that they read. A load ends at the first error of syntax.
         let (disk, root) = (Disk::watching(), &self.options.root);
         let root = std::path::absolute(root).unwrap_or_else(|_| root.clone());
-        pravo_load::imports(&disk, &root);
+        self.options.imports(&disk);
         drop(Specification::load_from(&disk, &self.options));
         let place = match disk.seen() {
             Some(seen) => seen.keys().find_map(|question| match question {

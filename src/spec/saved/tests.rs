@@ -37,6 +37,7 @@ impl Root {
     fn options(&self, tags: &[&str]) -> LoadOptions {
         LoadOptions {
             terraform: None,
+            called: None,
             root: self.at("root"),
             tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),
             variables: None,

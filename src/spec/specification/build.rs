@@ -1,7 +1,8 @@
 //! Builds a specification from an evaluated package: its declarations, settings and edges.
 
-mod handed_on;
+pub(super) mod handed_on;
 
+use super::calls::{Calls, Part};
 use super::check;
 use super::edges::Edges;
 use super::environment::{Answers, Environment, nameless};
@@ -12,6 +13,7 @@ use crate::discover::{Discovery, Found, Kind, discover};
 use crate::fingerprint::Fingerprint;
 use crate::graph::{Graph, Target};
 use crate::lifecycle::{self, IMPORT};
+use crate::modules::Library;
 use crate::view::{Path, Shape, View};
 use crate::{
     Age, Counts, Mode, NodeDecl, NodeExtras, OutputDecl, ProviderDecl, ResourceType, SpecErrors,
@@ -24,6 +26,10 @@ use rustc_hash::FxHashMap;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+/// The most discoveries in a row. Each call that exists only because of the outputs of another
+/// takes one.
+const MAX_DISCOVERIES: usize = 64;
+
 impl Specification {
     /// Finds the declarations of a package, and their dependencies.
     ///
@@ -34,8 +40,30 @@ impl Specification {
         view: View,
         fingerprint: Fingerprint,
         environment: Environment,
+        library: Arc<Library>,
     ) -> Result<Self, SpecErrors> {
-        Self::find(view, fingerprint, environment, Answers::default())
+        Self::find(
+            view,
+            fingerprint,
+            environment,
+            Answers::default(),
+            Calls::new(library),
+        )?
+        .settle()
+    }
+
+    /// Discovers the specification again and again, until its calls have nothing new.
+    pub(super) fn settle(mut self) -> Result<Self, SpecErrors> {
+        for _ in 0..MAX_DISCOVERIES {
+            if !self.advance_calls()? {
+                self.refuse_endless_waits()?;
+                return Ok(self);
+            }
+            self = self.discover_once()?;
+        }
+        Err(SpecErrors::one(format!(
+            "the outputs of modules may decide on further calls at most {MAX_DISCOVERIES} times in a row"
+        )))
     }
 
     /// Like [`Specification::of_package`], but keeps the answers that are in the view.
@@ -44,8 +72,9 @@ impl Specification {
         fingerprint: Fingerprint,
         environment: Environment,
         mut answers: Answers,
+        mut calls: Calls,
     ) -> Result<Self, SpecErrors> {
-        let (evaluated, discovery) = evaluated(&mut view, &environment, &mut answers)?;
+        let (evaluated, discovery) = evaluated(&mut view, &environment, &mut answers, &mut calls)?;
         let Discovery { found, gaps, open } = discovery;
         let mut graph = graph(&found);
         let mut edges = Edges::new(&found, gaps, &mut graph, &mut view);
@@ -60,21 +89,30 @@ impl Specification {
         }
         wrong.into_result()?;
         edges.decided()?;
-        edges.look_past(&found)?;
+
         let settings = settings::read(&mut view)?;
         required(&view, &found)?;
         nameless(&mut view, &found)?;
-        let providers = providers(&mut view, &found)?;
+
+        let mut providers = providers(&mut view, &found)?;
         let instances = handed_on::instances(&mut view, &found, &graph, &providers);
-        let nodes = nodes(&mut view, &found, &mut graph, &instances)?;
+        calls.choose_providers(&mut view, &graph, &instances, &mut providers)?;
+        calls.join(&mut edges, &providers, &mut graph, &mut view)?;
+        edges.look_past(&found)?;
+        calls.declare_rules(&mut view, &edges)?;
+
+        let nodes = nodes(&mut view, &found, &mut graph, &instances, &calls, &edges)?;
         let outputs = outputs(&mut view, &found, &edges)?;
         let provider_dependencies = edges
             .providers
             .iter()
             .map(|to| edges.sorted(to.iter().copied()))
             .collect();
-        let open = OpenContainers::new(&mut view, &mut graph, &found, &edges).containers(&open)?;
-        let ephemerals = ephemeral::declared(&mut view, &found, &graph, &edges, &instances)?;
+        let mut open =
+            OpenContainers::new(&mut view, &mut graph, &found, &edges).containers(&open)?;
+        open.extend(calls.containers(&edges));
+        let ephemerals =
+            ephemeral::declared(&mut view, &found, &graph, &edges, &instances, &calls)?;
 
         let copies = found
             .iter()
@@ -82,7 +120,11 @@ impl Specification {
             .zip(&nodes)
             .filter(|(_, (_, copy))| *copy);
         let copies: Vec<&Found> = copies.map(|(thing, _)| thing).collect();
-        let warnings = doubts::about_inputs(&mut view, &found);
+        let warnings = [
+            doubts::about_inputs(&mut view, &found),
+            calls.warnings(&mut view),
+        ]
+        .concat();
         let alias_warnings = doubts::about_copies(&mut view, &found, &copies);
         let paths = |kind: &dyn Fn(Kind) -> bool| -> Vec<Path> {
             let found = found.iter().filter(|f| kind(f.kind));
@@ -115,6 +157,7 @@ impl Specification {
             has_current_bodies: false,
             secrets: Default::default(),
             schemas: Default::default(),
+            calls,
         })
     }
 }
@@ -125,6 +168,7 @@ fn evaluated(
     view: &mut View,
     environment: &Environment,
     answers: &mut Answers,
+    calls: &mut Calls,
 ) -> Result<(Result<(), SpecErrors>, Discovery), SpecErrors> {
     loop {
         let evaluated = view.evaluate();
@@ -144,12 +188,13 @@ fn evaluated(
             continue;
         }
         let found = &discovery.found;
-        let is_filled = evaluated.is_ok()
-            && (environment.fill(view, found, answers)?
-                || environment.fill_remote(view, found, answers)?);
+        let is_filled = calls.update(view, found)?
+            || evaluated.is_ok()
+                && (environment.fill(view, found, answers)?
+                    || environment.fill_remote(view, found, answers)?);
         if !is_filled {
             let evaluated = evaluated.and_then(|()| environment.check_remote(view, found));
-            discovery.found.sort_by_key(|f| f.kind.is_ephemeral());
+            calls.add_parts(view, &mut discovery.found);
             return Ok((evaluated, discovery));
         }
     }
@@ -178,7 +223,7 @@ fn assume_new_labels(view: &mut View, discovery: &Discovery) -> bool {
 fn names(view: &mut View, found: &[Found], edges: &Edges, failed: bool) -> Result<(), SpecErrors> {
     let nodes = found.iter().filter(|f| has_value(f.kind)).enumerate();
     let mut errors = SpecErrors::default();
-    for (number, thing) in nodes {
+    for (number, thing) in nodes.filter(|(_, thing)| thing.part.is_none()) {
         if failed || edges.to_themselves.binary_search(&number).is_ok() {
             errors.append(check::own_names(view, thing));
         }
@@ -203,7 +248,11 @@ fn graph(found: &[Found]) -> Graph<Label> {
         let target = match thing.kind {
             kind if has_value(kind) => {
                 nodes += 1;
-                Target::Node(nodes - 1)
+                match thing.part {
+                    None => Target::Node(nodes - 1),
+                    Some(part) if part.is_input() => Target::Plain(nodes - 1),
+                    Some(_) => Target::Value(nodes - 1),
+                }
             }
             Kind::Provider => {
                 providers += 1;
@@ -235,26 +284,24 @@ fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
             Kind::Provider => counts.providers += 1,
             Kind::Policy => counts.policies += 1,
             Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv => {}
-            Kind::RemoteOutputs | Kind::UnreadOutputs => {}
+            Kind::RemoteOutputs | Kind::UnreadOutputs | Kind::Module | Kind::OfCall => {}
         }
     }
     counts
 }
 
 fn links(found: &[Found], edges: &Edges, nodes: &[(NodeDecl, bool)]) -> Vec<Links> {
-    let paths = found
-        .iter()
-        .filter(|f| has_value(f.kind))
-        .map(|f| f.path.clone());
+    let things = found.iter().filter(|f| has_value(f.kind));
     let dependencies = edges
         .nodes
         .iter()
         .map(|to| edges.sorted(to.keys().copied()));
-    paths
+    things
         .zip(dependencies)
         .enumerate()
-        .map(|(number, (path, dependencies))| Links {
-            path,
+        .map(|(number, (thing, dependencies))| Links {
+            path: thing.path.clone(),
+            part: thing.part,
             dependencies,
             copy: nodes.get(number).is_some_and(|(_, copy)| *copy),
             has_open_constraints: false,
@@ -271,7 +318,7 @@ fn required(view: &View, found: &[Found]) -> Result<(), SpecErrors> {
     for thing in found
         .iter()
         .filter(finished)
-        .filter(|thing| thing.kind != Kind::Policy)
+        .filter(|thing| thing.kind != Kind::Policy && thing.part.is_none())
     {
         let Some(v) = view.vertex(&thing.path) else {
             continue;
@@ -368,10 +415,18 @@ fn nodes(
     found: &[Found],
     graph: &mut Graph<Label>,
     providers: &[ProviderDecl],
+    calls: &Calls,
+    edges: &Edges,
 ) -> Result<Vec<(NodeDecl, bool)>, SpecErrors> {
     let (mut nodes, mut types) = (Vec::new(), FxHashMap::default());
     let mut errors = check::copied_containers(view, graph, found);
     for thing in found.iter().filter(|f| f.kind.is_node()) {
+        if let Some(member) = thing.part.and_then(Part::as_node) {
+            let mut node = calls.declaration(member, edges);
+            node.extras.from = former::addresses(view, thing)?;
+            nodes.push((node, false));
+            continue;
+        }
         match node(view, thing, graph, providers) {
             Ok((mut node, copy)) => {
                 node.resource_type = Arc::clone(

@@ -1,6 +1,7 @@
 //! Computes the dependencies of nodes, outputs and providers, and the gaps that may contain nodes.
 
 use super::build::has_value;
+use super::calls::Part;
 use super::containers::Containers;
 use crate::body::Open;
 use crate::discover::{Found, Gap, Kind};
@@ -20,9 +21,20 @@ pub(super) struct Waiting {
     /// The numbers of the nodes that it waits for.
     pub(super) nodes: BTreeSet<usize>,
     /// The numbers of the nodes that read something in it.
-    readers: BTreeSet<usize>,
+    pub(super) readers: BTreeSet<usize>,
     /// The outputs that read something in it.
-    outputs: BTreeSet<Address>,
+    pub(super) outputs: BTreeSet<Address>,
+}
+
+/// The two ends of the edges that pass through a part of a call.
+#[derive(Default)]
+pub(super) struct Passage {
+    /// The numbers of the nodes and unread remote outputs behind it.
+    pub(super) awaited: BTreeSet<usize>,
+    /// The numbers of the nodes that read it.
+    pub(super) readers: BTreeSet<usize>,
+    /// The outputs that read it.
+    pub(super) outputs: BTreeSet<Address>,
 }
 
 /// The dependencies of nodes and outputs.
@@ -42,6 +54,8 @@ pub(super) struct Edges {
     pub(super) to_themselves: Vec<usize>,
     /// The ephemeral values that are read.
     pub(super) needs: Needs,
+    /// The parts of calls that are no resources, by their numbers.
+    pub(super) passages: HashMap<usize, Passage>,
     pub(super) gaps: Vec<Waiting>,
     /// The gaps that look like plain data, and the outer parts of the others. They make no edges.
     pub(super) data_gaps: Vec<Gap>,
@@ -70,6 +84,7 @@ impl Edges {
             wrong: Vec::new(),
             to_themselves: Vec::new(),
             needs: Needs::default(),
+            passages: HashMap::new(),
             gaps: Vec::new(),
             data_gaps: Vec::new(),
             errors: SpecErrors::default(),
@@ -85,7 +100,9 @@ impl Edges {
         }
         let recorded = found.iter().filter(|f| f.kind.is_node()).count();
         for thing in found {
-            if has_value(thing.kind) {
+            if let Some(part) = thing.part {
+                edges.add_part(thing, part, graph, view);
+            } else if has_value(thing.kind) {
                 edges.add_node(thing, recorded, graph, view);
             } else if matches!(thing.kind, Kind::Output | Kind::Provider) {
                 let references = view.references(&thing.path);
@@ -128,6 +145,14 @@ impl Edges {
             positions.remove(&this);
         }
         let positions = self.with_gaps(positions, Some(this));
+        self.nodes.push(positions);
+    }
+
+    /// Adds the edges that CUE has for the next part of a call.
+    fn add_part(&mut self, thing: &Found, part: Part, graph: &mut Graph<Label>, view: &mut View) {
+        let references = part.references(thing, graph, view);
+        let positions = references.map(|references| self.follow(thing, references, graph, view).1);
+        let positions = self.with_gaps(positions.unwrap_or_default(), Some(self.nodes.len()));
         self.nodes.push(positions);
     }
 
@@ -334,7 +359,7 @@ impl Edges {
     }
 
     /// Replaces each gap by the nodes that it waits for.
-    fn with_gaps(
+    pub(super) fn with_gaps(
         &mut self,
         mut positions: BTreeMap<usize, Pos>,
         reader: Option<usize>,

@@ -5,7 +5,8 @@
 
 use super::Specification;
 use super::build::{built, has_value, text_of, vertex};
-use super::edges::Edges;
+use super::calls::Calls;
+use super::edges::{Edges, Passage};
 use super::environment::{Environment, unset};
 use crate::discover::{Found, Kind};
 use crate::fill::Filling;
@@ -19,7 +20,7 @@ use pravo_state::{
     Attribute, AttributeKind, AttributePath, Block, Data, Function, Parameter, PathStep, Schema,
     Type,
 };
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 impl Edges {
     /// Replaces each edge to an ephemeral value by edges to the nodes that it reads, and records
@@ -33,7 +34,9 @@ impl Edges {
         let mut errors = SpecErrors::default();
         for waiting in &self.gaps {
             let mut things = waiting.nodes.range(first..).map(|number| valued[*number]);
-            if let Some(thing) = things.find(|thing| thing.kind != Kind::UnreadOutputs) {
+            if let Some(thing) =
+                things.find(|thing| !matches!(thing.kind, Kind::UnreadOutputs | Kind::OfCall))
+            {
                 let what = format!(
                     "which resources exist depends on {}, {}; its value is known only while a plan \
                      runs",
@@ -64,7 +67,72 @@ impl Edges {
             }
         }
         self.needs = read;
+        self.find_passages(found, &valued, first);
         Ok(())
+    }
+
+    /// Takes the parts of calls out of the needs and the gaps, and notes the ends of their edges.
+    fn find_passages(&mut self, found: &[Found], valued: &[&Found], first: usize) {
+        for number in (first..valued.len()).filter(|it| valued[*it].kind == Kind::OfCall) {
+            let needed = self.needs.nodes[number].iter().map(|index| first + index);
+            let unread = needed.filter(|it| valued[*it].kind == Kind::UnreadOutputs);
+            let awaited = self.nodes[number].keys().copied().chain(unread).collect();
+            self.passages.insert(
+                number,
+                Passage {
+                    awaited,
+                    ..Passage::default()
+                },
+            );
+        }
+
+        let is_part = |index: &mut usize| valued[first + *index].kind == Kind::OfCall;
+        for (reader, needs) in self.needs.nodes.iter_mut().enumerate() {
+            for index in needs.extract_if(.., is_part).filter(|_| reader < first) {
+                self.passages
+                    .entry(first + index)
+                    .or_default()
+                    .readers
+                    .insert(reader);
+            }
+        }
+        let outputs = found.iter().filter(|it| it.kind == Kind::Output);
+        for (output, needs) in outputs.zip(&mut self.needs.outputs) {
+            for index in needs.extract_if(.., is_part) {
+                self.passages
+                    .entry(first + index)
+                    .or_default()
+                    .outputs
+                    .insert(output.address.clone());
+            }
+        }
+        for needs in &mut self.needs.providers {
+            needs.retain_mut(|index| !is_part(index));
+        }
+        self.needs
+            .nodes
+            .truncate(valued.len() - self.passages.len());
+
+        for mut gap in std::mem::take(&mut self.gaps) {
+            gap.nodes = self.past_calls(&gap.nodes);
+            for part in gap.readers.split_off(&self.needs.nodes.len()) {
+                gap.readers.extend(&self.passages[&part].readers);
+                gap.outputs.extend(self.passages[&part].outputs.clone());
+            }
+            self.gaps.push(gap);
+        }
+    }
+
+    /// Replaces the parts of calls among some numbers by all that these wait for.
+    pub(super) fn past_calls(&self, numbers: &BTreeSet<usize>) -> BTreeSet<usize> {
+        let mut found = BTreeSet::new();
+        for number in numbers {
+            match self.passages.get(number) {
+                Some(passage) => found.extend(&passage.awaited),
+                None => found.extend([number]),
+            }
+        }
+        found
     }
 }
 
@@ -95,7 +163,8 @@ fn behind(
 impl Specification {
     /// Returns the ephemeral values.
     pub fn ephemerals(&self) -> &[EphemeralDecl] {
-        &self.ephemerals
+        let is_declared = |it: &EphemeralDecl| !matches!(it.what, Ephemeral::OfCall { .. });
+        &self.ephemerals[..self.ephemerals.partition_point(is_declared)]
     }
 
     /// Returns the ephemeral values that each node, provider and output reads.
@@ -124,6 +193,7 @@ impl Specification {
             let value = ("value".to_owned(), Filling::String(value.clone()));
             let path = &self.links[first + number].path;
             self.has_current_bodies &= !self.view.answer(path, Filling::Struct(vec![value]));
+            self.calls.note_change(first + number);
         }
         for (number, _) in &secrets {
             let path = self.links[first + number].path.clone();
@@ -174,31 +244,14 @@ pub(super) fn declared(
     graph: &Graph<Label>,
     edges: &Edges,
     providers: &[ProviderDecl],
+    calls: &Calls,
 ) -> Result<Vec<EphemeralDecl>, SpecErrors> {
     let first = found.iter().filter(|f| f.kind.is_node()).count();
     let mut ephemerals = Vec::new();
     for thing in found.iter().filter(|f| f.kind.is_ephemeral()) {
-        let v = vertex(view, thing)?;
-        let what = match thing.kind {
-            Kind::SensitiveEnv if text_of(view, v, &["default"]).is_some() => {
-                let text = format!(
-                    "{}: a sensitive variable has no default; remove it",
-                    thing.address
-                );
-                return Err(SpecErrors::at(text, thing.position.as_ref()));
-            }
-            Kind::SensitiveEnv => {
-                Ephemeral::Sensitive(text_of(view, v, &["name"]).unwrap_or_default())
-            }
-            Kind::UnreadOutputs => Ephemeral::Unread,
-            Kind::SecretEnv => Ephemeral::Variable(text_of(view, v, &["name"]).unwrap_or_default()),
-            kind => {
-                let (resource_type, _) = built(view, thing, graph, providers)?;
-                match kind {
-                    Kind::Ephemeral => Ephemeral::Ephemeral(resource_type),
-                    _ => Ephemeral::Call(resource_type),
-                }
-            }
+        let what = match thing.part {
+            Some(part) => calls.ephemeral(part),
+            None => describe(view, thing, graph, providers)?,
         };
         let reads = edges.nodes[first + ephemerals.len()].keys();
         ephemerals.push(EphemeralDecl {
@@ -209,6 +262,34 @@ pub(super) fn declared(
         });
     }
     Ok(ephemerals)
+}
+
+fn describe(
+    view: &mut View,
+    thing: &Found,
+    graph: &Graph<Label>,
+    providers: &[ProviderDecl],
+) -> Result<Ephemeral, SpecErrors> {
+    let v = vertex(view, thing)?;
+    Ok(match thing.kind {
+        Kind::SensitiveEnv if text_of(view, v, &["default"]).is_some() => {
+            let text = format!(
+                "{}: a sensitive variable has no default; remove it",
+                thing.address
+            );
+            return Err(SpecErrors::at(text, thing.position.as_ref()));
+        }
+        Kind::SensitiveEnv => Ephemeral::Sensitive(text_of(view, v, &["name"]).unwrap_or_default()),
+        Kind::UnreadOutputs => Ephemeral::Unread,
+        Kind::SecretEnv => Ephemeral::Variable(text_of(view, v, &["name"]).unwrap_or_default()),
+        kind => {
+            let (resource_type, _) = built(view, thing, graph, providers)?;
+            match kind {
+                Kind::Ephemeral => Ephemeral::Ephemeral(resource_type),
+                _ => Ephemeral::Call(resource_type),
+            }
+        }
+    })
 }
 
 /// Builds a schema for a function call, as if it were a resource: the parameters by name, a

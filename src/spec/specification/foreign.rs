@@ -7,6 +7,9 @@ impl Specification {
     /// Returns a warning, with its position, for each string in a configuration or an output that
     /// refers to another node in that syntax.
     pub fn foreign_references(&mut self, address: &Address, config: &Data) -> Vec<Diagnostic> {
+        if self.called_node(address).is_some() {
+            return Vec::new();
+        }
         let mut found = foreign_references(config, &|address| self.node(address).is_some());
         for warning in &mut found {
             let path = warning.attribute.as_deref().unwrap_or_default();

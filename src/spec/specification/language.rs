@@ -56,6 +56,10 @@ impl Language for Specification {
         schema: &Schema,
         object: &Data,
     ) -> Result<(), SpecErrors> {
+        if let Some(node) = self.called_node(address) {
+            Self::fill(self, address, schema, object)?;
+            return self.calls.check_postconditions(node);
+        }
         Self::fill(self, address, schema, object).map_err(|mut errors| {
             if let Some(error) = errors.0.last_mut() {
                 error.add_help(format!(
@@ -104,6 +108,14 @@ impl Language for Specification {
 
     fn declare_again(self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors> {
         Ok(Box::new(self.discover_again()?))
+    }
+
+    fn begin_apply(&mut self) {
+        self.calls.begin_apply();
+    }
+
+    fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors> {
+        self.check_calls()
     }
 
     fn as_cue(&mut self) -> Option<&mut Specification> {

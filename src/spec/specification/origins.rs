@@ -13,6 +13,9 @@ use pravo_state::{AttributePath, SecretOrigins};
 impl Specification {
     /// Returns the origins of the values at these paths in the configuration of an instance.
     pub fn secret_origins(&mut self, key: &str, secrets: &[AttributePath]) -> SecretOrigins {
+        if let Some(provider) = self.calls.provider(key) {
+            return self.calls.secret_origins(provider, secrets);
+        }
         let mut found = SecretOrigins::default();
         let Some(number) = self.providers.iter().position(|p| p.key == key) else {
             return found;

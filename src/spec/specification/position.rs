@@ -28,6 +28,9 @@ impl Specification {
     /// Returns the source position of a node's attribute: that of the deepest step of its path that
     /// is written, or else that of the node.
     pub fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position> {
+        if let Some(node) = self.called_node(address) {
+            return Some(self.calls.position_of(node, path));
+        }
         let number = self.number(address).ok()?;
         let mut position = self.position(number).cloned();
         let mut at = self.view.vertex(&self.links[number].path)?;

@@ -23,6 +23,12 @@ impl Specification {
         let Ok(number) = self.number(address) else {
             return Vec::new();
         };
+        if let Some(node) = self.called_node(address) {
+            return self
+                .calls
+                .references(node, &self.links[number].dependencies);
+        }
+
         let top = self.links[number].path.clone();
 
         let mut found = Vec::new();

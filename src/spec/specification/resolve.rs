@@ -1,6 +1,6 @@
 //! Finds the nodes again once the nodes that open containers wait for have values.
 
-use super::{Recorded, Specification};
+use super::{Part, Recorded, Specification};
 use crate::SpecErrors;
 use crate::declarations::in_dependency_order;
 use crate::rounds::{Rounds, fill_nodes};
@@ -41,13 +41,27 @@ impl Specification {
     /// # Errors
     /// Fails if the specification is wrong with these values in place.
     pub fn discover_again(mut self) -> Result<Self, SpecErrors> {
+        self.advance_calls()?;
+        self.discover_once()?.settle()
+    }
+
+    pub(super) fn discover_once(mut self) -> Result<Self, SpecErrors> {
         self.evaluate_with_secrets()?;
         let secrets = self.secrets.for_next_round();
-        let mut found = Self::find(self.view, self.fingerprint, self.environment, self.answers)?;
+        let mut found = Self::find(
+            self.view,
+            self.fingerprint,
+            self.environment,
+            self.answers,
+            self.calls,
+        )?;
         found.schemas = self.schemas;
         found.secrets = secrets;
         for links in &mut found.links {
-            links.decides = found.view.is_answered(&links.path);
+            links.decides = match links.part.and_then(Part::as_node) {
+                Some(node) => found.calls.has_object(node),
+                None => found.view.is_answered(&links.path),
+            };
         }
         Ok(found)
     }

@@ -51,6 +51,7 @@ impl Secrecy {
             Ephemeral::Variable(_) => true,
             Ephemeral::Sensitive(_) => self != Self::Unrecorded,
             Ephemeral::Ephemeral(_) => self != Self::Sensitive,
+            Ephemeral::OfCall { is_ephemeral, .. } => *is_ephemeral && self != Self::Sensitive,
             Ephemeral::Call(_) | Ephemeral::Unread => false,
         }
     }
@@ -163,6 +164,11 @@ impl Specification {
         let Some(number) = self.numbers.get(address).copied() else {
             return;
         };
+        self.calls.note_change(number);
+        if let Some(node) = self.called_node(address) {
+            return self.calls.mark(node, &paths);
+        }
+
         let node = self.links[number].path.clone();
         if self.secrets.marked(&node) == paths {
             return;
@@ -172,8 +178,15 @@ impl Specification {
             // Working out the exposure again for each such node would take quadratic time.
             self.secrets.exposure = Some(Exposure::Everything);
         }
-        self.view.answer_log.push(node.clone());
-        self.secrets.marked.insert(node, paths);
+        self.mark_answer(node, paths);
+    }
+
+    /// Sets the sensitive parts of the answer at a path.
+    pub(super) fn mark_answer(&mut self, path: Path, sensitive: Vec<AttributePath>) {
+        if self.secrets.marked(&path) != sensitive {
+            self.view.answer_log.push(path.clone());
+            self.secrets.marked.insert(path, sensitive);
+        }
     }
 
     /// Returns the parts of the value at a path that are made from secrets.
@@ -230,7 +243,10 @@ impl Specification {
 
     fn exposure(&self) -> Exposure {
         let mut ephemerals = self.ephemerals.iter();
-        if ephemerals.any(|it| Secrecy::Any.covers_all_of(&it.what)) || self.has_provider_secret() {
+        if ephemerals.any(|it| Secrecy::Any.covers_all_of(&it.what))
+            || !self.calls.is_empty()
+            || self.has_provider_secret()
+        {
             return Exposure::Everything;
         }
 

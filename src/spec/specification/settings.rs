@@ -37,7 +37,8 @@ pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
             "refresh" if !may_be_text(view, field) => {
                 refuse(view, field, format!("$settings.refresh: {REFRESH}"));
             }
-            "refresh" => {}
+            // The modules are read before the package is loaded.
+            "refresh" | "modules" => {}
 
             "state" => {
                 for (part, problem) in state::wrong_parts(view, field, "$settings.state") {

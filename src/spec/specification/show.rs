@@ -38,6 +38,7 @@ impl Specification {
         expressions: &[String],
         showing: Showing,
     ) -> Result<Vec<String>, SpecErrors> {
+        self.carry_all()?;
         self.evaluate_with_secrets()?;
         self.view.evaluate()?;
         let shown = Shown {

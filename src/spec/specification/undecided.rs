@@ -139,7 +139,7 @@ impl<'a> OpenContainers<'a> {
             })
         };
         let nodes = match (reason, unknown) {
-            (Open::Node, Some(unknown)) => awaited(view, graph, unknown),
+            (Open::Node, Some(unknown)) => self.edges.past_calls(&awaited(view, graph, unknown)),
             (Open::Depends { on, tag }, _) => return forever(depends(&name, &on, tag), tag, true),
             _ => return forever(format!("{name} is not concrete"), false, true),
         };

@@ -21,9 +21,6 @@ use std::sync::Arc;
 /// The schemas of the types that were seen, by mode, source and type.
 pub(super) type Schemas = FxHashMap<(Mode, Name, Name), Arc<Block>>;
 
-/// A way to take the value at a path and a vertex out of the evaluator.
-type Take = fn(&mut Extract<'_>, &[Label], VId) -> Result<Body, SpecErrors>;
-
 /// The number of bodies that are cached for a later fill.
 const KEPT_BODIES: usize = 1024;
 
@@ -40,6 +37,11 @@ impl Specification {
         schema: &Schema,
     ) -> Result<Data, SpecErrors> {
         let number = self.number(address)?;
+        self.carry_to_node(number)?;
+        if let Some(node) = self.called_node(address) {
+            return self.calls.config(node, address);
+        }
+
         self.learn(number, schema);
         if let Some(node) = self.nodes.get(number) {
             let path = &self.links[number].path;
@@ -83,6 +85,13 @@ impl Specification {
         let number = self.providers.iter().position(|p| p.key == key);
         let number =
             number.ok_or_else(|| SpecErrors::one(format!("no provider is named {key}")))?;
+        self.carry_to_provider(number)?;
+        if let Some(provider) = self.calls.provider(key) {
+            return self
+                .calls
+                .provider_config(provider, &self.providers[number].address);
+        }
+
         let path = self.provider_paths[number].clone();
         let body = self.extract(&path, None, |e, path, v| e.body(path, v))?;
         let provider = &self.providers[number];
@@ -104,6 +113,7 @@ impl Specification {
     pub fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
         let number = self.outputs.iter().position(|o| o.address.as_str() == name);
         let number = number.ok_or_else(|| SpecErrors::one(format!("no output is named {name}")))?;
+        self.carry_to_output(number)?;
         let mut path = self.output_paths[number].clone();
         path.push(self.view.ev.string_label("value"));
         let body = self.extract(&path, None, |e, path, v| e.value_at(path, v));
@@ -134,6 +144,7 @@ impl Specification {
     /// Fails if one is not concrete for another reason.
     pub fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
         let number = self.number(address)?;
+        self.carry_to_node(number)?;
         let names = self.nodes[number].extras.lifecycle.triggers.clone();
         let list = lifecycle::triggers_path(&mut self.view, &self.links[number].path);
         let mut errors = SpecErrors::default();
@@ -206,6 +217,14 @@ impl Specification {
         data: &Data,
     ) -> Result<(), SpecErrors> {
         let number = self.number(address)?;
+        if *data != Data::Unknown {
+            self.carry_to_node(number)?;
+        }
+        self.calls.note_change(number);
+        if let Some(node) = self.called_node(address) {
+            return self.calls.fill(node, &schema.block, data);
+        }
+
         self.learn(number, schema);
         let filling = match (data, self.bodies.remove(&number)) {
             // Nothing is evaluated here, so that removing many values costs only one evaluation.
@@ -231,7 +250,11 @@ impl Specification {
 
     /// Removes the values that were filled in for a node.
     pub(super) fn empty(&mut self, address: &Address) {
+        if let Some(node) = self.called_node(address) {
+            self.calls.forget(node);
+        }
         if let Some(number) = self.numbers.get(address) {
+            self.calls.note_change(*number);
             let path = &self.links[*number].path;
             self.has_current_bodies &= !self.view.answer(path, Filling::Unknown);
         }
@@ -273,12 +296,12 @@ impl Specification {
     ///
     /// CUE can depend on the order of evaluation where a value is not concrete. So before that is
     /// reported, the whole package is evaluated from the start, in the order of its text.
-    fn extract(
+    pub(super) fn extract<T>(
         &mut self,
         path: &[Label],
         this: Option<usize>,
-        take: Take,
-    ) -> Result<Body, SpecErrors> {
+        take: impl Fn(&mut Extract<'_>, &[Label], VId) -> Result<T, SpecErrors> + Copy,
+    ) -> Result<T, SpecErrors> {
         self.check_unambiguous(path)?;
         let (mut body, met) = self.extract_once(path, this, take);
         if !self.view.ev.is_fresh() && (body.is_err() || met.failure) {
@@ -290,12 +313,12 @@ impl Specification {
         body.map_err(|errors| self.mask_errors(node.map_or(Scope::Data, Scope::Node), path, errors))
     }
 
-    fn extract_once(
+    fn extract_once<T>(
         &mut self,
         path: &[Label],
         this: Option<usize>,
-        take: Take,
-    ) -> (Result<Body, SpecErrors>, Met) {
+        take: impl Fn(&mut Extract<'_>, &[Label], VId) -> Result<T, SpecErrors> + Copy,
+    ) -> (Result<T, SpecErrors>, Met) {
         let v = match self.view.current(path) {
             Ok(v) => v,
             Err(errors) => return (Err(errors), Met::default()),
@@ -408,8 +431,8 @@ impl Specification {
     }
 }
 
-/// Converts a body to untyped data, for an output.
-fn plain(body: &Body, path: &str, errors: &mut SpecErrors) -> Data {
+/// Converts a body to untyped data, for an output or an input of a module.
+pub(super) fn plain(body: &Body, path: &str, errors: &mut SpecErrors) -> Data {
     let mut fail = |what: String| {
         errors.append(SpecErrors::one(format!("{path}: {what}")));
         Data::Null

@@ -42,7 +42,10 @@ impl Folder {
         });
         let extras = Extras {
             moves: Arc::clone(&outline.moves),
-            checked: outline.checked.as_ref().map(|nodes| found.addresses(nodes)),
+            checked: outline
+                .checked
+                .as_ref()
+                .map(|edges| found.addresses(&edges.nodes)),
             waiting_imports: outline.waiting_imports.clone(),
             types: requirements
                 .values()
@@ -201,24 +204,7 @@ impl Numbered {
             let shared = types
                 .entry((node.kind.clone(), node.provider))
                 .or_insert_with(|| Arc::new(self.resource_type(node)));
-            let extras = NodeExtras {
-                lifecycle: lifecycle(node),
-                awaited: node.awaited.clone(),
-                may_fail: node.is_in_check,
-                ..NodeExtras::default()
-            };
-            Arc::new(NodeDecl {
-                address: node.address.clone(),
-                mode: if node.category == Category::Data {
-                    Mode::Data
-                } else {
-                    Mode::Managed
-                },
-                resource_type: Arc::clone(shared),
-                imports: node.is_imported,
-                position: Some(node.position.clone()),
-                extras: extras.into(),
-            })
+            Arc::new(node_declaration(node, Arc::clone(shared)))
         };
         self.recorded().map(declare).collect()
     }
@@ -265,6 +251,27 @@ impl Numbered {
             policies,
             ..Counts::default()
         }
+    }
+}
+
+pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) -> NodeDecl {
+    let extras = NodeExtras {
+        lifecycle: lifecycle(node),
+        awaited: node.awaited.clone(),
+        may_fail: node.is_in_check,
+        ..NodeExtras::default()
+    };
+    NodeDecl {
+        address: node.address.clone(),
+        mode: if node.category == Category::Data {
+            Mode::Data
+        } else {
+            Mode::Managed
+        },
+        resource_type,
+        imports: node.is_imported,
+        position: Some(node.position.clone()),
+        extras: extras.into(),
     }
 }
 

@@ -13,27 +13,27 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The digests by path, or `None` once the first evaluation is over.
 type Digests = Option<BTreeMap<String, String>>;
 
-pub(super) struct Watched {
+pub(crate) struct Watched {
     inner: Arc<dyn Host>,
     digests: Mutex<Digests>,
 }
 
 impl Watched {
-    pub(super) fn new(inner: Arc<dyn Host>) -> Self {
+    pub(crate) fn new(inner: Arc<dyn Host>) -> Self {
         Self {
             inner,
             digests: Mutex::new(Some(BTreeMap::new())),
         }
     }
 
-    pub(super) fn keep_only_configuration(&self) {
+    pub(crate) fn keep_only_configuration(&self) {
         if let Some(digests) = &mut *self.digests() {
             digests.retain(|path, _| is_configuration_file(path));
         }
     }
 
     /// Stops watching, and returns the digests.
-    pub(super) fn finish(&self) -> BTreeMap<String, String> {
+    pub(crate) fn finish(&self) -> BTreeMap<String, String> {
         self.digests().take().unwrap_or_default()
     }
 

@@ -8,6 +8,7 @@ use crate::fill::{Filling, STATE};
 use crate::generate::PRAVO_TEXT;
 use crate::graph::Hit;
 use crate::lifecycle::IMPORT;
+use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::kind::Kind;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
@@ -21,10 +22,14 @@ use pravo_cue::syntax::source::Pos;
 const KINDS_WITHOUT_ANSWER: [&str; 3] = ["provider", "output", "policy"];
 
 /// For a kind, the field that is its answer, whatever type the text gives it.
-const RESULTS: [(&str, &str); 2] = [("call", "result"), ("remote_outputs", "outputs")];
+const RESULTS: [(&str, &str); 3] = [
+    ("module", "outputs"),
+    ("call", "result"),
+    ("remote_outputs", "outputs"),
+];
 
 /// The fields of a node that are meant for pravo and that no provider answers.
-const META_FIELDS: [&str; 4] = [DEPENDS_ON, LIFECYCLE, IMPORT, "$from"];
+const META_FIELDS: [&str; 5] = [DEPENDS_ON, LIFECYCLE, IMPORT, "$from", "$providers"];
 
 impl View {
     /// Makes what nodes leave open unknown until they answer. Call it before any evaluation.
@@ -60,11 +65,38 @@ impl View {
             self.ev.set_answer(node, None);
             self.answers.remove(path);
         } else {
-            let value = self.expression(&filling, node, Label::NONE);
+            let value = match &filling {
+                Filling::Struct(fields) if self.calls.contains(path) => {
+                    self.answer_of_call(path, fields)
+                }
+                _ => self.expression(&filling, node, Label::NONE),
+            };
             self.ev.set_answer(node, Some(value));
             self.answers.insert(path.to_vec(), filling);
         }
         true
+    }
+
+    /// Returns the answer of a call as an expression. Its `outputs` has an address of its own, so
+    /// that an unknown names the one output that it waits for.
+    fn answer_of_call(&mut self, call: &[Label], fields: &[(String, Filling)]) -> XId {
+        let mut values = Vec::new();
+        for (name, filling) in fields {
+            let label = self.ev.string_label(name);
+            let address = self.ev.address(&[call, &[label]].concat());
+            values.push((label, self.expression(filling, address, Label::NONE)));
+            // This outdates the unknowns of the earlier answer.
+            self.ev.set_answer(address, None);
+        }
+        self.ev.data_struct(&values)
+    }
+
+    /// Returns the unknown that decides if a path which does not exist will come, if there is one.
+    pub(crate) fn unknown_of_absent(&mut self, path: &[Label]) -> Option<ErrId> {
+        let length = (0..path.len()).rfind(|length| self.exists(&path[..*length]))?;
+        let v = self.vertex(&path[..length])?;
+        let whole = self.ev.stored_unknown(v).filter(|_| !self.is_partial(v));
+        whole.or_else(|| self.ev.unknown_field(self.ev.chosen(v), path[length], None))
     }
 
     /// Returns the path of the attribute that a hit reads, directly or through `$state`.

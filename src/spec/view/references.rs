@@ -110,6 +110,12 @@ impl View {
         found
     }
 
+    /// Returns the references in the `$depends_on` of the struct at a path.
+    pub(crate) fn depends_on(&mut self, path: &[Label]) -> Vec<Reference<Label>> {
+        let list = [path, &[self.ev.string_label(DEPENDS_ON)]].concat();
+        self.listed(&list)
+    }
+
     /// Returns the references of a list's elements. An element that is a plain reference gives only
     /// that.
     fn listed(&mut self, path: &[Label]) -> Vec<Reference<Label>> {

@@ -1,7 +1,7 @@
 //! Checks the conditions, also those of parts that no changed node reads.
 
-use super::Evaluation;
 use super::frame::Frame;
+use super::{Edges, Evaluation};
 use crate::configuration::ROOT;
 use crate::error::{Errors, Result};
 use crate::module::condition::Condition;
@@ -83,8 +83,8 @@ impl Evaluation {
         Ok(())
     }
 
-    /// Returns the nodes that [`Evaluation::check`] reads, or `None` if it has nothing to do.
-    pub(super) fn checked_nodes(&self) -> Option<Vec<usize>> {
+    /// Returns the dependencies of [`Evaluation::check`], or `None` if it has nothing to do.
+    pub(super) fn edges_of_checks(&self) -> Option<Edges> {
         let mut symbols = Vec::from_iter(
             self.checked_items()
                 .map(|(instance, item)| self.symbol(instance, item)),
@@ -111,7 +111,7 @@ impl Evaluation {
             depth: 0,
             is_whole: true,
         }));
-        (!symbols.is_empty()).then(|| self.edges(ROOT, &reach, &[]).nodes)
+        (!symbols.is_empty()).then(|| self.edges(ROOT, &reach, &[]))
     }
 
     /// Evaluates every variable, local and output in the trace. The error of one that reads a node
@@ -139,7 +139,7 @@ impl Evaluation {
             let reads_nodes = || self.reads_nodes(self.symbol(instance, item));
             match item {
                 // A plan evaluates those that it covers anyway.
-                Item::Output(_) if instance == ROOT => false,
+                Item::Output(_) if self.is_outermost(instance) => false,
                 _ if self.doubtful.contains(&(instance, item)) => true,
                 Item::Check(_) => true,
                 Item::Resource(index) => text.resources[index].conditions().next().is_some(),
@@ -169,6 +169,10 @@ impl Evaluation {
             .graph
             .reach(symbol)
             .iter()
-            .any(|it| matches!(it.block.item, Item::Resource(_)))
+            .any(|it| match it.block.item {
+                Item::Resource(_) => true,
+                Item::Given(index) => !self.is_constant_input(index),
+                _ => false,
+            })
     }
 }

@@ -23,6 +23,8 @@ pub struct Edges {
     /// The undecided blocks that it depends on, by their indexes in [`Evaluation::undecided`],
     /// sorted.
     pub undecided: Vec<usize>,
+    /// The inputs of a [`Callable`](crate::Callable) module that it reads.
+    pub inputs: BTreeSet<usize>,
 }
 
 /// A search for the instances of reached blocks.
@@ -43,7 +45,12 @@ impl Evaluation {
         let mut passed = FxHashSet::default();
 
         let mut open = Vec::from_iter(reach.iter().map(|reached| (instance, *reached)));
+        let mut inputs = BTreeSet::new();
         while let Some((from, reached)) = open.pop() {
+            if let Item::Given(index) = reached.block.item {
+                inputs.insert(index);
+                continue;
+            }
             for instance in search.modules(from, reached) {
                 let Item::Resource(index) = reached.block.item else {
                     search.note_if_undecided(instance, reached.block.item);
@@ -70,6 +77,7 @@ impl Evaluation {
         Edges {
             nodes,
             undecided: search.undecided.into_iter().collect(),
+            inputs,
         }
     }
 

@@ -136,7 +136,7 @@ impl Evaluation {
         errors: &mut Errors,
     ) -> Expansion {
         let edges = self.edges_of(instance, item, &[]);
-        let mut waits_for = edges.nodes;
+        let mut waits_for = edges.nodes.clone();
         waits_for.retain(|node| self.resource_of(*node).category != Category::Ephemeral);
         waits_for.extend(
             edges
@@ -152,10 +152,12 @@ impl Evaluation {
             .map(|it| self.objects.get(&self.tree.nodes[*it].address))
             .collect();
         let (address, span) = self.place_of_keys(instance, item);
-        if let Some(objects) = objects.filter(|_| edges.undecided.is_empty()) {
+        let waits_for_caller = edges.inputs.iter().any(|it| self.input(*it).has_unknown());
+        if let Some(objects) = objects.filter(|_| edges.undecided.is_empty() && !waits_for_caller) {
             let is_hopeless = || {
                 !objects.iter().any(|it| it.has_unknown())
-                    && self.configuration().require_values().is_ok()
+                    && (self.configuration().is_called()
+                        || self.configuration().require_values().is_ok())
             };
             if let Some(error) = failure.or_else(|| is_hopeless().then(never_known)) {
                 errors.add(
@@ -170,6 +172,7 @@ impl Evaluation {
             address,
             position: span.start(),
             waits_for,
+            edges,
         });
         Expansion::Undecided(self.tree.undecided.len() - 1)
     }

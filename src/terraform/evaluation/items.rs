@@ -29,6 +29,9 @@ impl Evaluation {
         let frame = Frame::of_item(self, instance, item);
 
         match item {
+            Item::Given(index) if instance == ROOT && self.configuration().is_called() => {
+                Ok(self.input(index))
+            }
             Item::Given(index) => self.given(instance, index),
             Item::Variable(index) => {
                 for validation in &text.variables[index].validations {
@@ -37,7 +40,9 @@ impl Evaluation {
                 self.item(instance, Item::Given(index))
             }
             Item::Local(index) => evaluate(&text.locals[index], &frame),
-            Item::Output(index) => output(&text.outputs[index], &frame, instance == ROOT),
+            Item::Output(index) => {
+                output(&text.outputs[index], &frame, self.is_outermost(instance))
+            }
             Item::ResourceKeys(_) | Item::CallKeys(_) => {
                 keys(self.repeat(instance, item).expression(), &frame)
             }

@@ -25,8 +25,8 @@ pub struct Outline {
     pub providers: Vec<Provider>,
     /// The outputs of the root.
     pub outputs: Vec<Output>,
-    /// The nodes that [`Evaluation::check`] reads, or `None` if it has nothing to do.
-    pub checked: Option<Vec<usize>>,
+    /// The dependencies of [`Evaluation::check`], or `None` if it has nothing to do.
+    pub checked: Option<Edges>,
     /// The IDs of the imports into undecided blocks. One that is not known is `None`.
     pub waiting_imports: Vec<Option<String>>,
     /// The rules for the records that are not declared.
@@ -120,7 +120,7 @@ impl Evaluation {
             nodes,
             providers: self.providers(),
             outputs: self.outputs(),
-            checked: self.checked_nodes(),
+            checked: self.edges_of_checks(),
             waiting_imports,
             moves: Arc::clone(&self.program.moves),
         })

@@ -1,7 +1,7 @@
 //! The instances of modules, resources and providers, and their names.
 
-use super::Evaluation;
 use super::frame::Owner;
+use super::{Edges, Evaluation};
 use crate::module::Module;
 use crate::module::names::Item;
 use crate::module::resource::Category;
@@ -66,6 +66,8 @@ pub struct Undecided {
     pub position: Position,
     /// The nodes whose objects may decide it, sorted.
     pub waits_for: Vec<usize>,
+    /// The dependencies of that argument.
+    pub edges: Edges,
 }
 
 impl ModuleInstance {

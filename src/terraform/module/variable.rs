@@ -26,6 +26,7 @@ const RESERVED: [&str; 9] = [
 pub(crate) struct Variable {
     pub(crate) name: String,
     pub(crate) span: Span,
+    pub(crate) description: String,
     constraint: Option<Constraint>,
     pub(crate) marks: Marks,
     is_nullable: bool,
@@ -47,6 +48,7 @@ impl Variable {
         let mut variable = Self {
             name,
             span: block.span,
+            description: body.take_text("description")?.unwrap_or_default(),
             constraint: body
                 .take("type")
                 .map(|it| Constraint::read(&it.unquoted()?))
@@ -66,7 +68,6 @@ impl Variable {
             variable.default = Some(value.map_err(|error| error.at(default.span()))?);
         }
 
-        body.take_text("description")?;
         body.finish()?;
         Ok(variable)
     }
@@ -98,12 +99,16 @@ impl Variable {
 
     /// Returns the value that it has when it is given none. Without a default that is unknown.
     pub(crate) fn fallback(&self) -> Value {
-        self.default.clone().unwrap_or_else(|| {
-            let kind = self
-                .constraint
-                .as_ref()
-                .map_or(Type::Dynamic, |it| types::plain(&it.kind));
-            Value::unknown(kind).marked(self.marks)
-        })
+        self.default.clone().unwrap_or_else(|| self.unknown())
+    }
+
+    pub(crate) fn unknown(&self) -> Value {
+        Value::unknown(types::plain(self.kind())).marked(self.marks)
+    }
+
+    pub(crate) fn kind(&self) -> &Type {
+        self.constraint
+            .as_ref()
+            .map_or(&Type::Dynamic, |it| &it.kind)
     }
 }

@@ -6,7 +6,7 @@
 
 use super::uses::items;
 use crate::codes;
-use crate::configuration::Configuration;
+use crate::configuration::{Configuration, ROOT};
 use crate::error::{Error, Result};
 use crate::module::names::Item;
 use crate::module::resource::Category;
@@ -45,7 +45,7 @@ pub(super) enum Need {
     Changes,
 }
 
-/// A block that an item reaches: a resource, or the keys of a call.
+/// A block that an item reaches: a resource, the keys of a call, or an input from another language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct Reached {
     pub(crate) block: Symbol,
@@ -131,7 +131,10 @@ impl Graph {
         {
             let depth = depth_of(*written_in).min(depth_of(symbol.module));
             let mut is_whole = *need != Need::Value;
-            if matches!(symbol.item, Item::Resource(_) | Item::CallKeys(_)) {
+            let is_input = configuration.is_called()
+                && symbol.module == ROOT
+                && matches!(symbol.item, Item::Given(_));
+            if is_input || matches!(symbol.item, Item::Resource(_) | Item::CallKeys(_)) {
                 all.insert(Reached {
                     block: *symbol,
                     depth,

@@ -43,7 +43,7 @@ pub(super) fn blocks(
     let mut all = Vec::new();
     for (module, called) in configuration.modules.iter().enumerate() {
         for (index, provider) in called.text.providers.iter().enumerate() {
-            if module != ROOT && provider.is_empty() {
+            if (module != ROOT || configuration.is_called()) && provider.is_empty() {
                 continue;
             }
             check_single_instance(configuration, module)
@@ -69,11 +69,11 @@ pub(super) fn blocks(
         }
     }
 
-    for source in schemas.keys() {
-        let name = ProviderName {
-            source: source.clone(),
-            ..ProviderName::default()
-        };
+    let defaults = schemas.keys().map(|source| ProviderName {
+        source: source.clone(),
+        ..ProviderName::default()
+    });
+    for name in defaults.chain(aliases_of_caller(configuration)) {
         if all.iter().all(|it| it.name != name) {
             all.push(ProviderBlock {
                 name,
@@ -84,6 +84,23 @@ pub(super) fn blocks(
 
     check_keys(configuration, &all)?;
     Ok(all)
+}
+
+/// Returns the configurations that a module asks of a caller in another language.
+fn aliases_of_caller(configuration: &Configuration) -> Vec<ProviderName> {
+    if !configuration.is_called() {
+        return Vec::new();
+    }
+    let text = configuration.text(ROOT);
+    let required = text.required_providers.values().flat_map(|it| &it.aliases);
+    let names = required
+        .map(|it| &it.name)
+        .chain(text.providers.iter().map(|it| &it.name));
+    Vec::from_iter(names.map(|name| ProviderName {
+        source: text.source_of(&name.provider),
+        alias: name.alias.clone(),
+        ..ProviderName::default()
+    }))
 }
 
 /// Refuses two configurations that records could not tell apart.

@@ -46,7 +46,7 @@ pub(super) fn instances(
 
 /// Returns true if the provider at `copy` has the configuration of the one at `origin`, whatever
 /// values are still to come.
-fn adds_nothing(view: &mut View, copy: &Path, origin: &Path) -> bool {
+pub(crate) fn adds_nothing(view: &mut View, copy: &Path, origin: &Path) -> bool {
     let mut stack: Vec<Path> = vec![Vec::new()];
     while let Some(below) = stack.pop() {
         let paths = [copy, origin].map(|top| [&top[..], &below].concat());

@@ -2,7 +2,7 @@
 
 use super::compare::scalar;
 use super::{Scope, Secrecy, SecretPart, Source, Specification, secret};
-use crate::SpecErrors;
+use crate::{Ephemeral, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_state::{Address, AttributePath, Block, Data};
 
@@ -30,8 +30,10 @@ impl Specification {
         let Ok(number) = self.number(address) else {
             return SensitiveInputs::default();
         };
+        if self.links[number].part.is_some() {
+            return self.calls.sensitive_inputs(address);
+        }
         let top = self.links[number].path.clone();
-
         let mut parts = self.secret_parts(Secrecy::Sensitive, Scope::Node(number), &top);
         parts.retain(|part| !(part.is_own_source() && self.is_declared(&part.sources[0])));
         self.inputs_of(&top, parts)
@@ -51,6 +53,9 @@ impl Specification {
         let Some(number) = self.providers.iter().position(|p| p.key == key) else {
             return SensitiveInputs::default();
         };
+        if self.calls.provider(key).is_some() {
+            return self.calls.sensitive_inputs(&self.providers[number].address);
+        }
         let top = self.provider_paths[number].clone();
         let parts = self.secret_parts(secrecy, Scope::Data, &top);
         self.inputs_of(&top, parts)
@@ -111,6 +116,11 @@ impl Specification {
     /// sensitive.
     pub(super) fn is_declared(&self, source: &Source) -> bool {
         source.node.is_some_and(|number| {
+            if let Some(Ephemeral::OfCall { is_sensitive, .. }) =
+                self.ephemeral(number).map(|it| &it.what)
+            {
+                return *is_sensitive;
+            }
             number >= self.nodes.len()
                 || self.block_of(number).is_some_and(|block| {
                     self.test_attribute(number, &source.path, |names| {

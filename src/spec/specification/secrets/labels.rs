@@ -4,12 +4,12 @@
 
 use super::compare::{Comparison, member};
 use super::{Scope, Secrecy, Source, Specification};
-use crate::view::{Path, View};
+use crate::view::View;
 use crate::{Position, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::reference::Part;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Address, Step};
+use pravo_state::Address;
 use std::collections::BTreeSet;
 
 impl Specification {
@@ -46,7 +46,7 @@ impl Specification {
         self.with_shadow(Secrecy::Any, |comparison| {
             comparison.evaluate_shadow();
             addresses.retain(|address| {
-                let path = path_of(comparison.shadow, address);
+                let path = comparison.shadow.path_of(address);
                 comparison.sources_of_missing(&path).is_empty() || comparison.is_plain(&path)
             });
         });
@@ -61,7 +61,12 @@ impl Comparison<'_> {
     }
 
     fn check_address(&mut self, number: usize) -> Result<(), SpecErrors> {
-        let path = self.spec.links[number].path.clone();
+        // A module checks the keys inside it.
+        let links = &self.spec.links[number];
+        let path = links
+            .part
+            .map_or(&links.path, |part| self.spec.calls.path_of(part))
+            .clone();
         if self.shadow.exists(&path) {
             return Ok(());
         }
@@ -139,12 +144,4 @@ fn possible_fields(shadow: &mut View, structs: Vec<VId>, label: Label) -> Vec<VI
         }
     }
     fields
-}
-
-fn path_of(view: &mut View, address: &Address) -> Path {
-    let label = |step| match step {
-        Step::Field(name) => view.ev.string_label(&name),
-        Step::Index(index) => Label::index_of(index),
-    };
-    address.steps().into_iter().map(label).collect()
 }

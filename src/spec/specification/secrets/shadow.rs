@@ -85,8 +85,30 @@ impl Comparison<'_> {
         }
     }
 
+    fn withhold_ephemeral_outputs(&mut self, call: &[Label], answer: &mut Filling) {
+        let Some(Filling::Struct(outputs)) = field_mut(answer, "outputs") else {
+            return;
+        };
+        for (name, value) in outputs {
+            let labels = ["outputs", name].map(|it| self.spec.view.ev.string_label(it));
+            let number = self
+                .spec
+                .graph
+                .node_of(&[call, &labels].concat(), &self.spec.view);
+            if number
+                .and_then(|it| self.spec.ephemeral(it))
+                .is_some_and(|it| self.secrecy.covers_all_of(&it.what))
+            {
+                *value = Filling::Unknown;
+            }
+        }
+    }
+
     fn answer_without_secrets(&mut self, node: &[Label]) -> Filling {
         let mut answer = self.spec.view.answer_at(node).clone();
+        if self.spec.view.calls.contains(node) {
+            self.withhold_ephemeral_outputs(node, &mut answer);
+        }
         if !self.secrecy.covers_sensitive_attributes() {
             return answer;
         }

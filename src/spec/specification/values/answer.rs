@@ -16,6 +16,9 @@ impl Specification {
     /// an answer has to be checked with [`Self::fill`] even if nothing reads it. It is known once
     /// [`Self::evaluate_config`] has evaluated the node.
     pub fn has_open_constraints(&self, address: &Address) -> bool {
+        if let Some(node) = self.called_node(address) {
+            return self.calls.has_postconditions(node);
+        }
         let number = self.number(address);
         number.is_ok_and(|number| self.links[number].has_open_constraints)
     }

@@ -1,0 +1,84 @@
+//! Lists all that a package imports, even if some of it does not exist yet or has errors.
+
+use super::Parts;
+use crate::disk::Disk;
+use crate::heads::{Head, preambles};
+use crate::module::{self, Module};
+use crate::path;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::Evaluator;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The directory of a package, and the highest directory whose files may belong to it too.
+type Place = (String, String);
+
+/// Returns the import paths of the package in a directory, and of all that it imports in turn.
+/// Generated packages are not looked into. `cache` is the module cache.
+pub fn imports(disk: &Disk, dir: &Path, cache: Option<&Path>) -> BTreeSet<String> {
+    let start = path::clean(&dir.to_string_lossy());
+    let cache = cache.map(|it| path::clean(&it.to_string_lossy()));
+    let module = module::find(
+        &mut Evaluator::new(Arc::new(StandardLibrary)),
+        disk,
+        &start,
+        false,
+    )
+    .ok()
+    .flatten();
+    let top = module.as_ref().map_or(&start, |it| &it.root).clone();
+
+    let mut found = BTreeSet::new();
+    let mut open = vec![(start, top)];
+    while let Some(place) = open.pop() {
+        for import in files(disk, &place).into_iter().flat_map(|it| it.imports) {
+            let parts = Parts::of(&import);
+            if found.insert(import)
+                && let Some(module) = &module
+            {
+                open.extend(places(module, &parts, cache.as_deref()));
+            }
+        }
+    }
+    found
+}
+
+fn places(module: &Module, parts: &Parts, cache: Option<&str>) -> Vec<Place> {
+    let own = module
+        .own_directory(parts)
+        .map(|it| (it, module.root.clone()));
+    let [_generated, vendored @ ..] = module.vendored_directories(parts);
+    let in_dependency = module
+        .dependency_with(parts)
+        .and_then(|(dependency, rest)| {
+            let root = module.root_of(dependency, cache)?;
+            Some((path::join(&root, rest), root))
+        });
+    own.into_iter()
+        .chain(vendored.map(|it| (it.clone(), it)))
+        .chain(in_dependency)
+        .collect()
+}
+
+/// Returns the files of a directory, and those of the same package above it.
+fn files(disk: &Disk, (directory, top): &Place) -> Vec<Head> {
+    let read = |directory: &Path| {
+        preambles(disk, directory)
+            .into_iter()
+            .filter(Head::takes_part)
+    };
+    let mut files = Vec::from_iter(read(directory.as_ref()));
+    let packages = BTreeSet::from_iter(files.iter().filter_map(|it| it.package.clone()));
+
+    let above = Path::new(directory)
+        .ancestors()
+        .skip(1)
+        .take_while(|it| it.starts_with(top));
+    files.extend(above.flat_map(read).filter(|it| {
+        it.package
+            .as_ref()
+            .is_some_and(|name| packages.contains(name))
+    }));
+    files
+}
