@@ -104,6 +104,11 @@ impl std::fmt::Debug for Evaluator {
 }
 
 impl Evaluator {
+    /// Returns true if its library has a package with this import path.
+    pub fn has_standard_package(&self, path: &str) -> bool {
+        self.library.package(path).is_some()
+    }
+
     /// Creates an evaluator without packages. `library` provides the standard packages.
     pub fn new(library: Arc<dyn Library>) -> Evaluator {
         let mut evaluator = Evaluator {

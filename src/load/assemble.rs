@@ -146,7 +146,10 @@ impl Set {
                     continue;
                 };
                 let first = path.split('/').next().unwrap_or("");
-                if !first.contains('.') && !standard_exists(&path) {
+                if !first.contains('.')
+                    && !standard_exists(&path)
+                    && !ev.has_standard_package(&path)
+                {
                     let text = if path.contains('.') {
                         let importer = &instance.import_path;
                         format!("package \"{path}\" imported but not defined in {importer}")

@@ -1,6 +1,10 @@
 //! The counterparts of Terraform's functions, for advice and for `adopt`.
 
-use crate::generate::{FUNCTIONS_IMPORT, FUNCTIONS_TEXT};
+pub(crate) mod package;
+
+pub use pravo_terraform::pure::exists as is_in_package;
+
+use crate::generate::FUNCTIONS_IMPORT;
 
 /// The name of the call that pads a number for `format`. No function of Terraform can have it.
 pub const PRINTF: &str = "%d";
@@ -90,7 +94,7 @@ pub(crate) fn instead_of(name: &str) -> Option<String> {
                         @embed(file=\"a.txt\",type=text); \"text/template\" fills in a template";
             return Some(text.to_owned());
         }
-        _ if FUNCTIONS_TEXT.contains(&format!("\n#{name}:")) => {
+        _ if is_in_package(name) && STANDARD.iter().all(|(known, ..)| *known != name) => {
             return Some(format!(
                 "import \"{FUNCTIONS_IMPORT}\" and write (terraform.#{name} & {{args: […]}}).result"
             ));

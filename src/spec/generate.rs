@@ -18,6 +18,7 @@ use pravo_state::{Function, Mode, ProviderSchema, Schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
@@ -38,14 +39,8 @@ pub const PRAVO_TEXT: &str = include_str!("generate/pravo.cue");
 /// The import path of the package with Terraform's functions.
 pub const FUNCTIONS_IMPORT: &str = "pravo.dev/terraform";
 
-/// The text of that package.
+/// The part of that package that is written in CUE.
 pub(crate) const FUNCTIONS_TEXT: &str = include_str!("generate/terraform.cue");
-
-/// The import path and the text of each package that is part of pravo.
-const BUILT_IN: [(&str, &str); 2] = [
-    (PRAVO_IMPORT, PRAVO_TEXT),
-    (FUNCTIONS_IMPORT, FUNCTIONS_TEXT),
-];
 
 /// The flag on `$type` which says that nested attributes of flat types allow null. Packages
 /// that were generated without it are still in use.
@@ -54,8 +49,12 @@ pub(crate) const NULLABLE: &str = "nullable";
 /// The directory of generated packages, relative to a module.
 const DIRECTORY: &str = "cue.mod/gen";
 
-/// The file of a schema, beside the CUE text.
-const SCHEMA_FILE: &str = "schema.json";
+/// The file of a schema, beside the CUE text. It is JSON, but `cue lsp` would parse a file with
+/// that ending.
+const SCHEMA_FILE: &str = "schema.pravo";
+
+/// The name that earlier releases gave that file. It is read until `init` replaces it.
+pub const EARLIER_SCHEMA_FILE: &str = "schema.json";
 
 /// A file to write, relative to a root.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +83,8 @@ const FORMAT: u32 = 1;
 
 /// Returns the files of the built-in packages, for editors and the `cue` command.
 pub fn built_in_files() -> [GeneratedFile; 2] {
-    BUILT_IN.map(|(import, text)| {
+    let functions = crate::functions::package::text_with_signatures();
+    [(PRAVO_IMPORT, PRAVO_TEXT), (FUNCTIONS_IMPORT, &functions)].map(|(import, text)| {
         let name = import.rsplit('/').next().unwrap_or(import);
         GeneratedFile {
             path: format!("{DIRECTORY}/{import}/{name}.cue"),
@@ -94,10 +94,14 @@ pub fn built_in_files() -> [GeneratedFile; 2] {
 }
 
 /// Returns the built-in packages, in the form in which the loader takes them.
-pub(crate) fn built_in_packages<P: From<&'static str>, T: From<&'static str>>() -> Vec<(P, T)> {
-    BUILT_IN
-        .map(|(import, text)| (import.into(), text.into()))
-        .into()
+pub(crate) fn built_in_packages() -> Vec<(Cow<'static, str>, Cow<'static, str>)> {
+    vec![
+        (PRAVO_IMPORT.into(), PRAVO_TEXT.into()),
+        (
+            FUNCTIONS_IMPORT.into(),
+            crate::functions::package::text().into(),
+        ),
+    ]
 }
 
 /// Generates the files of a provider's package. The provider's own file is first, and the schema is
@@ -149,9 +153,18 @@ pub fn stored_schema(
 /// # Errors
 /// Fails if `source` is not a valid source address.
 pub fn schema_path(root: &Path, source: &str) -> Result<PathBuf, String> {
-    Ok(generated_directory(root)
-        .join(import_path(source)?)
-        .join(SCHEMA_FILE))
+    Ok(schema_in(
+        &generated_directory(root).join(import_path(source)?),
+    ))
+}
+
+fn schema_in(package: &Path) -> PathBuf {
+    let earlier = package.join(EARLIER_SCHEMA_FILE);
+    if earlier.is_file() {
+        earlier
+    } else {
+        package.join(SCHEMA_FILE)
+    }
 }
 
 fn generated_directory(root: &Path) -> PathBuf {
@@ -168,7 +181,7 @@ pub fn generated_sources(root: &Path) -> Vec<String> {
     let (mut sources, mut open) = (Vec::new(), vec![names::PREFIX.to_owned()]);
     while let Some(path) = open.pop() {
         let directory = generated.join(&path);
-        if directory.join(SCHEMA_FILE).is_file() {
+        if schema_in(&directory).is_file() {
             sources.extend(source_of_import(path.trim_end_matches('/')));
         } else if path.matches('/').count() < 5 {
             let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();

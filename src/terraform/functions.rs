@@ -12,12 +12,14 @@ mod encodings;
 pub(crate) mod files;
 mod format;
 mod glob;
+mod gzip;
 pub(crate) mod json;
 mod lists;
 mod maps;
 mod networks;
 mod numbers;
 mod patterns;
+pub mod pure;
 mod sets;
 mod strings;
 pub(crate) mod tfvars;
@@ -61,7 +63,7 @@ pub(crate) fn find(name: &str) -> Result<&'static Function> {
     TABLE.0.get(name).ok_or_else(|| match name {
         "list" | "map" => Error::invalid(format!("the function {name} was removed"))
             .with_help(format!("use to{name}")),
-        "base64gzip" => Error::unsupported(&format!("the function {name}")),
+
         _ => Error::new(codes::UNSUPPORTED, format!("there is no function {name}"))
             .suggesting(name, TABLE.0.keys().map(String::as_str)),
     })
@@ -269,7 +271,7 @@ impl Function {
 
         let call = Call {
             arguments,
-            host: scope.host(),
+
             scope,
             site,
         };

@@ -43,6 +43,7 @@ mod value;
 pub use called::{Callable, Parameter, Passed, PassedProvider};
 pub use configuration::{Assignment, Backend, Configuration, Inputs};
 pub use evaluation::Evaluation;
+pub use functions::pure;
 pub use host::{CallError, FileKind, Host, Installation, RemoteModule, Requirement};
 pub use limits::MAX_BYTES;
 pub use module::files::is_configuration_file;

@@ -7,7 +7,7 @@ use crate::code::{Code, PRIMARY, Shape, call, member, quote};
 use crate::providers::Instance;
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
-use pravo_spec::functions::{PRINTF, STANDARD};
+use pravo_spec::functions::{PRINTF, STANDARD, is_in_package};
 use pravo_spec::generate::Category;
 use pravo_state::Type;
 
@@ -97,7 +97,7 @@ impl Scope<'_> {
         let other = match name {
             "concat" => Some("_>0"),
             "min" | "max" => Some("n>n"),
-            _ => own,
+            _ => own.or(is_in_package(name).then_some("_>_")),
         };
         let Some((letters, result)) = standard
             .map(|it| it.1)

@@ -1,7 +1,7 @@
 //! The files that `pravo init` writes: those of the module that a root belongs to.
 
 use crate::error::Error;
-use pravo_spec::generate::{GeneratedFile, is_part};
+use pravo_spec::generate::{EARLIER_SCHEMA_FILE, GeneratedFile, is_part};
 use pravo_spec::{module_directory, root_package};
 use std::collections::BTreeSet;
 use std::fs;
@@ -109,7 +109,12 @@ impl Module {
             for entry in fs::read_dir(&directory).map_err(unreadable)? {
                 let entry = entry.map_err(unreadable)?;
                 let path = entry.path();
-                if entry.file_name().to_str().is_some_and(is_part) && !kept.contains(&path) {
+                if entry
+                    .file_name()
+                    .to_str()
+                    .is_some_and(|name| is_part(name) || name == EARLIER_SCHEMA_FILE)
+                    && !kept.contains(&path)
+                {
                     fs::remove_file(&path)
                         .map_err(|error| format!("cannot remove {}: {error}", self.shown(&path)))?;
                     changed.insert(directory.clone());

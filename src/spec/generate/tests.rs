@@ -120,7 +120,7 @@ fn types_whose_names_are_no_good_file_names_stand_with_the_provider() {
         .iter()
         .map(|file| file.path.rsplit('/').next().unwrap())
         .collect();
-    assert_eq!(names, ["y.cue", "a_test.resource.cue", "schema.json"]);
+    assert_eq!(names, ["y.cue", "a_test.resource.cue", "schema.pravo"]);
     assert!(is_part(names[1]) && !is_part(names[0]) && !is_part(names[2]));
     let main = String::from_utf8(files[0].bytes.clone()).unwrap();
     for label in ["Big", "\"b.c\"", "\"_d\""] {

@@ -1,6 +1,6 @@
 //! Fits the memory limit of an evaluation to what the process may use.
 
-use pravo_cue::builtin::StandardLibrary;
+use crate::functions::package::Builtins;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::limit::Limits;
 use rustix::process::{Resource, getrlimit};
@@ -17,7 +17,7 @@ pub(super) fn evaluator() -> Evaluator {
     let allowed = [Resource::As, Resource::Data].map(|resource| getrlimit(resource).current);
     let shares = allowed.into_iter().flatten().map(|bytes| bytes / SHARE);
     let bytes = shares.fold(limits.bytes, u64::min);
-    let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+    let mut ev = Evaluator::new(Arc::new(Builtins));
     ev.set_limits(Limits { bytes, ..limits });
     ev
 }

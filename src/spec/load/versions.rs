@@ -6,12 +6,12 @@
 
 use super::{package_with, provider_imports};
 use crate::discover::{Found, Kind, discover_despite_errors};
+use crate::functions::package::Builtins;
 use crate::generate::{built_in_packages, module_import, module_of_import, package_name};
 use crate::settings::Part;
 use crate::specification::{Answers, text_of};
 use crate::view::View;
 use crate::{LoadOptions, SpecErrors};
-use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::limit::Limits;
@@ -104,7 +104,7 @@ pub(super) fn evaluate_early(
     options: &LoadOptions,
     generated: &Generated,
 ) -> Result<Option<(View, Vec<Found>)>, SpecErrors> {
-    let mut ev = Evaluator::new(Arc::new(StandardLibrary));
+    let mut ev = Evaluator::new(Arc::new(Builtins));
     ev.set_limits(Limits {
         steps: MAX_STEPS,
         ..Limits::default()

@@ -2,7 +2,7 @@
 
 use crate::error::{Error, Result};
 use crate::eval::{Scope, Site};
-use crate::host::Host;
+
 use crate::number::Number;
 use crate::value::{Entries, Value};
 use std::ops::Index;
@@ -10,7 +10,7 @@ use std::ops::Index;
 pub(super) struct Call<'a> {
     /// The arguments, converted to the types of their parameters.
     pub(super) arguments: Vec<Value>,
-    pub(super) host: &'a dyn Host,
+
     pub(super) scope: &'a dyn Scope,
     pub(super) site: &'a Site,
 }

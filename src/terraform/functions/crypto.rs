@@ -45,7 +45,9 @@ pub(super) fn define(table: &mut Table) {
 
     table
         .add("uuid", &[], Type::String, |call| {
-            Ok(Uuid::from_bytes(call.host.random()).to_string().into())
+            Ok(Uuid::from_bytes(call.scope.host().random())
+                .to_string()
+                .into())
         })
         .impure();
     table.add("uuidv5", &[STRING, STRING], Type::String, named_uuid);
@@ -87,7 +89,7 @@ fn hash_password(call: &Call<'_>) -> Result<Value> {
         2 if call.integer(1)? >= 4 => u32::try_from(call.integer(1)?).unwrap_or(u32::MAX),
         _ => DEFAULT_COST,
     };
-    let hash = bcrypt::hash_with_salt(password, cost, call.host.random())
+    let hash = bcrypt::hash_with_salt(password, cost, call.scope.host().random())
         .map_err(|_| Error::argument(1, "want a cost of at most 31"))?;
     Ok(hash.format_for_version(bcrypt::Version::TwoA).into())
 }

@@ -22,6 +22,11 @@ pub(super) fn define(table: &mut Table) {
     table.add("base64decode", &[STRING], Type::String, |call| {
         to_text(from_base64(call)?)
     });
+    table.add("base64gzip", &[STRING], Type::String, |call| {
+        Ok(to_base64(&super::gzip::compress(
+            call.string(0)?.as_bytes(),
+        )))
+    });
     table.add("base64gunzip", &[STRING], Type::String, gunzip);
     table.add("urlencode", &[STRING], Type::String, url_encode);
     table.add("urldecode", &[STRING], Type::String, url_decode);

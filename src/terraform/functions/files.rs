@@ -72,7 +72,7 @@ fn absolute(call: &Call<'_>) -> Result<Value> {
     let start = if path.starts_with('/') {
         String::new()
     } else {
-        call.host.root()
+        call.scope.host().root()
     };
     Ok(clean(&format!("{start}/{path}")).into())
 }
@@ -90,7 +90,7 @@ fn base_name(call: &Call<'_>) -> Result<Value> {
 /// Returns the path in the first argument, with the home directory in place of a `~`.
 fn expanded(call: &Call<'_>) -> Result<String> {
     let path = call.string(0)?;
-    match (path.strip_prefix('~'), call.host.variable("HOME")) {
+    match (path.strip_prefix('~'), call.scope.host().variable("HOME")) {
         (None, _) => Ok(path.to_owned()),
         (Some(rest), Some(home)) if rest.is_empty() || rest.starts_with('/') => {
             Ok(clean(&(home + rest)))
@@ -109,7 +109,8 @@ pub(super) fn unreadable(call: &Call<'_>, error: &io::Error) -> Error {
 /// Reads the file that the first argument names.
 pub(super) fn read(call: &Call<'_>, limit: usize) -> Result<Vec<u8>> {
     let bytes = call
-        .host
+        .scope
+        .host()
         .read(&clean(&expanded(call)?), limit)
         .map_err(|error| unreadable(call, &error))?;
     if bytes.len() > limit {
@@ -129,7 +130,8 @@ fn find_files(call: &Call<'_>) -> Result<Value> {
         .flatten()
         .filter_map(Value::as_str)
     {
-        call.host
+        call.scope
+            .host()
             .note_found(&clean(&format!("{}/{name}", call.string(0)?)));
     }
     Ok(found)
@@ -137,9 +139,9 @@ fn find_files(call: &Call<'_>) -> Result<Value> {
 
 fn exists(call: &Call<'_>) -> Result<Value> {
     let path = clean(&expanded(call)?);
-    match call.host.kind(&path) {
+    match call.scope.host().kind(&path) {
         Ok(FileKind::File) => {
-            call.host.note_found(&path);
+            call.scope.host().note_found(&path);
             Ok(true.into())
         }
         Ok(FileKind::Absent) => Ok(false.into()),

@@ -37,14 +37,16 @@ pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {
         };
 
         match call
-            .host
+            .scope
+            .host()
             .kind(&path)
             .map_err(|error| unreadable(call, &error))?
         {
             FileKind::File if matcher.is_match(relative.as_bytes()) => found.push(relative.into()),
             FileKind::Directory if prefix.matches('/').count() <= deepest => {
                 let names = call
-                    .host
+                    .scope
+                    .host()
                     .list(&path)
                     .map_err(|error| unreadable(call, &error))?;
                 seen += names.len();

@@ -25,7 +25,7 @@ pub(super) fn define(table: &mut Table) {
     });
     table
         .add("timestamp", &[], Type::String, |call| {
-            timestamp(call.host.now())
+            timestamp(call.scope.host().now())
         })
         .impure();
     table.add("plantimestamp", &[], Type::String, |call| {
