@@ -21,7 +21,9 @@ use actix::{
 };
 use pravo_plan::propagation::{DirtyReason, Outcome};
 use pravo_plan::{OutputValue, Triggers};
+use pravo_spec::terraform::Command;
 use pravo_spec::{Position, SpecErrors};
+use pravo_state::command::When;
 use pravo_state::{Address, AttributePath, Data, Name};
 use state::{EvalState, NodeDecision, PlanInput, PublishedValue};
 use std::collections::BTreeMap;
@@ -84,6 +86,15 @@ pub(crate) struct EvaluateConfig(pub(crate) Address);
 #[derive(Message)]
 #[rtype(result = "Result<Triggers, SpecErrors>")]
 pub(crate) struct EvaluateTriggers(pub(crate) Address);
+
+/// Evaluates the provisioners that run when a change creates or destroys this object.
+#[derive(Message)]
+#[rtype(result = "Result<Vec<Command>, SpecErrors>")]
+pub(crate) struct EvaluateCommands {
+    pub(crate) change: Arc<pravo_plan::Change>,
+    pub(crate) when: When,
+    pub(crate) object: Arc<Data>,
+}
 
 /// Evaluates the configuration of a provider instance, using the values published so far.
 #[derive(Message)]
@@ -249,6 +260,15 @@ impl Handler<EvaluateTriggers> for Evaluator {
 
     fn handle(&mut self, asked: EvaluateTriggers, _: &mut Self::Context) -> Self::Result {
         self.state().triggers(&asked.0)
+    }
+}
+
+impl Handler<EvaluateCommands> for Evaluator {
+    type Result = Result<Vec<Command>, SpecErrors>;
+
+    fn handle(&mut self, asked: EvaluateCommands, _: &mut Self::Context) -> Self::Result {
+        self.state()
+            .commands(&asked.change, asked.when, &asked.object)
     }
 }
 

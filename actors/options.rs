@@ -1,6 +1,7 @@
 //! The options of a session and of an apply, and the result of an import.
 
 use crate::graph::policy::PolicyChecker;
+use crate::local_exec::LocalExec;
 use crate::run::RunError;
 use crate::secrets::log::LogMask;
 use crate::writes::Writes;
@@ -54,6 +55,8 @@ pub struct Options {
     pub inject_vars: bool,
     /// Receives the secrets of the session, if there is a log.
     pub log_mask: Option<LogMask>,
+    /// The permission to run the commands of provisioners, if the user has given it.
+    pub local_exec: Option<LocalExec>,
 }
 
 /// The options of one apply.
@@ -108,6 +111,7 @@ impl Default for Options {
             tags: Vec::new(),
             inject_vars: false,
             log_mask: None,
+            local_exec: None,
         }
     }
 }

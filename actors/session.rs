@@ -315,6 +315,7 @@ fn wire(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
         unwritten: Unwritten::new(job.options.writes),
         clock: job.clock,
         apply_follows: job.options.apply_follows,
+        local_exec: job.options.local_exec.clone(),
     });
     RunContext {
         nodes,

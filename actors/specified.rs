@@ -3,7 +3,7 @@
 
 use pravo_spec::modules::CallRules;
 use pravo_spec::saved::{CachedConfig, Configured, InputDigest, Subject, UnreadProtection};
-use pravo_spec::terraform::Extras;
+use pravo_spec::terraform::{Command, Extras, Provisioned};
 use pravo_spec::{
     Answer, AttributeReads, EphemeralDecl, FormerName, Language, Needs, NodeDecl, OpenContainer,
     OutputDecl, OutputValue, Position, ProviderDecl, Recorded, SecondOpinion, SensitiveInputs,
@@ -168,6 +168,14 @@ pub trait Specified: Send + 'static {
         None
     }
 
+    /// Evaluates the provisioners of an object.
+    ///
+    /// # Errors
+    /// Fails if one is wrong, or is of a type that pravo does not run.
+    fn commands(&mut self, _subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
+        Ok(Vec::new())
+    }
+
     /// Gives the functions that are unknown in a plan their values.
     fn begin_apply(&mut self) {}
 
@@ -281,6 +289,10 @@ pub trait Specified: Send + 'static {
 }
 
 impl Specified for CachedConfig {
+    fn commands(&mut self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
+        self.language()?.commands(subject)
+    }
+
     fn check_answer(
         &mut self,
         address: &Address,

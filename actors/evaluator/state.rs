@@ -1,6 +1,7 @@
 //! The state of the evaluator: the specification, and the values of its nodes in this run.
 
 mod changed;
+mod commands;
 mod constraints;
 mod diff;
 mod ephemerals;

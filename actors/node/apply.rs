@@ -6,6 +6,7 @@ mod clear;
 mod failure;
 mod keep;
 mod origin;
+mod provision;
 
 use crate::cancellation::Cancellation;
 use crate::graph::Declared;

@@ -4,6 +4,7 @@ use crate::cancellation::Cancellation;
 use crate::ephemeral::Ephemerals;
 use crate::evaluator::client::EvaluatorClient;
 use crate::graph::current::CurrentGraph;
+use crate::local_exec::LocalExec;
 use crate::progress::Progress;
 use crate::provider::Providers;
 use crate::writes::Unwritten;
@@ -29,4 +30,5 @@ pub(crate) struct NodeContext {
     pub(crate) clock: Arc<dyn ClockAndRng>,
     /// True if the command applies its own plan.
     pub(crate) apply_follows: bool,
+    pub(crate) local_exec: Option<LocalExec>,
 }

@@ -50,6 +50,7 @@ pub(super) async fn apply_plan(
         options,
     }: ApplyPlan,
 ) -> Result<Applied, RunError> {
+    super::gather::commands::check_allowed(context, &plan.changes)?;
     let unused = plan.take_unused_answers();
     // A saved plan needs a transaction to mark its reads as done.
     if plan.is_empty() && (unused.is_empty() || options.later.is_none()) {

@@ -1,6 +1,7 @@
 //! Assembles the plan from its findings.
 
 mod announce;
+pub(super) mod commands;
 mod expected;
 mod needs;
 mod recorded;
@@ -60,6 +61,7 @@ pub(super) async fn gather(
     sensitive::mark(context, &findings.records, &mut entries.changes).await?;
     if !input.drift {
         refuse_reserved(context, findings, &entries.changes)?;
+        commands::add(context, &findings.records, &mut entries).await?;
     }
     let renamed = renamed::note(graph, findings, &mut entries);
     let (changes, planned_states) = entries.into_parts();

@@ -64,6 +64,9 @@ pub(crate) struct Global {
     #[arg(default_value_t = 10, hide_default_value = true)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) parallelism: u32,
+    /// Let local-exec provisioners run their commands
+    #[arg(long, global = true, hide = true)]
+    pub(crate) allow_local_exec: bool,
     /// Print the result as JSON, all else on standard error
     #[arg(long, global = true, hide = true)]
     pub(crate) json: bool,

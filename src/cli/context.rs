@@ -68,6 +68,7 @@ impl Context {
         options.environment = system::variables();
         options.tags = global.tags.clone();
         options.inject_vars = global.inject_vars;
+        options.allow_local_exec = global.allow_local_exec;
         options.variables = global.folder.variables.clone();
         options.workspace = global.folder.workspace.clone();
         options.actor = global.actor.clone();

@@ -209,6 +209,7 @@ impl Run {
                 log_mask: context.options.log_mask.clone(),
                 tags: context.tags.clone(),
                 inject_vars: context.inject_vars,
+                local_exec: context.local_exec(),
                 ..options
             },
         };

@@ -5,6 +5,7 @@ mod host;
 pub(crate) mod init;
 mod installation;
 pub(crate) mod recorded;
+mod remote_state;
 pub mod take_over;
 mod tfstate;
 pub mod workspace;
@@ -12,6 +13,7 @@ pub mod workspace;
 use crate::context::Context;
 use crate::error::Error;
 use installation::Installed;
+use pravo_actors::LocalExec;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_plan::saved::TerraformInputs;
 use pravo_spec::modules::Loader;
@@ -78,6 +80,18 @@ impl Context {
             Arc::new(Installed::new(self)),
             self.module_inputs(),
         )
+    }
+
+    /// Returns the permission to run the commands of provisioners, if the user has given it.
+    pub(crate) fn local_exec(&self) -> Option<LocalExec> {
+        let by_variable = self
+            .platform
+            .variable("PRAVO_ALLOW_LOCAL_EXEC")
+            .is_some_and(|it| it == "1");
+        (self.options.allow_local_exec || by_variable).then(|| LocalExec {
+            directory: self.provider_dir.clone(),
+            environment: self.platform.public_variables(),
+        })
     }
 
     fn module_inputs(&self) -> Inputs {

@@ -2,6 +2,7 @@
 
 use crate::reason::imported_as;
 use crate::{Path, Reason};
+use pravo_state::command::PlannedCommand;
 use pravo_state::schema::Block;
 use pravo_state::transaction::Authorship;
 use pravo_state::{Address, Data, Mode, Name, Rare, TransactionId, Usual};
@@ -155,6 +156,9 @@ pub struct ChangeExtras {
     /// the answer, but neither locks nor writes the record.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unused: bool,
+    /// The commands that its provisioners run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub commands: Vec<PlannedCommand>,
     /// Warnings about this node, one line each.
     pub warnings: Vec<String>,
     /// The transaction that applied it, where a saved plan is applied in parts.
@@ -175,6 +179,7 @@ impl Usual for ChangeExtras {
         indirect_users: Vec::new(),
         created: None,
         unused: false,
+        commands: Vec::new(),
         warnings: Vec::new(),
         applied: None,
     };

@@ -231,6 +231,9 @@ fn entry(change: &Change) -> Value {
     if let Some(author) = &change.extras.created {
         fields.insert("created".into(), json!(author));
     }
+    if !change.extras.commands.is_empty() {
+        fields.insert("commands".into(), json!(change.extras.commands));
+    }
     list(&mut fields, "warnings", &change.extras.warnings);
     fields.into()
 }

@@ -5,6 +5,7 @@ use super::paint::Paint;
 use super::text;
 use super::written::with_written;
 use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedEphemeral};
+use pravo_state::command::{PlannedCommand, When};
 use pravo_state::policy::{PolicyChange, Rule};
 use pravo_state::{Address, Data, Step};
 use std::collections::BTreeSet;
@@ -186,12 +187,27 @@ fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) 
     if let Some(author) = &change.extras.created {
         out.push_str(&format!("    // {} {author}\n", author.verb()));
     }
+    for command in &change.extras.commands {
+        push_command(out, command);
+    }
     push_body(out, change, &labels, style);
     for promise in change.lifecycle() {
         let glyph = paint.glyph("  ~");
         out.push_str(&format!("{glyph} {labels} {lifecycle}: {promise}\n"));
     }
     out.push('\n');
+}
+
+fn push_command(out: &mut String, command: &PlannedCommand) {
+    let moment = match command.when {
+        When::Create => "after the create",
+        When::Destroy => "before the destroy",
+    };
+    let lines = Vec::from_iter(command.text.lines().map(pravo_state::text::one_line));
+    out.push_str(&format!(
+        "    // runs {moment}: {}\n",
+        lines.join("\n    //   ")
+    ));
 }
 
 /// Lists the deposed objects that are destroyed.

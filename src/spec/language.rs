@@ -3,7 +3,7 @@
 //! [`CachedConfig`](crate::CachedConfig) and `rounds` are written once, above this trait. Methods
 //! that only one language needs stay on [`Specification`] and [`Folder`].
 
-use crate::terraform::Folder;
+use crate::terraform::{Command, Folder, Provisioned};
 use crate::{
     Declarations, LoadOptions, OutputValue, Position, Reference, SensitiveInputs, SpecErrors,
     Specification,
@@ -112,6 +112,12 @@ pub trait Language: Send {
 
     /// Returns the references in a node's configuration to other nodes.
     fn references(&mut self, address: &Address) -> Vec<Reference>;
+
+    /// Evaluates the provisioners of an object.
+    ///
+    /// # Errors
+    /// Fails if one is wrong, or is of a type that pravo does not run.
+    fn commands(&mut self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors>;
 
     /// Gives the functions that are unknown in a plan their values.
     fn begin_apply(&mut self);

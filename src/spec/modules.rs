@@ -45,6 +45,8 @@ pub(crate) struct Library {
     pub(crate) modules: BTreeMap<String, Arc<Callable>>,
     /// The sources of the providers that the root imports too.
     pub(crate) imported_providers: BTreeSet<String>,
+    /// True if calls read the states of other roots.
+    pub(crate) reads_states: bool,
 }
 
 /// Returns the entries of `$settings.modules`. Nothing needs to be installed for that.
@@ -125,6 +127,7 @@ impl Loader {
         Ok(Arc::new(Library {
             modules,
             imported_providers,
+            reads_states: options.environment.reads_outputs,
         }))
     }
 

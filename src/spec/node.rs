@@ -41,6 +41,8 @@ pub struct NodeExtras {
     pub awaited: Option<Vec<Address>>,
     /// True for the data source of a `check` block, whose failure is only a warning.
     pub may_fail: bool,
+    /// True if its block in Terraform has provisioners.
+    pub has_provisioners: bool,
     /// True if it is in a Terraform module that CUE calls.
     pub is_in_call: bool,
 }
@@ -52,6 +54,7 @@ impl Usual for NodeExtras {
         from: Vec::new(),
         awaited: None,
         may_fail: false,
+        has_provisioners: false,
         is_in_call: false,
     };
 }

@@ -12,6 +12,7 @@ mod watched;
 
 pub use backend::{Backend, Tfstate};
 pub(crate) use declare::node_declaration;
+pub use pravo_terraform::evaluation::{Command, Process, Provisioned};
 pub use pravo_terraform::{Assignment, Fate, parse_address};
 pub use settings::{SETTINGS_FILE, settings};
 pub(crate) use watched::Watched;
@@ -124,6 +125,9 @@ impl Folder {
         if own.is_lenient {
             folder.evaluation.make_lenient();
         }
+        folder
+            .evaluation
+            .set_reads_states(options.environment.reads_outputs);
         folder.declare()?;
         folder.declared.fingerprint = Fingerprint::of_digests(host.finish());
         Ok(folder)
@@ -279,6 +283,10 @@ impl Language for Folder {
         let dependencies = self.declared.dependencies_at(*index);
 
         flow::references(self.evaluation.references(node), &dependencies)
+    }
+
+    fn commands(&mut self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
+        Ok(self.evaluation.commands(subject)?)
     }
 
     fn begin_apply(&mut self) {

@@ -164,6 +164,13 @@ pub enum Event {
         /// Time since its start.
         elapsed: Duration,
     },
+    /// The command of a provisioner has printed a line.
+    CommandPrinted {
+        /// The node.
+        addr: Address,
+        /// The line, without its end.
+        line: String,
+    },
     /// An error or a warning was reported.
     Diagnosed {
         /// The node that it concerns, if any.

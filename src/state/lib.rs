@@ -13,6 +13,7 @@
 
 pub mod address;
 pub mod clock;
+pub mod command;
 pub mod data;
 pub mod diagnostic;
 pub mod event;

@@ -11,6 +11,7 @@
 mod caller;
 mod cells;
 mod checks;
+mod commands;
 mod decode;
 mod edges;
 mod expand;
@@ -19,8 +20,10 @@ mod imports;
 mod items;
 mod outline;
 mod provider_functions;
+mod remote_state;
 mod tree;
 
+pub use commands::{Command, Process, Provisioned};
 pub use decode::Config;
 pub use edges::Edges;
 pub use outline::{Lifecycle, Node, Outline, Output, Provider};
@@ -63,6 +66,8 @@ pub struct Evaluation {
     doubtful: FxHashSet<(usize, Item)>,
     /// If true, a wrong cell is an error only for those that read it.
     is_lenient: bool,
+    /// If false, the outputs of other roots are unknown.
+    reads_states: bool,
     /// The trace, while the edges are being found.
     trace: Option<Trace>,
     /// During an apply, the result of each call such as `uuid()`.
@@ -101,6 +106,7 @@ impl Evaluation {
         objects: impl Iterator<Item = (&'a Address, &'a Block, &'a Data)>,
     ) -> Result<Self, Diagnostic> {
         let mut other = Self::of(Arc::clone(&self.program));
+        other.reads_states = self.reads_states;
         for (address, schema, object) in objects {
             other
                 .objects
@@ -119,6 +125,7 @@ impl Evaluation {
             cells: Cells::default(),
             doubtful: FxHashSet::default(),
             is_lenient: false,
+            reads_states: false,
             trace: None,
             impure: None,
         }
@@ -149,8 +156,8 @@ impl Evaluation {
     pub fn instances(&mut self) -> Vec<Address> {
         self.expand();
 
-        let recorded = (0..self.tree.nodes.len())
-            .filter(|node| self.resource_of(*node).category != Category::Ephemeral);
+        let recorded =
+            (0..self.tree.nodes.len()).filter(|node| self.resource_of(*node).category.has_record());
         recorded
             .map(|node| self.tree.nodes[node].address.clone())
             .collect()
@@ -194,7 +201,7 @@ impl Evaluation {
         let linked = self.linked_of(node);
         let ephemerals = match resource.category {
             Category::Ephemeral => Ephemerals::Anywhere,
-            Category::Managed | Category::Data => Ephemerals::WriteOnly,
+            Category::Managed | Category::Data | Category::RemoteState => Ephemerals::WriteOnly,
         };
 
         let config = decode(evaluator, &linked.content, &linked.schema.block, ephemerals);
@@ -327,7 +334,7 @@ impl Evaluation {
     /// Removes the objects of all resources and data sources. The instances stay as they are.
     pub fn forget_all(&mut self) {
         for node in 0..self.tree.nodes.len() {
-            if self.resource_of(node).category != Category::Ephemeral {
+            if self.resource_of(node).category.has_record() {
                 self.objects.remove(&self.tree.nodes[node].address);
             }
         }

@@ -1,6 +1,6 @@
 //! The traits through which an evaluation reaches the world.
 
-use pravo_state::{Data, ProviderSchema, Time};
+use pravo_state::{Data, Entries, ProviderSchema, Time};
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -59,7 +59,7 @@ pub trait Host: Send + Sync {
     fn random(&self) -> [u8; 16];
 }
 
-/// Gives access to the providers and modules that `pravo init` installs.
+/// Gives access to the providers and modules that `pravo init` installs, and to other roots.
 pub trait Installation: Send + Sync {
     /// Returns the directory of a module that is not local, relative to the root.
     ///
@@ -82,6 +82,32 @@ pub trait Installation: Send + Sync {
     /// # Errors
     /// Fails if the function refuses its arguments, or can't be called.
     fn call(&self, source: &str, function: &str, arguments: Vec<Data>) -> Result<Data, CallError>;
+
+    /// Reads the outputs of another root. Repeated calls have to return the same.
+    ///
+    /// # Errors
+    /// Returns a sentence if its state can't be read.
+    fn remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String>;
+}
+
+/// The arguments of a `terraform_remote_state`.
+pub struct RemoteState {
+    /// The type of the backend.
+    pub backend: String,
+    /// Its settings.
+    pub settings: Entries,
+    /// The name of the workspace.
+    pub workspace: String,
+}
+
+/// An output of another root.
+pub struct RemoteOutput {
+    /// Its name.
+    pub name: String,
+    /// Its value, with its type if that is recorded.
+    pub value: Data,
+    /// True if it must not be shown.
+    pub is_sensitive: bool,
 }
 
 /// A call of a module whose source is not a local path.

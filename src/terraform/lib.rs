@@ -44,7 +44,9 @@ pub use called::{Callable, Parameter, Passed, PassedProvider};
 pub use configuration::{Assignment, Backend, Configuration, Inputs};
 pub use evaluation::Evaluation;
 pub use functions::pure;
-pub use host::{CallError, FileKind, Host, Installation, RemoteModule, Requirement};
+pub use host::{
+    CallError, FileKind, Host, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
+};
 pub use limits::MAX_BYTES;
 pub use module::files::is_configuration_file;
 pub use module::resource::Category;

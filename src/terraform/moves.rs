@@ -250,11 +250,11 @@ impl Rule {
     }
 }
 
-fn without_keys(address: &[Segment]) -> String {
+pub(crate) fn without_keys(address: &[Segment]) -> String {
     Vec::from_iter(address.iter().map(Segment::block)).join(".")
 }
 
-fn segments(name: &InstanceName) -> Vec<Segment> {
+pub(crate) fn segments(name: &InstanceName) -> Vec<Segment> {
     let calls = name.modules.iter().cloned().map(|(name, key)| Segment {
         kind: "module".to_owned(),
         name,

@@ -15,13 +15,13 @@ use crate::configuration::{Configuration, ROOT};
 use crate::error::{Error, Errors, Result};
 use crate::host::Installation;
 use crate::module::names::Item;
-use crate::module::provider::BUILT_IN;
+
 use crate::module::resource::{Category, Resource};
 use crate::moves::Moves;
 use content::Content;
 use graph::{Graph, Symbol};
 use pravo_state::schema::Misplaced;
-use pravo_state::{Block, Diagnostic, ProviderSchema, Type};
+use pravo_state::{Attribute, AttributeKind, Block, Diagnostic, ProviderSchema, Type};
 use providers::{Choice, ProviderBlock};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -166,6 +166,7 @@ impl Program {
             Category::Managed => (&offer.resources, "resource"),
             Category::Data => (&offer.data_sources, "data source"),
             Category::Ephemeral => (&offer.ephemerals, "ephemeral resource"),
+            Category::RemoteState => return Ok(remote_state_schema()),
         };
 
         let kind = &resource.kind;
@@ -174,9 +175,7 @@ impl Program {
                 block: schema.block.clone(),
                 kind: schema.block.implied_type().into(),
             }),
-            None if source == BUILT_IN && kind == "terraform_remote_state" => {
-                Err(resource.span.unsupported(kind))
-            }
+
             None => Err(resource
                 .span
                 .invalid(format!("the provider {source} has no {noun} {kind}"))
@@ -210,5 +209,42 @@ impl Program {
             self.resources[module][target].imports.push(index);
         }
         Ok(())
+    }
+}
+
+fn remote_state_schema() -> Typed {
+    let optional = |name: &str, kind| Attribute {
+        name: name.to_owned(),
+        kind: AttributeKind::Value(kind),
+        required: false,
+        optional: true,
+        computed: false,
+        sensitive: false,
+        write_only: false,
+        deprecated: false,
+        description: String::new(),
+    };
+    let attributes = vec![
+        Attribute {
+            required: true,
+            optional: false,
+            ..optional("backend", Type::String)
+        },
+        optional("config", Type::Dynamic),
+        optional("defaults", Type::Dynamic),
+        Attribute {
+            computed: true,
+            optional: false,
+            ..optional("outputs", Type::Dynamic)
+        },
+        optional("workspace", Type::String),
+    ];
+    let block = Block {
+        attributes,
+        ..Block::default()
+    };
+    Typed {
+        kind: block.implied_type().into(),
+        block,
     }
 }

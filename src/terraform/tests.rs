@@ -115,6 +115,13 @@ impl Host for Memory {
 }
 
 impl Installation for Memory {
+    fn remote_outputs(
+        &self,
+        _: crate::RemoteState,
+    ) -> std::result::Result<Vec<crate::RemoteOutput>, String> {
+        Err("there is no other root".to_owned())
+    }
+
     fn module_directory(&self, _: &RemoteModule) -> Result<String, String> {
         Err("it is not installed".to_owned())
     }

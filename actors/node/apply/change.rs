@@ -17,7 +17,9 @@ use pravo_plan::normal::canonical;
 use pravo_plan::{Action, Order, Path};
 use pravo_provider::contract::{check_applied, check_result};
 use pravo_provider::{Applied, ApplyRequest};
+use pravo_state::command::When;
 use pravo_state::{Action as Done, Attributes, Data, Diagnostic, Operation};
+use pravo_store::Versioned;
 use std::sync::Arc;
 
 /// The result of `ApplyResourceChange`.
@@ -431,7 +433,7 @@ impl Run<'_> {
             .record(node, &object, provider, hash, old_record, succession);
         let mut record = written.map_err(|error| self.unkept(&error))?;
         record.extras.configured = made.configured;
-        record.tainted = create && made.error.is_some();
+        record.tainted = create && (made.error.is_some() || self.has_commands(When::Create));
         if self.work.subject.ends_first() {
             record.extras.deposed.clear();
         } else if let (Some(old), Order::CreateFirst) = (old_record, self.work.subject.change.order)
@@ -456,7 +458,9 @@ impl Run<'_> {
         } else {
             self.version()
         };
-        self.append(Write::Put(Box::new(record), version), Some(touched))
+        let tainted = record.tainted.then(|| Box::new(record.clone()));
+        let version = self
+            .append(Write::Put(Box::new(record), version), Some(touched))
             .await?;
         if create && self.work.lock.try_send(NoteRecorded).is_err() {
             tracing::debug!("a lock ended before a note");
@@ -464,6 +468,17 @@ impl Run<'_> {
         if let Some(error) = made.error {
             return Err(Stopped::Failed(error));
         }
+        if let Some((record, version)) = tainted.zip(version) {
+            Box::pin(self.provision(
+                Versioned {
+                    value: *record,
+                    version,
+                },
+                &object.data,
+            ))
+            .await?;
+        }
+
         self.report.added = create;
         self.report.forgotten = self.work.subject.change.order == Order::LeaveOld;
         self.report.changed = !create;
@@ -522,6 +537,10 @@ impl Run<'_> {
             }
         }
         self.confirm().await?;
+        if self.has_commands(When::Destroy) {
+            Box::pin(self.run_commands(When::Destroy, &prior.data)).await?;
+            self.confirm().await?;
+        }
         self.destroy(&asked, &prior, private, operation).await?;
         if successor.is_some() {
             let gone = Write::Remove(self.address.clone(), stored.version);

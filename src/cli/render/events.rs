@@ -84,6 +84,9 @@ pub(crate) fn of_applied(applied: &Outcome) -> [Value; 2] {
 pub(crate) fn of_run(event: &Event) -> Option<Value> {
     let (kind, addr, operation, elapsed, id) = match event {
         Event::LocksAcquired { count } => return Some(json!({"type": "lock", "count": count})),
+        Event::CommandPrinted { addr, line } => {
+            return Some(json!({"type": "command_output", "addr": addr, "line": line}));
+        }
         Event::Started {
             addr,
             operation,

@@ -22,7 +22,7 @@ struct Flags {
     root: String,
     /// The flags that set tags.
     tags: String,
-    /// The flags that set variables, which only the commands that plan need.
+    /// The flags for variables and provisioners, which only the commands that plan need.
     variables: String,
 }
 
@@ -46,6 +46,9 @@ impl Flags {
                 Assignment::File(path) => format!("-var-file {} ", shell_word(path)),
                 Assignment::Value(name, _) => format!("-var {name}=VALUE "),
             });
+        }
+        if global.allow_local_exec {
+            flags.variables.push_str("-allow-local-exec ");
         }
         if global.inject_vars {
             flags.tags.push_str("-T ");

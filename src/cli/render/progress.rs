@@ -65,6 +65,11 @@ pub(crate) fn line(event: &Event, spelling: &Spelling) -> Option<String> {
             words(*operation).running,
             bracket(id)
         )),
+        Event::CommandPrinted { addr, line } => Some(format!(
+            "{} (local-exec): {}",
+            spelling.of(addr),
+            one_line(line)
+        )),
         Event::Progressed {
             addr,
             operation,

@@ -4,8 +4,8 @@ use super::Context;
 use crate::platform;
 use pravo_plan::saved::Inputs;
 use pravo_spec::ExternalValues;
-use pravo_state::{Outputs, Published, StateLocation};
-use pravo_store::{Error, OUTPUTS, ObjectStore, State};
+use pravo_state::{Meta, Outputs, Published, StateLocation};
+use pravo_store::{Error, META, OUTPUTS, ObjectStore, State};
 use std::collections::BTreeMap;
 use std::env::VarError;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -45,26 +45,53 @@ impl ExternalValues for Context {
     }
 
     fn outputs(&self, location: &StateLocation) -> Result<Published, String> {
-        if let Some(published) = self.pinned.outputs().get(&location.full_name()) {
-            return Ok(published.clone());
-        }
-        let published = self.read_outputs(location)?.published();
-        let mut known = self.pinned.outputs();
-        Ok(known
-            .entry(location.full_name())
-            .or_insert(published)
-            .clone())
+        self.pinned_outputs(location.full_name(), || {
+            Ok(self.read_outputs(location)?.published())
+        })
     }
 }
 
 impl Context {
-    /// Reads `outputs.json` of a state. Of a clear one it reads no other object, so that no other
-    /// permission is needed.
-    fn read_outputs(&self, location: &StateLocation) -> Result<Outputs, String> {
-        let objects: Arc<dyn ObjectStore> = match location {
+    /// Returns the outputs that this command or its saved plan has under a key, and else reads them.
+    pub(crate) fn pinned_outputs(
+        &self,
+        key: String,
+        read: impl FnOnce() -> Result<Published, String>,
+    ) -> Result<Published, String> {
+        if let Some(published) = self.pinned.outputs().get(&key) {
+            return Ok(published.clone());
+        }
+        let published = read()?;
+        Ok(self
+            .pinned
+            .outputs()
+            .entry(key)
+            .or_insert(published)
+            .clone())
+    }
+
+    /// Reads `meta.json` of another root's state, if there is such a state.
+    pub(crate) fn foreign_meta(&self, location: &StateLocation) -> Result<Option<Meta>, String> {
+        let Some(object) = wait(self.foreign_objects(location)?.get(META))? else {
+            self.refuse_unsealed_foreign(location)?;
+            return Ok(None);
+        };
+        Meta::parse(&object.bytes)
+            .map(Some)
+            .map_err(|_| format!("{location}/{META} can't be read by this version of pravo"))
+    }
+
+    fn foreign_objects(&self, location: &StateLocation) -> Result<Arc<dyn ObjectStore>, String> {
+        Ok(match location {
             StateLocation::Local(path) => self.directory(path),
             StateLocation::Bucket(bucket) => self.new_bucket(bucket, None)?,
-        };
+        })
+    }
+
+    /// Reads `outputs.json` of a state. Of a clear one it reads no other object, so that no other
+    /// permission is needed.
+    pub(crate) fn read_outputs(&self, location: &StateLocation) -> Result<Outputs, String> {
+        let objects = self.foreign_objects(location)?;
         let missing = || format!("{location}/{OUTPUTS} does not exist; apply that root first");
         let mut object = wait(objects.get(OUTPUTS))?.ok_or_else(missing)?;
         if pravo_seal::is_envelope(&object.bytes) {

@@ -152,6 +152,7 @@ fn content(plan: &Plan, change: &Change) -> Value {
         change.lifecycle(),
         change.moved_from(),
         change.extras.imported,
+        change.extras.commands,
         plan.expects.get(address),
         plan.planned_states.get(address).map(|it| &it.config_hash),
         change

@@ -6,7 +6,9 @@ use crate::providers::installer_for;
 use pravo_actors::{Found, Functions, Installer};
 use pravo_install::modules::{Modules, Wanted};
 use pravo_state::{Data, ProviderSchema};
-use pravo_terraform::{CallError, Installation, RemoteModule, Requirement};
+use pravo_terraform::{
+    CallError, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
+};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -45,6 +47,10 @@ impl Installation for Installed {
             .modules
             .get_or_init(|| Modules::read(&self.context.root, &self.context.data_directory()));
         modules.as_ref()?.find(wanted(module))
+    }
+
+    fn remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
+        super::remote_state::outputs(&self.context, state)
     }
 
     fn schema(

@@ -280,7 +280,9 @@ fn instead_of_block(kind: &str, labels: &[&str]) -> String {
         ("terraform" | "backend" | "required_providers", _) => {
             "an import for each provider, and the backend in $settings: state: …".to_owned()
         }
-        ("provisioner", _) => "its commands as user data; pravo runs no provisioner".to_owned(),
+        ("provisioner", _) => {
+            "its commands as user data; only a Terraform module can have a provisioner".to_owned()
+        }
         _ => {
             format!("a colon, {kind}: {{…}}; most blocks of a provider are lists: {kind}: [{{…}}]")
         }

@@ -156,10 +156,13 @@ impl Calls {
     }
 
     /// Describes a part that has no record.
-    pub(super) fn ephemeral(&self, part: Part) -> Ephemeral {
+    pub(super) fn ephemeral(&self, part: Part, kind: Kind) -> Ephemeral {
         let call = &self.list[part.call];
         match part.role {
-            Role::Node(index) => Ephemeral::Ephemeral(call.resource_type(index)),
+            Role::Node(_) if kind == Kind::UnreadOutputs => Ephemeral::Unread,
+            Role::Node(index) if kind == Kind::Ephemeral => {
+                Ephemeral::Ephemeral(call.resource_type(index))
+            }
             Role::Output(index) => Ephemeral::OfCall {
                 is_sensitive: call.module.outputs[index].is_sensitive,
                 is_ephemeral: call.module.outputs[index].is_ephemeral,
@@ -224,6 +227,7 @@ impl Call {
         };
 
         let mut evaluation = module.call();
+        evaluation.set_reads_states(library.reads_states);
         let unknown = Passed::plain(Data::Unknown);
         Ok(Self {
             found: thing.clone(),
@@ -275,6 +279,8 @@ impl Call {
                     Category::Managed => Kind::Resource,
                     Category::Data => Kind::Data,
                     Category::Ephemeral => Kind::Ephemeral,
+                    Category::RemoteState if self.evaluation.reads_states() => Kind::OfCall,
+                    Category::RemoteState => Kind::UnreadOutputs,
                 };
                 (node.address.clone(), kind)
             }

@@ -250,7 +250,7 @@ pub(super) fn declared(
     let mut ephemerals = Vec::new();
     for thing in found.iter().filter(|f| f.kind.is_ephemeral()) {
         let what = match thing.part {
-            Some(part) => calls.ephemeral(part),
+            Some(part) => calls.ephemeral(part, thing.kind),
             None => describe(view, thing, graph, providers)?,
         };
         let reads = edges.nodes[first + ephemerals.len()].keys();

@@ -1,6 +1,7 @@
 //! Makes CUE a [`Language`].
 
 use super::{Reference, SensitiveInputs, Specification};
+use crate::terraform::{Command, Provisioned};
 use crate::{Declarations, Language, OutputValue, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
 
@@ -108,6 +109,10 @@ impl Language for Specification {
 
     fn declare_again(self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors> {
         Ok(Box::new(self.discover_again()?))
+    }
+
+    fn commands(&mut self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
+        self.calls.commands(subject)
     }
 
     fn begin_apply(&mut self) {

@@ -6,7 +6,7 @@ use crate::specification::{is_bucket_name, is_endpoint, is_prefix};
 use crate::{Position, SpecErrors};
 use pravo_state::meta::{AssumeRole, Encryption};
 use pravo_state::{BucketLocation, Data, Entries, StateLocation, StaticKeys};
-use pravo_terraform::Configuration;
+use pravo_terraform::{Configuration, RemoteState};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
@@ -64,6 +64,29 @@ pub struct Tfstate {
 }
 
 impl Tfstate {
+    /// Returns the place that a `terraform_remote_state` names.
+    ///
+    /// # Errors
+    /// Returns a sentence if its settings are wrong, or pravo can't read its backend.
+    pub fn of_remote(state: RemoteState) -> Result<Self, String> {
+        let mut missing = ["bucket", "key"]
+            .into_iter()
+            .filter(|name| state.settings.get(name).is_none());
+        if let Some(name) = missing.next().filter(|_| state.backend == "s3") {
+            return Err(format!("config: {name} is not set"));
+        }
+        let backend = Backend {
+            kind: state.backend,
+            position: None,
+            workspace: state.workspace,
+            tfstate: None,
+            encryption: None,
+        };
+        backend
+            .locate(Written(state.settings), None)?
+            .ok_or_else(|| format!("pravo does not support the backend {} yet", backend.kind))
+    }
+
     /// Returns the default place of pravo's state.
     pub fn state_beside(&self) -> StateLocation {
         let path = Path::new(&self.path);

@@ -136,12 +136,11 @@ impl Numbered {
     fn new(outline: Outline) -> Self {
         let mut recorded = 0..;
         let mut ephemeral = 0..;
-        let next = |node: &Node| {
-            if has_record(node) {
-                recorded.next()
-            } else {
-                ephemeral.next()
-            }
+        let mut remote = 0..;
+        let next = |node: &Node| match node.category {
+            Category::Managed | Category::Data => recorded.next(),
+            Category::Ephemeral => ephemeral.next(),
+            Category::RemoteState => remote.next(),
         };
         Self {
             indexes: outline.nodes.iter().filter_map(next).collect(),
@@ -178,7 +177,7 @@ impl Numbered {
             let read = edges
                 .nodes
                 .iter()
-                .filter(|node| !has_record(&self.outline.nodes[**node]));
+                .filter(|node| is_ephemeral(&self.outline.nodes[**node]));
             read.map(|node| self.indexes[*node]).collect()
         };
         Needs {
@@ -219,7 +218,7 @@ impl Numbered {
         self.outline
             .nodes
             .iter()
-            .filter(|node| !has_record(node))
+            .filter(|node| is_ephemeral(node))
             .map(declare)
             .collect()
     }
@@ -259,6 +258,7 @@ pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) ->
         lifecycle: lifecycle(node),
         awaited: node.awaited.clone(),
         may_fail: node.is_in_check,
+        has_provisioners: node.has_provisioners,
         ..NodeExtras::default()
     };
     NodeDecl {
@@ -276,7 +276,11 @@ pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) ->
 }
 
 fn has_record(node: &Node) -> bool {
-    node.category != Category::Ephemeral
+    node.category.has_record()
+}
+
+fn is_ephemeral(node: &Node) -> bool {
+    node.category == Category::Ephemeral
 }
 
 fn output_address(label: &str) -> Address {

@@ -13,7 +13,7 @@ pub(super) enum Cell {
     Item(usize, Item),
     /// A part of that item's text, which is the same for all its instances.
     Part(usize, Item, PartId),
-    /// The object of a node, which is filled in and not computed.
+    /// The object of a node, which is filled in. Only that of a remote state is computed.
     Object(usize),
 }
 

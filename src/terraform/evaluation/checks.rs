@@ -6,6 +6,7 @@ use crate::configuration::ROOT;
 use crate::error::{Errors, Result};
 use crate::module::condition::Condition;
 use crate::module::names::Item;
+use crate::module::resource::Category;
 use crate::program::graph::{Reached, Symbol};
 use pravo_state::Diagnostic;
 
@@ -38,9 +39,10 @@ impl Evaluation {
                         .tree
                         .decided(instance, Item::ResourceKeys(index))
                         .unwrap_or_default();
-                    for node in
-                        nodes.filter(|it| self.objects.contains_key(&self.tree.nodes[*it].address))
-                    {
+                    for node in nodes.filter(|it| {
+                        resource.category == Category::RemoteState
+                            || self.has_object(&self.tree.nodes[*it].address)
+                    }) {
                         match self.check_conditions(node, resource.conditions()) {
                             Ok(()) => {}
                             Err(error) if resource.check.is_some() => {

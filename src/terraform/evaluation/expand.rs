@@ -137,7 +137,7 @@ impl Evaluation {
     ) -> Expansion {
         let edges = self.edges_of(instance, item, &[]);
         let mut waits_for = edges.nodes.clone();
-        waits_for.retain(|node| self.resource_of(*node).category != Category::Ephemeral);
+        waits_for.retain(|node| self.resource_of(*node).category.has_record());
         waits_for.extend(
             edges
                 .undecided
@@ -152,7 +152,12 @@ impl Evaluation {
             .map(|it| self.objects.get(&self.tree.nodes[*it].address))
             .collect();
         let (address, span) = self.place_of_keys(instance, item);
-        let waits_for_caller = edges.inputs.iter().any(|it| self.input(*it).has_unknown());
+        let waits_for_caller = edges.inputs.iter().any(|it| self.input(*it).has_unknown())
+            || !self.reads_states
+                && edges
+                    .nodes
+                    .iter()
+                    .any(|it| self.resource_of(*it).category == Category::RemoteState);
         if let Some(objects) = objects.filter(|_| edges.undecided.is_empty() && !waits_for_caller) {
             let is_hopeless = || {
                 !objects.iter().any(|it| it.has_unknown())

@@ -75,7 +75,7 @@ impl<'a> Frame<'a> {
     /// Resolves `self`, `count` and `each`.
     fn resolve_own(&self, root: &str, keys: &[Key<'_>]) -> Option<Result<(Value, usize)>> {
         if root == "self" {
-            return Some(Ok((self.evaluation.object(self.node?), 0)));
+            return Some(self.evaluation.object(self.node?).map(|object| (object, 0)));
         }
 
         let owner = self.owner.as_ref()?;

@@ -119,7 +119,7 @@ impl Evaluation {
     /// Returns the object of a node, or the outputs of a module's instance.
     pub(super) fn one_instance(&self, keys: Item, index: usize) -> Result<Value> {
         if let Item::ResourceKeys(_) = keys {
-            return Ok(self.object(index));
+            return self.object(index);
         }
 
         let mut outputs = Vec::new();
@@ -129,7 +129,7 @@ impl Evaluation {
         Ok(Value::object(outputs))
     }
 
-    pub(super) fn object(&self, node: usize) -> Value {
+    pub(super) fn object(&self, node: usize) -> Result<Value> {
         self.cells.note_read(Cell::Object(node));
         let unknown = || Value::unknown(Arc::clone(&self.linked_of(node).schema.kind)).not_null();
         let object = match self.trace {
@@ -142,8 +142,9 @@ impl Evaluation {
         };
 
         match self.resource_of(node).category {
-            Category::Ephemeral => object.marked(Marks::EPHEMERAL),
-            Category::Managed | Category::Data => object,
+            Category::Ephemeral => Ok(object.marked(Marks::EPHEMERAL)),
+            Category::Managed | Category::Data => Ok(object),
+            Category::RemoteState => self.remote_state(node),
         }
     }
 }

@@ -56,6 +56,8 @@ pub struct Node {
     pub awaited: Option<Vec<Address>>,
     /// True for the data source of a `check` block, whose failure is only a warning.
     pub is_in_check: bool,
+    /// True if its block has provisioners.
+    pub has_provisioners: bool,
 }
 
 /// The `lifecycle` of one instance.
@@ -137,9 +139,7 @@ impl Evaluation {
     /// Describes a node, without its edges.
     fn describe_node(&self, node: usize, is_imported: bool) -> Result<Node> {
         let resource = self.resource_of(node);
-        if let Some(provisioner) = &resource.provisioner {
-            return Err(provisioner.unsupported("provisioners"));
-        }
+
         if resource.category == Category::Managed {
             self.check_not_moved(node)?;
         }
@@ -176,6 +176,7 @@ impl Evaluation {
             is_imported,
             awaited: is_plain_read.then(|| self.awaited(node)),
             is_in_check: resource.check.is_some(),
+            has_provisioners: !resource.provisioners.is_empty(),
         })
     }
 

@@ -170,7 +170,7 @@ impl Evaluation {
         let resource = &self.text_of(instance).resources[resource];
         let (mode, kind) = match resource.category {
             Category::Managed => (Mode::Managed, resource.kind.clone()),
-            Category::Data => (Mode::Data, resource.kind.clone()),
+            Category::Data | Category::RemoteState => (Mode::Data, resource.kind.clone()),
             Category::Ephemeral => (Mode::Managed, format!("ephemeral.{}", resource.kind)),
         };
         InstanceName {

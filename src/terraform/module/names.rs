@@ -111,7 +111,7 @@ impl Names {
             (Some(item), _) => return Ok(item),
             (None, "count") => "count.index exists only in a block with count",
             (None, "each") => "each.key and each.value exist only in a block with for_each",
-            (None, "self") => "self exists only in a postcondition",
+            (None, "self") => "self exists only in a postcondition and a provisioner",
             (None, _) => {
                 return Err(unknown_name(name).suggesting(name, self.0.keys().map(String::as_str)));
             }

@@ -2,6 +2,7 @@
 
 use super::condition::Condition;
 use super::provider::ProviderRef;
+use super::provisioner::Provisioner;
 use crate::error::Result;
 use crate::eval::references::{Key, Reference};
 use crate::source::Span;
@@ -18,6 +19,15 @@ pub enum Category {
     Data,
     /// `ephemeral`
     Ephemeral,
+    /// `data "terraform_remote_state"`, which the evaluation reads itself
+    RemoteState,
+}
+
+impl Category {
+    /// Returns true if the state has a record for such a node.
+    pub fn has_record(self) -> bool {
+        matches!(self, Self::Managed | Self::Data)
+    }
 }
 
 pub(crate) struct Resource {
@@ -31,8 +41,7 @@ pub(crate) struct Resource {
     pub(crate) lifecycle: Lifecycle,
     pub(crate) preconditions: Vec<Condition>,
     pub(crate) postconditions: Vec<Condition>,
-    /// The first provisioner that runs when an object is created.
-    pub(crate) provisioner: Option<Span>,
+    pub(crate) provisioners: Vec<Provisioner>,
     /// The index of the `check` block that it is in.
     pub(crate) check: Option<usize>,
     /// The part that belongs to the provider.
@@ -60,6 +69,7 @@ pub(crate) enum Repeat {
 impl Resource {
     pub(super) fn read(block: Block) -> Result<Self> {
         let category = match block.name.as_str() {
+            "data" if block.labels[0] == "terraform_remote_state" => Category::RemoteState,
             "data" => Category::Data,
             "ephemeral" => Category::Ephemeral,
             _ => Category::Managed,
@@ -85,13 +95,13 @@ impl Resource {
             lifecycle: Lifecycle::default(),
             preconditions: Condition::take(&mut lifecycle, "precondition")?,
             postconditions: Condition::take(&mut lifecycle, "postcondition")?,
-            provisioner: None,
+            provisioners: Vec::new(),
             check: None,
             body,
         };
         if category == Category::Managed {
             resource.lifecycle = Lifecycle::take(&mut lifecycle)?;
-            resource.provisioner = take_provisioners(&mut resource.body)?;
+            resource.provisioners = Provisioner::take(&mut resource.body)?;
         }
         lifecycle.finish()?;
 
@@ -108,30 +118,11 @@ impl Resource {
     }
 }
 
-/// Returns the place of the first provisioner. One for a destroy is refused at once, since it would
-/// run for instances that are no longer declared.
-pub(super) fn take_provisioners(body: &mut Body) -> Result<Option<Span>> {
-    body.take_block("connection")?;
-
-    let mut first = None;
-    for mut block in body.take_blocks("provisioner", 1)? {
-        if block
-            .body
-            .take("when")
-            .is_some_and(|it| it.keyword() != Some("create"))
-        {
-            return Err(block.span.unsupported("provisioners"));
-        }
-        first = first.or(Some(block.span));
-    }
-    Ok(first)
-}
-
 impl fmt::Display for Resource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let prefix = match self.category {
             Category::Managed => "",
-            Category::Data => "data.",
+            Category::Data | Category::RemoteState => "data.",
             Category::Ephemeral => "ephemeral.",
         };
         write!(f, "{prefix}{}.{}", self.kind, self.name)

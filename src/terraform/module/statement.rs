@@ -1,7 +1,7 @@
 //! Reads the blocks `moved`, `removed` and `import`, and the addresses in them.
 
 use super::provider::ProviderRef;
-use super::resource::take_provisioners;
+use super::provisioner::Provisioner;
 use crate::error::{Error, Result};
 use crate::eval::constant;
 use crate::eval::references::{Reference, Step as WrittenStep};
@@ -9,6 +9,7 @@ use crate::source::Span;
 use crate::syntax::{Block, Expression};
 use crate::value::Value;
 use pravo_state::Step;
+use pravo_state::command::When;
 use serde::{Deserialize, Serialize};
 
 /// One part of an address: a call such as `module.net["a"]`, or a resource such as `aws_vpc.main`.
@@ -30,6 +31,7 @@ pub(crate) struct Removed {
     pub(crate) span: Span,
     pub(crate) from: Vec<Segment>,
     pub(crate) destroy: bool,
+    pub(crate) provisioners: Vec<Provisioner>,
 }
 
 pub(crate) struct Import {
@@ -85,8 +87,15 @@ impl Removed {
                 .span()
                 .invalid("want a resource or a module, without any key"));
         }
-        if let Some(provisioner) = take_provisioners(&mut block.body)? {
-            return Err(provisioner.unsupported("provisioners"));
+        let provisioners = Provisioner::take(&mut block.body)?;
+        let is_module = from.last().is_some_and(Segment::is_module);
+        if let Some(wrong) = provisioners
+            .iter()
+            .find(|it| is_module || it.when != When::Destroy)
+        {
+            return Err(wrong
+                .span
+                .invalid("a provisioner in a removed block needs a resource, and when = destroy"));
         }
 
         let mut lifecycle = block
@@ -101,6 +110,7 @@ impl Removed {
             span: block.span,
             from,
             destroy,
+            provisioners,
         })
     }
 }

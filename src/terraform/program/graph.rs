@@ -142,10 +142,10 @@ impl Graph {
                 });
             }
 
-            // An ephemeral resource has no record, so its readers take over its edges.
+            // The readers of a node without a record take over its edges.
             match symbol.category(configuration) {
                 Some(Category::Managed | Category::Data) => continue,
-                Some(Category::Ephemeral) => is_whole = true,
+                Some(Category::Ephemeral | Category::RemoteState) => is_whole = true,
                 None => {}
             }
             all.extend(self.reach(*symbol).iter().map(|further| Reached {

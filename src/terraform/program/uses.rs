@@ -182,6 +182,8 @@ impl<'a> Finder<'a> {
         bound.push("self");
         self.read(expressions(&resource.postconditions), &bound, Need::Value);
 
+        self.provisioners(index, &bound);
+
         // A data source waits for the changes of each resource that it names itself.
         for named in self
             .uses
@@ -202,6 +204,18 @@ impl<'a> Finder<'a> {
             self.module = owner.module;
             self.read([key], &["count", "each"], Need::Value);
         }
+    }
+
+    /// A provisioner runs once its object exists, so it may name its own block.
+    fn provisioners(&mut self, resource: usize, bound: &[&str]) {
+        let own = Symbol::new(self.module, Item::Resource(resource));
+        let first = self.uses.len();
+        for provisioner in &self.text().resources[resource].provisioners {
+            self.read(provisioner.expressions(), bound, Need::Whole);
+        }
+        let added = self.uses.split_off(first);
+        self.uses
+            .extend(added.into_iter().filter(|it| it.symbol != own));
     }
 
     fn whole_call(&mut self, index: usize) {

@@ -50,6 +50,7 @@ impl PlainEvaluation {
             .iter()
             .map(|(inner, it)| (inner, &*it.block, &*it.object));
         let mut evaluation = module.call().afresh(objects).ok()?;
+        evaluation.set_reads_states(self.library.reads_states);
 
         for (index, variable) in module.inputs.iter().enumerate() {
             let given = input(&mut self.view, path, &variable.name).map(Passed::plain);

@@ -3,7 +3,7 @@
 use super::{Call, Calls, Member, Role, errors_in};
 use crate::specification::Specification;
 use crate::specification::edges::Edges;
-use crate::terraform::{flow, node_declaration};
+use crate::terraform::{Command, Provisioned, flow, node_declaration};
 use crate::{NodeDecl, Position, Reference, ResourceType, SensitiveInputs, SpecErrors};
 use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, SecretOrigins};
 use std::sync::Arc;
@@ -142,6 +142,25 @@ impl Calls {
             reference.block = call.found.address.join(&reference.block);
         }
         flow::references(to_blocks, dependencies)
+    }
+
+    pub(crate) fn commands(&self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
+        let Some(fate) = self
+            .rules
+            .as_ref()
+            .and_then(|it| it.fate(subject.address, subject.type_name))
+        else {
+            return Ok(Vec::new());
+        };
+        for call in &self.list {
+            if let Some(address) = &fate.address.strip_prefix(&call.found.address) {
+                return call
+                    .evaluation
+                    .commands(Provisioned { address, ..subject })
+                    .map_err(|error| call.error(error));
+            }
+        }
+        Ok(Vec::new())
     }
 
     pub(crate) fn begin_apply(&mut self) {

@@ -80,7 +80,14 @@ const CHANGE: Type = Type::Struct(&[
     ("deposed", Type::List(&Type::String)),
     ("lifecycle", LIFECYCLE),
     ("created", CREATED),
+    ("commands", Type::List(&COMMAND)),
     ("warnings", STRINGS),
+]);
+
+const COMMAND: Type = Type::Struct(&[
+    ("when", Type::Word(&["create", "destroy"])),
+    ("text", Type::String),
+    ("known", Type::Bool),
 ]);
 
 const LIFECYCLE: Type = Type::Struct(&[

@@ -1,0 +1,41 @@
+//! Evaluates the provisioners of an object that is created or destroyed.
+
+use super::EvalState;
+use pravo_plan::Change;
+use pravo_spec::SpecErrors;
+use pravo_spec::terraform::{Command, Provisioned};
+use pravo_state::Data;
+use pravo_state::command::When;
+use std::sync::Arc;
+
+impl EvalState {
+    pub(crate) fn commands(
+        &mut self,
+        change: &Change,
+        when: When,
+        object: &Data,
+    ) -> Result<Vec<Command>, SpecErrors> {
+        if when == When::Create {
+            let graph = Arc::clone(&self.graph);
+            let index = self.index(&change.address)?;
+            self.fill(graph.graph.upstream(index))?;
+
+            self.learn(index, object);
+            let filled = self
+                .spec
+                .fill(&change.address, &graph.nodes[index].typed.schema, object);
+            self.discreet(filled)?;
+            self.note_answer(index, object);
+        }
+
+        let commands = self.spec.commands(Provisioned {
+            when,
+            address: &change.address,
+            type_name: &change.type_name,
+            block: &change.schema,
+            object,
+            sensitive: &change.extras.sensitive_before,
+        });
+        self.discreet(commands)
+    }
+}

@@ -1,0 +1,145 @@
+//! Runs the commands that the plan has for an object.
+//!
+//! A new object is recorded as tainted before its first command starts. So the next plan replaces
+//! it if a command fails, or if the apply is killed.
+
+use super::{Run, Stopped};
+use crate::evaluator::{EvaluateCommands, KnownSecrets};
+use crate::node::record::Succession;
+use crate::run::{ErrorKind, RunError};
+use crate::transaction::Write;
+use pravo_spec::terraform::Command;
+use pravo_state::command::When;
+use pravo_state::{Action as Done, Data, Diagnostic, Event, Operation, Record, Severity};
+use pravo_store::Versioned;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// The number of a command's last lines that its error repeats.
+const LAST_LINES: usize = 20;
+
+impl Run<'_> {
+    pub(super) fn has_commands(&self, when: When) -> bool {
+        self.work
+            .subject
+            .change
+            .extras
+            .commands
+            .iter()
+            .any(|it| it.when == when)
+    }
+
+    /// Runs the commands of a new object, and then clears the taint of its record.
+    pub(super) async fn provision(
+        &mut self,
+        tainted: Versioned<Record>,
+        object: &Data,
+    ) -> Result<(), Stopped> {
+        self.run_commands(When::Create, object).await?;
+
+        let mut record = Record {
+            tainted: false,
+            ..tainted.value.clone()
+        };
+        self.writer()
+            .stamp(&mut record, Some(&tainted.value), Succession::Goes);
+        self.work.subject.record = Some(tainted.into());
+        let touched = self.touched(Done::Untaint, record.revision);
+        self.append(Write::Put(record.into(), self.version()), Some(touched))
+            .await?;
+        Ok(())
+    }
+
+    pub(super) async fn run_commands(&mut self, when: When, object: &Data) -> Result<(), Stopped> {
+        let change = Arc::clone(&self.work.subject.change);
+        let asked = EvaluateCommands {
+            change: Arc::clone(&change),
+            when,
+            object: Arc::new(object.clone()),
+        };
+        let commands = self
+            .context
+            .evaluator
+            .ask(asked)
+            .await
+            .map_err(Stopped::Whole)?;
+        let commands = commands.map_err(|errors| self.wrong(errors))?;
+
+        let planned = change.extras.commands.iter().filter(|it| it.when == when);
+        for (command, planned) in commands.iter().zip(planned) {
+            if planned.known && *planned != command.planned {
+                return Err(self.fail("its local-exec has another command than the plan showed"));
+            }
+            if self.cancellation().is_interrupted() {
+                return Err(
+                    self.fail("the apply was interrupted before all its provisioners had run")
+                );
+            }
+            self.run_command(command).await?;
+        }
+        Ok(())
+    }
+
+    async fn run_command(&mut self, command: &Command) -> Result<(), Stopped> {
+        let context = self.context;
+        let local_exec = context
+            .local_exec
+            .as_ref()
+            .ok_or_else(|| self.fail("local-exec is not allowed"))?;
+        let process = command
+            .process
+            .as_ref()
+            .ok_or_else(|| self.fail("the arguments of its local-exec are still not known"))?;
+        let secrets = context
+            .evaluator
+            .ask(KnownSecrets)
+            .await
+            .map_err(Stopped::Whole)?;
+
+        let mut last_lines = VecDeque::new();
+        let mut print = |line: &str| {
+            let line = secrets.mask(line);
+            last_lines.truncate(LAST_LINES - 1);
+            last_lines.push_front(format!("  {line}"));
+            context.progress.emit(Event::CommandPrinted {
+                addr: self.address.clone(),
+                line,
+            });
+        };
+        if command.has_secret {
+            print("(the output is hidden, because the command gets a secret)");
+        }
+        let running = local_exec.run(process, |line| {
+            if !command.has_secret {
+                print(line);
+            }
+        });
+
+        let operation = match command.planned.when {
+            When::Create => Operation::Create,
+            When::Destroy => Operation::Delete,
+        };
+        let problem = match context
+            .progress
+            .with_heartbeat(self.address, operation, running)
+            .await
+        {
+            Ok(status) if status.success() => return Ok(()),
+            Ok(status) => format!("failed with {status}"),
+            Err(error) => format!("can't be run with its interpreter and working_dir: {error}"),
+        };
+
+        let mut failure = Diagnostic::error(format!(
+            "{}: the command of its local-exec {problem}",
+            self.address
+        ));
+        failure.detail = Vec::from_iter(last_lines.into_iter().rev()).join("\n");
+        failure.add_position(command.position.clone());
+        if !command.may_fail || self.cancellation().is_interrupted() {
+            return Err(Stopped::Failed(RunError::of(ErrorKind::Failed, failure)));
+        }
+        failure.severity = Severity::Warning;
+        self.report.warnings.push(failure);
+        Ok(())
+    }
+}

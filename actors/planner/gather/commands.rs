@@ -1,0 +1,72 @@
+//! Adds the commands of provisioners to a plan, and refuses them unless they are allowed.
+
+use super::Entries;
+use crate::evaluator::EvaluateCommands;
+use crate::known::Known;
+use crate::planner::context::RunContext;
+use crate::run::RunError;
+use pravo_plan::{Action, Change, Order};
+use pravo_state::command::When;
+use std::sync::Arc;
+
+pub(super) async fn add(
+    context: &RunContext,
+    records: &Known,
+    entries: &mut Entries,
+) -> Result<(), RunError> {
+    let graph = &context.graph;
+    for (change, index) in entries.changes.iter_mut().zip(&entries.indexes) {
+        let may_have_any = match index {
+            Some(index) => graph.nodes[*index].decl.extras.has_provisioners,
+            None => graph.is_terraform_address(&change.address),
+        };
+        if !may_have_any {
+            continue;
+        }
+
+        // As in Terraform, no command runs for an object that is tainted or deposed.
+        let is_tainted = records.get(&change.address).is_some_and(|it| it.tainted);
+        let destroys =
+            change.destroys_object() && change.order == Order::DeleteFirst && !is_tainted;
+        let creates = matches!(change.action, Action::Create | Action::Replace);
+        let old = change
+            .before
+            .clone()
+            .filter(|_| destroys)
+            .map(|it| (When::Destroy, it));
+        let new = change
+            .after
+            .clone()
+            .filter(|_| creates)
+            .map(|it| (When::Create, it));
+
+        for (when, object) in old.into_iter().chain(new) {
+            let asked = EvaluateCommands {
+                change: Arc::new(change.clone()),
+                when,
+                object,
+            };
+            for command in context.evaluator.ask(asked).await?? {
+                change.extras.commands.push(command.planned);
+            }
+        }
+    }
+    check_allowed(context, &entries.changes)
+}
+
+/// Fails if a change would run a command, and the user has not allowed that.
+pub(in crate::planner) fn check_allowed(
+    context: &RunContext,
+    changes: &[Change],
+) -> Result<(), RunError> {
+    let with_commands = changes.iter().filter(|it| !it.extras.commands.is_empty());
+    let addresses = Vec::from_iter(with_commands.map(|it| it.address.as_str()));
+    if addresses.is_empty() || context.nodes.local_exec.is_some() {
+        return Ok(());
+    }
+    let error = RunError::failed(format!(
+        "{} would run a local-exec provisioner on this machine",
+        pravo_plan::some_of(&addresses)
+    ));
+    Err(error.with_advice("allow that with -allow-local-exec or PRAVO_ALLOW_LOCAL_EXEC=1; a plan then shows the commands, and runs none"))
+}

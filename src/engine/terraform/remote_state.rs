@@ -1,0 +1,150 @@
+//! Reads the outputs that a `terraform_remote_state` asks for.
+//!
+//! They come from pravo's state beside the state file if pravo has applied there, and else from the
+//! file.
+
+use super::tfstate::{read_beside, supersedes};
+use crate::context::Context;
+use pravo_spec::terraform::Tfstate;
+use pravo_state::hash::sha256_hex;
+use pravo_state::record::tfstate::Stamp;
+use pravo_state::{Address, Published, Type, json};
+use pravo_terraform::{RemoteOutput, RemoteState};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The part of a state file that other roots need.
+#[derive(Deserialize)]
+struct File {
+    lineage: String,
+    serial: u64,
+    outputs: BTreeMap<String, Output>,
+}
+
+/// An output as a state file has it. A saved plan keeps it in the same form.
+#[derive(Serialize, Deserialize)]
+struct Output {
+    value: Value,
+    /// Its type, which pravo's own state does not record.
+    #[serde(rename = "type")]
+    kind: Option<Value>,
+    #[serde(default)]
+    sensitive: bool,
+}
+
+pub(super) fn outputs(context: &Context, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
+    let place = Tfstate::of_remote(state)?;
+    let pinned = context.pinned_outputs(
+        format!(
+            "terraform_remote_state {}",
+            place.state_beside().full_name()
+        ),
+        || {
+            let values = read(context, &place)?
+                .into_iter()
+                .map(|(name, it)| (name, serde_json::json!(it)));
+            Ok(Published {
+                values: values.collect(),
+                sensitive: Vec::new(),
+            })
+        },
+    )?;
+
+    let decoded = pinned.values.into_iter().map(|(name, output)| {
+        decode(&name, output).ok_or_else(|| format!("the output {name} of {place} is damaged"))
+    });
+    decoded.collect()
+}
+
+fn decode(name: &str, output: Value) -> Option<RemoteOutput> {
+    let Output {
+        value,
+        kind,
+        sensitive,
+    } = serde_json::from_value(output).ok()?;
+    let value = match kind {
+        Some(kind) => json::from_json(
+            &serde_json::json!({"value": value, "type": kind}),
+            &Type::Dynamic,
+        ),
+        None => json::from_plain(&value),
+    };
+    Some(RemoteOutput {
+        name: name.to_owned(),
+        value: value.ok()?,
+        is_sensitive: sensitive,
+    })
+}
+
+fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, String> {
+    let bytes = read_beside(context, place, &place.path).map_err(|error| error.to_string())?;
+    let text = bytes.map(|it| pravo_spec::decode(it).text);
+    // The words of the JSON reader may quote a secret.
+    let file = text
+        .as_ref()
+        .and_then(|it| serde_json::from_str::<File>(it).ok());
+    let stamp = text.as_ref().map(|text| {
+        let (lineage, serial) = file
+            .as_ref()
+            .map(|it| (it.lineage.clone(), it.serial))
+            .unwrap_or_default();
+        Stamp {
+            lineage,
+            serial,
+            sha256: sha256_hex(text.as_bytes()), ..Stamp::default()
+        }
+    });
+
+    if !is_managed_by_pravo(context, place, stamp.as_ref())? {
+        return file.map(|it| it.outputs).ok_or_else(|| match text {
+            Some(_) => format!("{place} is encrypted, or is not a state file of version 4"),
+            None => format!("{place} does not exist; apply that root first"),
+        });
+    }
+
+    let mut earlier = file.map(|it| it.outputs).unwrap_or_default();
+    let mut outputs = BTreeMap::new();
+    for (address, output) in context.read_outputs(&place.state_beside())?.0 {
+        let label = Address::parse(&address)
+            .ok()
+            .filter(|it| it.steps().len() == 1);
+        let name = label.map_or(address, |it| it.name());
+        let kind = earlier
+            .remove(&name)
+            .filter(|it| it.value == output.value)
+            .and_then(|it| it.kind);
+        outputs.insert(
+            name,
+            Output {
+                value: output.value,
+                kind,
+                sensitive: output.sensitive,
+            },
+        );
+    }
+    Ok(outputs)
+}
+
+/// Returns true if pravo's state beside a file is newer than this version of the file.
+fn is_managed_by_pravo(
+    context: &Context,
+    place: &Tfstate,
+    file: Option<&Stamp>,
+) -> Result<bool, String> {
+    let location = place.state_beside();
+    let Some(meta) = context.foreign_meta(&location)? else {
+        return Ok(false);
+    };
+    // A root in CUE has no link to a file.
+    let Some((link, file)) = meta.terraform.zip(file) else {
+        return Ok(true);
+    };
+    match &link.tfstate {
+        _ if supersedes(file, &link) => Ok(false),
+        Some(imported) if imported.sha256 == file.sha256 => Ok(true),
+        _ => Err(format!(
+            "both {place} and {location} have changed; run \"pravo plan\" in that root to choose one"
+        )),
+    }
+}
