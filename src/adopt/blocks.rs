@@ -1,5 +1,6 @@
-//! Translates the blocks of each module, and puts them into files.
+//! Translates the blocks of a root, and puts them into files.
 
+mod calls;
 mod coverage;
 mod left;
 mod resources;
@@ -10,25 +11,15 @@ pub use left::left_file;
 pub(crate) use resources::ignored;
 pub(crate) use variables::variable_type;
 
-use crate::code::{self, comment, import, member, quote};
-use crate::folder::Module;
-use crate::providers::{Instance, definition};
+use crate::code::{self, comment, member, quote};
+
+use crate::providers::Instance;
 use crate::scope::{Scope, Shared};
 use crate::{File, Job, Translation};
 use pravo_hcl::{Block, Expr, Kind};
-use pravo_spec::generate::module_path;
+
 use pravo_state::Type;
 use std::collections::BTreeMap;
-
-/// The arguments of a `module` block that are no inputs.
-const CALL_ARGUMENTS: [&str; 6] = [
-    "source",
-    "version",
-    "count",
-    "for_each",
-    "providers",
-    "depends_on",
-];
 
 /// The file of the root that holds secrets.
 pub(crate) const SECRETS: &str = "secrets";
@@ -38,61 +29,25 @@ type Bodies = BTreeMap<String, String>;
 
 /// Translates a folder.
 pub fn translate(job: &Job<'_>) -> Translation {
-    let (shared, mut translation) = (Shared::new(job), Translation::default());
-    for (index, module) in job.folder.modules.iter().enumerate() {
-        let mut scope = Scope::new(&shared, index);
-        let bodies = if index == 0 {
-            scope.root_files()
-        } else {
-            scope.module_file()
-        };
-        translation
-            .files
-            .extend(
-                bodies
-                    .into_iter()
-                    .filter(|it| !it.1.trim().is_empty())
-                    .map(|(name, body)| File {
-                        path: crate::folder::clean(&format!("{}/{name}.cue", directory(module))),
-                        text: code::file(&module.package, body.trim()),
-                        is_secret: index == 0 && name == SECRETS,
-                    }),
-            );
-        translation.embedded.extend(
-            scope
-                .embeds
-                .iter()
-                .map(|(path, _)| format!("{}/{path}", directory(module))),
-        );
-        translation.remarks.append(&mut scope.remarks);
-    }
-    translation.remarks.sort();
-    translation.remarks.dedup();
-    translation
-}
+    let shared = Shared::new(job);
+    let mut scope = Scope::new(&shared);
+    let bodies = scope
+        .root_files()
+        .into_iter()
+        .filter(|(_, body)| !body.trim().is_empty());
+    let files = bodies.map(|(name, body)| File {
+        path: format!("{name}.cue"),
+        text: code::file(job.folder.package(), body.trim()),
+        is_secret: name == SECRETS,
+    });
 
-/// Returns the directory of a module's package: its own, if that is a plain path below the root.
-pub(crate) fn directory(module: &Module) -> String {
-    let is_plain = |step: &str| {
-        step.starts_with(|c: char| c.is_ascii_alphanumeric())
-            && step
-                .chars()
-                .all(|c| c.is_ascii_alphanumeric() || "_-".contains(c))
-    };
-    if module.path == "." || module.path.split('/').all(is_plain) {
-        module.path.clone()
-    } else {
-        format!("modules/{}", module.package)
+    scope.remarks.sort();
+    scope.remarks.dedup();
+    Translation {
+        files: files.collect(),
+        embedded: scope.embeds.into_iter().map(|(path, _)| path).collect(),
+        remarks: scope.remarks,
     }
-}
-
-/// Returns the name of a module's definition, such as `#LoadBalancer`.
-fn definition_of(module: &Module) -> String {
-    let words = module.package.split('_').filter(|word| !word.is_empty());
-    format!(
-        "#{}",
-        String::from_iter(words.map(|word| word[..1].to_uppercase() + &word[1..]))
-    )
 }
 
 /// Returns the name of the file for `NAME.tf`. CUE skips files whose names begin or end in some
@@ -110,13 +65,13 @@ fn stem(name: &str) -> String {
 
 impl Scope<'_> {
     fn root_files(&mut self) -> Bodies {
-        let (folder, mut bodies) = (self.shared.job.folder, Bodies::new());
-        let implied = folder.needed(self.module).into_iter();
+        let (folder, mut bodies) = (self.folder, Bodies::new());
+        let implied = self.shared.job.implied().into_iter();
         let implied = implied.map(|(instance, source)| {
             format!("{}: {}\n", instance.key(), folder.provider(&source, &[]))
         });
         bodies.insert("providers".to_owned(), implied.collect());
-        for (name, body) in &self.module.files {
+        for (name, body) in &self.folder.files {
             let text = self.blocks(name, body);
             *bodies.entry(stem(name)).or_default() += &text;
         }
@@ -128,32 +83,6 @@ impl Scope<'_> {
         };
         *bodies.entry(name.to_owned()).or_default() += &self.embedded();
         bodies
-    }
-
-    /// Returns the one file of a module. A definition can't see its fields in other files.
-    fn module_file(&mut self) -> Bodies {
-        let needed = self.shared.job.folder.needed(self.module).into_iter();
-        let mut body = String::from_iter(
-            needed.map(|(it, source)| format!("{}!: {}\n", it.key(), definition(&source))),
-        );
-        body.extend(self.module.waits.then_some(
-            "\n// The resources that the whole module waits for.\n#depends_on: [...]\n",
-        ));
-        // The inputs come first.
-        let mut files = Vec::from_iter(&self.module.files);
-        files.sort_by_key(|(name, _)| (!name.starts_with("var"), name.starts_with("output")));
-        body.extend(
-            files
-                .into_iter()
-                .map(|(name, body)| self.blocks(name, body)),
-        );
-        let text = format!(
-            "{}: {{\n{}\n}}\n\n{}",
-            definition_of(self.module),
-            body.trim(),
-            self.embedded()
-        );
-        Bodies::from([(self.module.package.clone(), text)])
     }
 
     /// Returns the hidden fields of a package: its embedded files, and the placeholder.
@@ -173,7 +102,7 @@ impl Scope<'_> {
     }
 
     fn blocks(&mut self, name: &str, body: &pravo_hcl::Body) -> String {
-        self.file = self.module.shown(name);
+        self.file = name.to_owned();
         let mut text = String::new();
         let (blocks, is_variable) = (Vec::from_iter(body.blocks()), |it: &Block| {
             it.name == "variable"
@@ -221,10 +150,8 @@ impl Scope<'_> {
                 let (instance, schema) = (Instance::of(block), self.schema(block));
                 let fields = self.body(&block.body, schema.as_deref(), &["alias", "version"], None);
                 let provider = self
-                    .shared
-                    .job
                     .folder
-                    .provider(&self.module.source(&instance.name), &fields);
+                    .provider(&self.folder.source(&instance.name), &fields);
                 return format!("{}: {provider}", instance.key());
             }
             "locals" => {
@@ -241,7 +168,7 @@ impl Scope<'_> {
                     Vec::from_iter(fields).join("\n").trim()
                 );
             }
-            "terraform" if self.index == 0 && self.shared.job.folder.backend().is_some() => {
+            "terraform" if self.folder.backend().is_some() => {
                 let text = "the state is now in pravo.state. Set $settings.state and run \"pravo state push\" before a colleague applies.";
                 self.remark(block.line, "backend", text);
             }
@@ -253,8 +180,8 @@ impl Scope<'_> {
 
     fn output(&mut self, block: &Block) -> String {
         let name = &block.labels[0];
-        let field = self.output_field(self.index, name);
-        if field != *name && self.index == 0 {
+        let field = self.output_field(name);
+        if field != *name {
             self.remark(
                 block.line,
                 "name",
@@ -270,12 +197,6 @@ impl Scope<'_> {
             .get("description")
             .and_then(Expr::as_str)
             .filter(|text| !text.is_empty());
-        if self.index > 0 {
-            return format!(
-                "{}{label}: {value}",
-                description.map_or_else(String::new, |text| comment(text.trim()))
-            );
-        }
         let mut fields =
             Vec::from_iter(description.map(|text| format!("description: {}", quote(text))));
         // pravo has nothing like `nonsensitive`.
@@ -289,69 +210,6 @@ impl Scope<'_> {
             member("pravo.dev/pravo.#Output"),
             self.enclose(['{', '}'], &fields, is_multiline)
         )
-    }
-
-    fn module_call(&mut self, block: &Block) -> String {
-        let (name, folder) = (&block.labels[0], self.shared.job.folder);
-        let label = self.label(name);
-        let condition = self.enabled(block);
-        let Some(called) = self
-            .module
-            .calls
-            .get(name)
-            .map(|index| &folder.modules[*index])
-        else {
-            self.remark(
-                block.line,
-                "module",
-                format!("the module {name} is not installed. Run \"terraform init\" first."),
-            );
-            return format!("module: {label}: {}", self.missing());
-        };
-        let value = self.repeat(block, |scope| {
-            let passed = folder.passed(scope.module, block).into_iter();
-            let mut fields = Vec::from_iter(
-                passed.map(|(inner, outer, _)| format!("\"{}\": {}", inner.key(), outer.key())),
-            );
-            let waits_for = scope.depends_on(block);
-            fields.extend((!waits_for.is_empty()).then(|| {
-                format!(
-                    "#depends_on: [{}]",
-                    waits_for.join(", ").replace("#depends_on", "_waits_for")
-                )
-            }));
-            let given = block
-                .body
-                .attributes()
-                .filter(|it| !CALL_ARGUMENTS.contains(&it.name.as_str()));
-            let inputs = scope.inputs(called, given);
-            fields.extend(
-                (!inputs.is_empty())
-                    .then(|| format!("\"var\": {}", scope.enclose(['{', '}'], &inputs, true))),
-            );
-            let directory = directory(called);
-            let mut path = format!("{}/{directory}", module_path(folder.package()));
-            path.extend(
-                (directory.rsplit('/').next() != Some(&called.package))
-                    .then(|| format!(":{}", called.package)),
-            );
-            let package = import(
-                &format!("{}_module", called.package.trim_end_matches('_')),
-                &path,
-            );
-            format!(
-                "{package}.{} & {}",
-                definition_of(called),
-                scope.enclose(['{', '}'], &fields, true)
-            )
-        });
-        // Inside the call, `#depends_on` is that of the called module.
-        let outer = if self.module.waits {
-            "_waits_for: #depends_on\n"
-        } else {
-            ""
-        };
-        format!("{outer}module: {}", field_if(condition, &label, &value))
     }
 }
 

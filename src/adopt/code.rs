@@ -41,8 +41,8 @@ pub(crate) enum Shape {
     Value(Type),
     /// A resource, with its schema if that is known, and the attributes whose changes it ignores.
     Resource(Option<Rc<Block>>, Rc<[String]>),
-    /// A call of the module with this index.
-    Module(usize),
+    /// A call of a module, by its name.
+    Module(String),
     /// The instances of a block with `count`.
     List(Box<Shape>),
     /// The instances of a block with `for_each`.

@@ -1,57 +1,28 @@
-//! Reads the `.tf` files of a root and of every module that it calls.
+//! Reads the `.tf` files of a root.
 
 use crate::ReadError;
+use crate::calls::Called;
 use crate::code::identifier;
-use pravo_hcl::{Attribute, Block, Body, Expr, Item, Kind, Part};
-use serde::Deserialize;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use pravo_hcl::{Attribute, Block, Body, Expr, Item};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The most calls of modules inside each other.
-const DEEPEST: usize = 30;
-
-/// A root and its modules. Each directory is read once, however often it is called.
-pub struct Folder {
-    /// The root comes first.
-    pub(crate) modules: Vec<Module>,
-}
-
-/// One directory of Terraform files.
+/// The files of a root.
 #[derive(Default)]
-pub(crate) struct Module {
+pub struct Folder {
     /// Its absolute path.
     pub(crate) dir: PathBuf,
-    /// Its path from the root, as `path.module` has it.
-    pub(crate) path: String,
     /// The name of its package in CUE.
     pub(crate) package: String,
     /// The name and the content of each file, sorted.
     pub(crate) files: Vec<(String, Body)>,
-    /// The index of the module that each `module` block calls. One that is missing has no entry.
-    pub(crate) calls: HashMap<String, usize>,
-    /// True if it, or a module that calls it, is called with `depends_on`.
-    pub(crate) waits: bool,
-    /// The variables to which some call passes a value that may have a default of its own in CUE.
-    pub(crate) forwarded: HashSet<String>,
+    /// The module that each `module` block calls. One that is missing has no entry.
+    pub(crate) called: BTreeMap<String, Called>,
     /// The file and the position of each block, by its type and labels, such as `variable.region`.
     blocks: HashMap<String, (usize, usize)>,
     /// The same for each local value, with its position in its block.
     locals: HashMap<String, (usize, usize, usize)>,
-}
-
-/// The list of installed modules that `terraform init` writes.
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Manifest {
-    modules: Vec<Installed>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Installed {
-    key: String,
-    dir: String,
 }
 
 impl Folder {
@@ -60,64 +31,33 @@ impl Folder {
     /// # Errors
     /// Fails if a file can't be read or is not valid HCL.
     pub fn read(root: &Path) -> Result<Self, ReadError> {
-        let path = ".terraform/modules/modules.json";
-        let manifest = match fs::read(root.join(path)) {
-            Ok(bytes) => {
-                serde_json::from_slice(&bytes).map_err(|error| format!("{path}: {error}"))?
-            }
-            Err(_) => Manifest::default(),
-        };
+        let dir = root
+            .canonicalize()
+            .map_err(|error| format!("cannot read .: {error}"))?;
+        let name = dir.file_name().unwrap_or_default().to_string_lossy();
+        let package = pravo_spec::generate::package_name(&identifier(&name).to_lowercase());
+
         let mut folder = Self {
-            modules: Vec::new(),
+            dir,
+            package,
+            ..Self::default()
         };
-        folder.add(root, ".", &[], &manifest, false)?;
-        if folder.root().files.is_empty() {
+        folder.read_files()?;
+        if folder.files.is_empty() {
             return Err(format!("{} has no .tf file", root.display()).into());
         }
-        folder.find_forwarded();
+        folder.index()?;
         Ok(folder)
-    }
-
-    fn find_forwarded(&mut self) {
-        let mut found = Vec::new();
-        for module in &self.modules {
-            for (_, call) in module.all("module") {
-                let Some(called) = module.calls.get(&call.labels[0]) else {
-                    continue;
-                };
-                let inputs = call
-                    .body
-                    .attributes()
-                    .filter(|it| may_have_default(&it.value));
-                found.extend(inputs.map(|it| (*called, it.name.clone())));
-            }
-        }
-        for (called, name) in found {
-            self.modules[called].forwarded.insert(name);
-        }
-    }
-
-    pub(crate) fn root(&self) -> &Module {
-        &self.modules[0]
     }
 
     /// Returns the name of the root's package.
     pub fn package(&self) -> &str {
-        &self.root().package
-    }
-
-    /// Returns the name of a called module whose files are not there, if there is one.
-    pub fn missing_module(&self) -> Option<&str> {
-        self.modules.iter().find_map(|module| {
-            let mut names = module.all("module").map(|(_, block)| &*block.labels[0]);
-            names.find(|name| !module.calls.contains_key(*name))
-        })
+        &self.package
     }
 
     /// Returns the type of the root's backend, unless its state is in a local file.
     pub fn backend(&self) -> Option<&str> {
         let settings = self
-            .root()
             .all("terraform")
             .flat_map(|(_, block)| block.body.blocks());
         let mut kinds = settings.filter_map(|block| match block.name.as_str() {
@@ -127,100 +67,18 @@ impl Folder {
         kinds.find(|kind| *kind != "local")
     }
 
-    /// Reads a module unless it is known, then those that it calls. Returns its index.
-    fn add(
-        &mut self,
-        root: &Path,
-        path: &str,
-        calls: &[&str],
-        manifest: &Manifest,
-        waits: bool,
-    ) -> Result<usize, ReadError> {
-        let dir = root
-            .join(path)
-            .canonicalize()
-            .map_err(|error| format!("cannot read {path}: {error}"))?;
-        if calls.len() > DEEPEST {
-            return Err(
-                format!("{path}: modules are called more than {DEEPEST} levels deep").into(),
-            );
-        }
-        let known = self.modules.iter().position(|module| module.dir == dir);
-        let index = known.unwrap_or(self.modules.len());
-        if known.is_none() {
-            let package = self.free_package(
-                calls
-                    .last()
-                    .filter(|_| path.starts_with(".terraform"))
-                    .copied(),
-                &dir,
-            );
-            self.modules.push(Module {
-                package,
-                ..Module::read(dir, path)?
-            });
-        }
-        self.modules[index].waits |= waits;
-        let blocks = self.modules[index].all("module").filter_map(|(_, block)| {
-            let source = block.body.get("source")?.as_str()?.to_owned();
-            Some((
-                block.labels.first()?.clone(),
-                source,
-                block.body.get("depends_on").is_some(),
-            ))
-        });
-        for (name, source, has_depends_on) in Vec::from_iter(blocks) {
-            let calls = [calls, &[&name]].concat();
-            let inner = if source.starts_with("./") || source.starts_with("../") {
-                Some(clean(&format!("{path}/{source}")))
-            } else {
-                let installed = manifest.modules.iter().find(|it| it.key == calls.join("."));
-                installed.map(|it| clean(&it.dir))
-            };
-            if let Some(inner) = inner.filter(|inner| root.join(inner).is_dir()) {
-                let called = self.add(root, &inner, &calls, manifest, waits || has_depends_on)?;
-                self.modules[index].calls.insert(name, called);
-            }
-        }
-        Ok(index)
-    }
-
-    /// Returns a name for a package that no other has.
-    fn free_package(&self, name: Option<&str>, dir: &Path) -> String {
-        let own = dir.file_name().unwrap_or_default().to_string_lossy();
-        let name =
-            pravo_spec::generate::package_name(&identifier(name.unwrap_or(&own)).to_lowercase());
-        let mut names = (1..).map(|n| {
-            if n == 1 {
-                name.clone()
-            } else {
-                format!("{name}{n}")
-            }
-        });
-        names
-            .find(|name| self.modules.iter().all(|it| it.package != *name))
-            .unwrap_or_default()
-    }
-}
-
-impl Module {
-    fn read(dir: PathBuf, path: &str) -> Result<Self, ReadError> {
-        let entries = fs::read_dir(&dir).map_err(|error| format!("cannot read {path}: {error}"))?;
+    fn read_files(&mut self) -> Result<(), ReadError> {
+        let entries = fs::read_dir(&self.dir).map_err(|error| format!("cannot read .: {error}"))?;
         let names = entries
             .flatten()
             .map(|entry| entry.file_name().to_string_lossy().into_owned());
         let names = BTreeSet::from_iter(names.filter(|name| !name.starts_with('.')));
-        let mut module = Self {
-            dir,
-            path: path.to_owned(),
-            ..Self::default()
-        };
+
         for name in &names {
-            let shown = module.shown(name);
             let stem = match name.rsplit_once('.') {
                 Some((stem, "json")) if stem.ends_with(".tf") || stem.ends_with(".tofu") => {
                     return Err(format!(
-                        "{shown}: Terraform's JSON syntax is not translated; write this file in HCL"
+                        "{name}: Terraform's JSON syntax is not translated; write this file in HCL"
                     )
                     .into());
                 }
@@ -231,23 +89,20 @@ impl Module {
             };
             if stem == "override" || stem.ends_with("_override") {
                 return Err(format!(
-                    "{shown}: override files are not translated; merge it into the other files"
+                    "{name}: override files are not translated; merge it into the other files"
                 )
                 .into());
             }
-            module
-                .files
-                .push((name.clone(), parse_file(&module.dir.join(name), &shown)?));
+            self.files
+                .push((name.clone(), parse_file(&self.dir.join(name), name)?));
         }
-        module.index()?;
-        Ok(module)
+        Ok(())
     }
 
     fn index(&mut self) -> Result<(), String> {
         for (file, (name, body)) in self.files.iter().enumerate() {
-            let shown = self.shown(name);
             for (at, item) in body.items.iter().enumerate() {
-                let wrong = |line, what| format!("{shown}:{line}:1: {what}");
+                let wrong = |line, what| format!("{name}:{line}:1: {what}");
                 let block = match item {
                     Item::Block(block) => block,
                     Item::Attribute(it) => {
@@ -285,11 +140,6 @@ impl Module {
         Ok(())
     }
 
-    /// Returns the path of one of its files, as messages name it.
-    pub(crate) fn shown(&self, name: &str) -> String {
-        clean(&format!("{}/{name}", self.path))
-    }
-
     fn block_at(&self, file: usize, at: usize) -> Option<&Block> {
         match &self.files[file].1.items[at] {
             Item::Block(block) => Some(block),
@@ -319,18 +169,6 @@ impl Module {
             .iter()
             .flat_map(|(name, body)| body.blocks().map(move |it| (&**name, it)));
         blocks.filter(move |(_, block)| block.name == kind)
-    }
-}
-
-/// Returns true if a value may be or contain a variable. In CUE a reference keeps the default of
-/// its target, while an operator or an interpolation selects it.
-fn may_have_default(value: &Expr) -> bool {
-    match &*value.kind {
-        Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Unary(..) | Kind::Binary(..) => false,
-        Kind::Template(parts) => matches!(parts[..], [Part::Value(_)]),
-        Kind::Tuple(items) => items.iter().any(|(item, _)| may_have_default(item)),
-        Kind::Object(entries) => entries.iter().any(|it| may_have_default(&it.value)),
-        _ => true,
     }
 }
 

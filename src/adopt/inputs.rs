@@ -25,7 +25,7 @@ impl Inputs {
         variable: &dyn Fn(&str) -> Option<String>,
         files: &[PathBuf],
     ) -> Result<Self, ReadError> {
-        let (root, mut inputs) = (folder.root(), Self::default());
+        let (root, mut inputs) = (folder, Self::default());
         for (_, block) in root.all("variable") {
             let name = &block.labels[0];
             let Some(text) = variable(&format!("TF_VAR_{name}")) else {
@@ -63,7 +63,6 @@ impl Inputs {
     /// Returns the variables of the root that have neither a value nor a default.
     pub fn missing<'a>(&self, folder: &'a Folder) -> Vec<&'a str> {
         let variables = folder
-            .root()
             .all("variable")
             .filter(|(_, it)| it.body.get("default").is_none());
         variables

@@ -1,9 +1,11 @@
 //! Translates a folder of Terraform into a specification in CUE. It reads files, and writes none.
 //!
-//! [`Folder::read`] parses the root and its modules. [`translate`] then writes each block with
-//! `blocks` and each expression with `expr`. Every address stays Terraform's, written as a path.
+//! [`Folder::read`] parses the root, whose modules stay as they are. [`translate`] then writes each
+//! block with `blocks` and each expression with `expr`. Every address stays Terraform's, written as
+//! a path.
 
 mod blocks;
+mod calls;
 mod code;
 mod error;
 mod expr;
@@ -14,6 +16,7 @@ mod providers;
 mod scope;
 
 pub use blocks::{left_file, translate};
+pub use calls::Called;
 pub use error::ReadError;
 pub use folder::Folder;
 pub use inputs::Inputs;
@@ -45,32 +48,11 @@ pub struct Job<'a> {
     pub schemas: &'a Schemas<'a>,
     /// The value of `terraform.workspace`.
     pub workspace: &'a str,
-    /// The modules that are translated cautiously.
-    pub caution: Caution,
-}
-
-/// Selects the modules in which values of unknown type are converted too, and in which every input
-/// may be null. That is right in more cases, and harder to read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Caution {
-    /// No module.
-    Nowhere,
-    /// All but the root.
-    InModules,
-    /// The root too.
-    Everywhere,
-}
-
-impl Job<'_> {
-    /// Makes the next translation more cautious. Returns false if that is not possible.
-    pub fn raise_caution(&mut self) -> bool {
-        self.caution = match self.caution {
-            Caution::Nowhere if self.folder.modules.len() > 1 => Caution::InModules,
-            Caution::Nowhere | Caution::InModules => Caution::Everywhere,
-            Caution::Everywhere => return false,
-        };
-        true
-    }
+    /// The module of each call, unless it or one of its providers is not installed.
+    pub modules: &'a std::collections::BTreeMap<String, pravo_terraform::Callable>,
+    /// If true, values of unknown type are converted too, and every variable may be null. That is
+    /// right in more cases, and harder to read.
+    pub is_cautious: bool,
 }
 
 /// A file of the specification.

@@ -2,10 +2,11 @@
 //! finds the `removed` and `import` blocks that name them.
 
 use crate::blocks::lifecycle_argument;
-use crate::folder::{Folder, Module};
+use crate::folder::Folder;
 use pravo_hcl::{Block, Expr, Kind};
 use pravo_state::record::tfstate::InstanceName;
 use pravo_state::{Address, Mode, Step};
+use pravo_terraform::Moves;
 
 /// The most `moved` blocks that are followed for one instance.
 const LONGEST_CHAIN: usize = 100;
@@ -14,7 +15,7 @@ const LONGEST_CHAIN: usize = 100;
 /// its block or removed from it.
 pub fn follow_moves(folder: &Folder, mut name: InstanceName) -> InstanceName {
     for _ in 0..LONGEST_CHAIN {
-        match moved_once(folder, &name) {
+        match moved_once(folder, &name).or_else(|| moved_in_module(folder, &name)) {
             Some(next) => name = next,
             None => break,
         }
@@ -33,16 +34,19 @@ pub fn follow_moves(folder: &Folder, mut name: InstanceName) -> InstanceName {
     name
 }
 
-/// Returns true if the configuration has the block of an instance, whatever its keys are.
+/// Returns true if the configuration has the block of a resource, whatever its keys are.
 pub fn has_block(folder: &Folder, name: &InstanceName) -> bool {
     block_of(folder, name).is_some()
+        || in_module(folder, name).is_some_and(|(moves, inner)| moves.has_block(&inner))
 }
 
 /// Returns true if a `removed` block names an instance, and does not ask to destroy its object.
 pub fn is_forgotten(folder: &Folder, name: &InstanceName) -> bool {
-    naming(folder, name, "removed", "from").any(|block| {
-        lifecycle_argument(block, "destroy").is_none_or(|it| *it.kind != Kind::Bool(true))
-    })
+    let in_module = in_module(folder, name).and_then(|(moves, inner)| moves.fate(&inner).lifecycle);
+    in_module.is_some_and(|it| it.forget)
+        || naming(folder, name, "removed", "from").any(|block| {
+            lifecycle_argument(block, "destroy").is_none_or(|it| *it.kind != Kind::Bool(true))
+        })
 }
 
 /// Returns true if an `import` block may name an instance.
@@ -58,20 +62,14 @@ fn naming<'a>(
     kind: &'a str,
     argument: &'a str,
 ) -> impl Iterator<Item = &'a Block> {
-    modules(folder, name)
-        .enumerate()
-        .flat_map(move |(depth, module)| {
-            let calls = name.modules[depth..]
-                .iter()
-                .flat_map(|(call, _)| ["module", call]);
-            let own = Vec::from_iter(calls.chain([name.kind.as_str(), name.name.as_str()]));
-            module
-                .all(kind)
-                .map(|(_, block)| block)
-                .filter(move |block| {
-                    let named = block.body.get(argument).and_then(names);
-                    named.is_some_and(|named| own.starts_with(&named))
-                })
+    let calls = name.modules.iter().flat_map(|(call, _)| ["module", call]);
+    let own = Vec::from_iter(calls.chain([name.kind.as_str(), name.name.as_str()]));
+    folder
+        .all(kind)
+        .map(|(_, block)| block)
+        .filter(move |block| {
+            let named = block.body.get(argument).and_then(names);
+            named.is_some_and(|named| own.starts_with(&named))
         })
 }
 
@@ -85,50 +83,52 @@ fn names(value: &Expr) -> Option<Vec<&str>> {
     }
 }
 
+/// Returns the block of an instance in the root.
 fn block_of<'a>(folder: &'a Folder, name: &InstanceName) -> Option<&'a Block> {
-    let mut calls = name.modules.iter();
-    let module = calls.try_fold(folder.root(), |module, (call, _)| {
-        Some(&folder.modules[*module.calls.get(call)?])
-    })?;
     let kind = if name.mode == Mode::Data {
         "data"
     } else {
         "resource"
     };
-    module.block(&format!("{kind}.{}.{}", name.kind, name.name))
+    folder
+        .block(&format!("{kind}.{}.{}", name.kind, name.name))
+        .filter(|_| name.modules.is_empty())
 }
 
-/// Returns the modules from the root to an instance, as far as they still exist.
-fn modules<'a>(folder: &'a Folder, name: &'a InstanceName) -> impl Iterator<Item = &'a Module> {
-    let mut calls = name.modules.iter();
-    std::iter::successors(Some(folder.root()), move |module| {
-        Some(&folder.modules[*module.calls.get(&calls.next()?.0)?])
-    })
+/// Returns the rules of the module that a resource is in, and the name that it has there.
+fn in_module<'a>(folder: &'a Folder, name: &InstanceName) -> Option<(&'a Moves, InstanceName)> {
+    let ((call, _), inner) = name
+        .modules
+        .split_first()
+        .filter(|_| name.mode == Mode::Managed)?;
+    Some((
+        &folder.called.get(call)?.moves,
+        InstanceName {
+            modules: inner.to_vec(),
+            ..name.clone()
+        },
+    ))
+}
+
+fn moved_in_module(folder: &Folder, name: &InstanceName) -> Option<InstanceName> {
+    let (moves, inner) = in_module(folder, name)?;
+    let mut moved = InstanceName::parse(&moves.fate(&inner).address, name.mode, &name.kind)?;
+    moved.modules.insert(0, name.modules[0].clone());
+    (moved != *name).then_some(moved)
 }
 
 fn moved_once(folder: &Folder, name: &InstanceName) -> Option<InstanceName> {
-    let all = name.address().steps();
-    modules(folder, name)
-        .enumerate()
-        .find_map(|(depth, module)| {
-            let outer = name.modules[..depth]
-                .iter()
-                .map(|(_, key)| 2 + usize::from(key.is_some()))
-                .sum();
-            let (outer, own) = all.split_at(outer);
-            module.all("moved").find_map(|(_, block)| {
-                let (from, to) = (
-                    steps(block.body.get("from")?)?,
-                    steps(block.body.get("to")?)?,
-                );
-                // A move from `a` to `a[0]` does not apply to what has a key already.
-                let rest = own
-                    .strip_prefix(&from[..])
-                    .filter(|_| !(to.starts_with(&from) && own.starts_with(&to)))?;
-                let moved = Address::from_steps(&[outer, &to, rest].concat());
-                InstanceName::parse(&moved, name.mode, &name.kind).filter(|moved| moved != name)
-            })
-        })
+    let own = name.address().steps();
+    folder.all("moved").find_map(|(_, block)| {
+        let from = steps(block.body.get("from")?)?;
+        let to = steps(block.body.get("to")?)?;
+        // A move from `a` to `a[0]` does not apply to what has a key already.
+        let rest = own
+            .strip_prefix(&from[..])
+            .filter(|_| !(to.starts_with(&from) && own.starts_with(&to)))?;
+        let moved = Address::from_steps(&[&to, rest].concat());
+        InstanceName::parse(&moved, name.mode, &name.kind).filter(|moved| moved != name)
+    })
 }
 
 /// Returns the steps of a reference with constant keys, such as `module.a["k"].t.b`.

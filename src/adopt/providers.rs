@@ -1,9 +1,10 @@
-//! Finds the providers of each module: their sources, their versions and their instances.
+//! Finds the providers of a root: their sources, their versions and their instances.
 
 pub use pravo_state::record::tfstate::full_source;
 
+use crate::Job;
 use crate::code::{identifier, import};
-use crate::folder::{Folder, Module, parse_file};
+use crate::folder::{Folder, parse_file};
 use crate::moved::steps;
 use pravo_hcl::{Block, Expr, Kind};
 use pravo_spec::generate::{import_path, package_name};
@@ -78,7 +79,7 @@ impl Instance {
     }
 }
 
-impl Module {
+impl Folder {
     fn requirements(&self) -> impl Iterator<Item = &pravo_hcl::Attribute> {
         let inner = self
             .all("terraform")
@@ -132,80 +133,108 @@ pub(crate) fn definition(source: &str) -> String {
     )
 }
 
-impl Folder {
-    /// Returns the instances that a module needs and does not configure, with their sources.
-    pub(crate) fn needed(&self, module: &Module) -> BTreeMap<Instance, String> {
-        let resources = ["resource", "data", "ephemeral"]
-            .into_iter()
-            .flat_map(|kind| module.all(kind));
-        let own = resources
-            .filter(|(_, block)| block.labels[0] != REMOTE_STATE)
-            .map(|(_, block)| Instance::of(block));
-        let own = BTreeSet::from_iter(own).into_iter();
-        let mut needed = BTreeMap::from_iter(own.map(|it| (it.clone(), module.source(&it.name))));
-        for (_, call) in module.all("module") {
+/// An instance of the root that a called module gets.
+pub(crate) struct Passed {
+    /// The module's name for it.
+    pub(crate) label: String,
+    pub(crate) instance: Instance,
+    source: String,
+}
+
+impl Job<'_> {
+    /// Returns the instances that the root or a module needs and that have no block, with their
+    /// sources.
+    pub(crate) fn implied(&self) -> BTreeMap<Instance, String> {
+        let mut needed = BTreeMap::from_iter(
+            self.folder
+                .used()
+                .into_iter()
+                .map(|it| (it.clone(), self.folder.source(&it.name))),
+        );
+        for (_, call) in self.folder.all("module") {
             needed.extend(
-                self.passed(module, call)
+                self.passed(call)
                     .into_iter()
-                    .map(|(_, outer, source)| (outer, source)),
+                    .map(|it| (it.instance, it.source)),
             );
         }
-        let configured = module.configured();
+        let configured = self.folder.configured();
         needed.retain(|instance, _| !configured.contains(instance));
         needed
     }
 
-    /// Returns each instance that a called module needs, the caller's instance for it, and its
-    /// source.
-    pub(crate) fn passed(
-        &self,
-        caller: &Module,
-        call: &Block,
-    ) -> Vec<(Instance, Instance, String)> {
-        let Some(called) = caller.calls.get(&call.labels[0]) else {
-            return Vec::new();
-        };
+    /// Returns the instances that a call passes, and those that its module inherits.
+    pub(crate) fn passed(&self, call: &Block) -> Vec<Passed> {
         let entries = match call.body.get("providers").map(|value| &*value.kind) {
             Some(Kind::Object(entries)) => &entries[..],
             _ => &[],
         };
-        let pair = |(inner, source): (Instance, String)| {
-            let entry = entries
-                .iter()
-                .find(|entry| Instance::parse(&entry.key).as_ref() == Some(&inner));
-            let outer = entry
-                .and_then(|entry| Instance::parse(&entry.value))
-                .unwrap_or_else(|| inner.clone());
-            (inner, outer, source)
-        };
-        self.needed(&self.modules[*called])
+        let wanted = self
+            .modules
+            .get(&call.labels[0])
             .into_iter()
-            .map(pair)
+            .flat_map(|it| &it.providers);
+
+        let passed = wanted.filter(|it| it.is_used).filter_map(|wanted| {
+            let inner = Instance::parse(&Expr::string(&wanted.label, call.line));
+            let instance = match entries.iter().find(|it| Instance::parse(&it.key) == inner) {
+                Some(entry) => Instance::parse(&entry.value)?,
+                None => self.folder.default_instance(&wanted.name.source),
+            };
+            Some(Passed {
+                label: wanted.label.clone(),
+                instance,
+                source: wanted.name.source.clone(),
+            })
+        });
+        passed.collect()
+    }
+}
+
+impl Folder {
+    /// Returns the instances that its own resources use.
+    fn used(&self) -> BTreeSet<Instance> {
+        let resources = ["resource", "data", "ephemeral"]
+            .into_iter()
+            .flat_map(|kind| self.all(kind));
+        resources
+            .filter(|(_, block)| block.labels[0] != REMOTE_STATE)
+            .map(|(_, block)| Instance::of(block))
             .collect()
     }
 
-    /// Returns true if any module reads the outputs of another state.
+    fn default_instance(&self, source: &str) -> Instance {
+        let mut names = self.requirements().map(|it| it.name.as_str());
+        let name = names
+            .find(|name| self.source(name) == source)
+            .or(source.rsplit('/').next());
+        Instance {
+            name: name.unwrap_or_default().to_owned(),
+            alias: None,
+        }
+    }
+
+    /// Returns true if the root reads the outputs of another state.
     pub fn reads_remote_state(&self) -> bool {
-        let mut blocks = self.modules.iter().flat_map(|module| module.all("data"));
-        blocks.any(|(_, block)| block.labels[0] == REMOTE_STATE)
+        self.all("data")
+            .any(|(_, block)| block.labels[0] == REMOTE_STATE)
     }
 
     /// Returns the source of every provider that is used.
     pub fn sources(&self) -> BTreeSet<String> {
-        let configured = self.modules.iter().flat_map(|module| {
-            module
-                .configured()
-                .into_iter()
-                .map(|it| module.source(&it.name))
-        });
-        configured
-            .chain(self.needed(self.root()).into_values())
+        let own = self.configured().into_iter().chain(self.used());
+        let of_modules = self
+            .called
+            .values()
+            .flat_map(|it| it.requirements.keys().cloned());
+        own.map(|it| self.source(&it.name))
+            .chain(of_modules)
             .collect()
     }
 
     /// Returns the version of a provider in Terraform's lock file, or else all constraints on it.
     pub(crate) fn version(&self, source: &str) -> Option<String> {
-        let lock = parse_file(&self.root().dir.join(".terraform.lock.hcl"), "").unwrap_or_default();
+        let lock = parse_file(&self.dir.join(".terraform.lock.hcl"), "").unwrap_or_default();
         let locked = lock.blocks().find(|block| {
             block
                 .labels
@@ -215,12 +244,16 @@ impl Folder {
         if let Some(version) = locked.and_then(|block| block.body.get("version")?.as_str()) {
             return Some(version.to_owned());
         }
-        let constraints = self.modules.iter().flat_map(|module| {
-            let names = module
-                .requirements()
-                .filter(|it| module.source(&it.name) == source);
-            names.filter_map(|it| module.required(&it.name, "version"))
-        });
+        let own = self
+            .requirements()
+            .filter(|it| self.source(&it.name) == source);
+        let of_modules = self
+            .called
+            .values()
+            .filter_map(|it| it.requirements.get(source));
+        let constraints = own
+            .filter_map(|it| self.required(&it.name, "version"))
+            .chain(of_modules.flat_map(|it| &it.versions).map(String::as_str));
         Some(Vec::from_iter(BTreeSet::from_iter(constraints)).join(", "))
             .filter(|text| !text.is_empty())
     }

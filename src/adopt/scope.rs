@@ -1,8 +1,8 @@
-//! The place in a module at which the translation stands: its names, and what it has to remark.
+//! The place in a root at which the translation stands: its names, and what it has to remark.
 
 use crate::code::{self, Code, comment, identifier, is_plain, quote};
-use crate::folder::Module;
-use crate::{Caution, Job, Remark};
+use crate::folder::Folder;
+use crate::{Job, Remark};
 use pravo_hcl::{Comments, Expr};
 use pravo_state::Type;
 use std::cell::RefCell;
@@ -10,12 +10,12 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 /// The fields and imports that translated expressions refer to, beside the types of resources.
 const NAMES: &str = "var local data ephemeral module check secret call list strings math json yaml \
-    base64 hex md5 sha1 sha256 strconv template filepath pravo terraform args";
+    base64 hex md5 sha1 sha256 strconv template filepath pravo terraform args inputs";
 
-/// The longest chain of local values and outputs whose types are worked out.
+/// The longest chain of local values whose types are worked out.
 const LONGEST_CHAIN: usize = 40;
 
-/// What is known about a local value or an output.
+/// What is known about a local value.
 #[derive(Clone)]
 pub(crate) struct Known {
     pub(crate) kind: Type,
@@ -24,20 +24,21 @@ pub(crate) struct Known {
     pub(crate) has_gap: bool,
 }
 
-/// What all modules share.
+/// The facts that all scopes share.
 pub(crate) struct Shared<'a> {
     pub(crate) job: &'a Job<'a>,
-    /// The names that no label in a module may hide.
-    reserved: Vec<HashSet<&'a str>>,
-    known: RefCell<HashMap<(usize, String), Known>>,
+    /// The names that no label may hide.
+    reserved: HashSet<&'a str>,
+    known: RefCell<HashMap<String, Known>>,
 }
 
 impl<'a> Shared<'a> {
     pub(crate) fn new(job: &'a Job<'a>) -> Self {
-        let reserved = job.folder.modules.iter().map(|module| {
-            let types = module.all("resource").map(|(_, block)| &*block.labels[0]);
-            types.chain(NAMES.split(' ')).collect()
-        });
+        let types = job
+            .folder
+            .all("resource")
+            .map(|(_, block)| &*block.labels[0]);
+        let reserved = types.chain(NAMES.split(' '));
         Self {
             job,
             reserved: reserved.collect(),
@@ -48,8 +49,7 @@ impl<'a> Shared<'a> {
 
 pub(crate) struct Scope<'a> {
     pub(crate) shared: &'a Shared<'a>,
-    pub(crate) index: usize,
-    pub(crate) module: &'a Module,
+    pub(crate) folder: &'a Folder,
     /// The file that is being translated, as remarks name it.
     pub(crate) file: String,
     /// The variables of the enclosing loops, innermost last. `each.key` counts as one name.
@@ -70,16 +70,15 @@ pub(crate) struct Scope<'a> {
     pub(crate) calls: usize,
     /// The files that are embedded, each with its type.
     pub(crate) embeds: BTreeSet<(String, &'static str)>,
-    /// How many local values, outputs and templates are being translated around this place.
+    /// How many local values and templates are being translated around this place.
     pub(crate) depth: usize,
 }
 
 impl<'a> Scope<'a> {
-    pub(crate) fn new(shared: &'a Shared<'a>, index: usize) -> Self {
+    pub(crate) fn new(shared: &'a Shared<'a>) -> Self {
         Self {
             shared,
-            index,
-            module: &shared.job.folder.modules[index],
+            folder: shared.job.folder,
             file: String::new(),
             bindings: Vec::new(),
             variables: Vec::new(),
@@ -95,13 +94,9 @@ impl<'a> Scope<'a> {
         }
     }
 
-    /// Returns true if this module is translated cautiously. See [`Caution`].
+    /// See [`Job::is_cautious`].
     pub(crate) fn is_cautious(&self) -> bool {
-        match self.shared.job.caution {
-            Caution::Nowhere => false,
-            Caution::InModules => self.index > 0,
-            Caution::Everywhere => true,
-        }
+        self.shared.job.is_cautious
     }
 
     pub(crate) fn remark(&mut self, line: usize, code: &'static str, text: impl Into<String>) {
@@ -137,7 +132,7 @@ impl<'a> Scope<'a> {
     }
 
     pub(crate) fn is_reserved(&self, name: &str) -> bool {
-        self.shared.reserved[self.index].contains(name)
+        self.shared.reserved.contains(name)
             || name.ends_with("_provider")
             || name.ends_with("_module")
             || self.variables.iter().any(|variable| variable == name)
@@ -153,10 +148,10 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns the field of an output. That differs from its name if the name is taken.
-    pub(crate) fn output_field(&self, module: usize, name: &str) -> String {
+    pub(crate) fn output_field(&self, name: &str) -> String {
         let is_field =
             |word: &&str| *word == name && !NAMES.split(' ').skip(8).any(|import| import == name);
-        let is_taken = self.shared.reserved[module].get(name).is_some_and(is_field);
+        let is_taken = self.shared.reserved.get(name).is_some_and(is_field);
         if is_taken {
             format!("{name}_output")
         } else {
@@ -203,9 +198,9 @@ impl<'a> Scope<'a> {
             .map(|(_, code)| code.clone())
     }
 
-    /// Returns what is known about a local value or an output of a module.
-    pub(crate) fn known(&self, module: usize, key: String, value: &Expr) -> Known {
-        let (key, all) = ((module, key), &self.shared.known);
+    /// Returns what is known about a local value.
+    pub(crate) fn known(&self, key: String, value: &Expr) -> Known {
+        let all = &self.shared.known;
         if let Some(known) = all.borrow().get(&key) {
             return known.clone();
         }
@@ -219,7 +214,7 @@ impl<'a> Scope<'a> {
             all.borrow_mut().insert(key.clone(), known.clone());
             let mut scope = Self {
                 depth: self.depth + 1,
-                ..Self::new(self.shared, module)
+                ..Self::new(self.shared)
             };
             let code = scope.value(value, &Type::Dynamic);
             known = Known {

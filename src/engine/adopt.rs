@@ -4,6 +4,7 @@
 
 mod check;
 mod draft;
+mod modules;
 mod records;
 
 pub use pravo_adopt::Remark;
@@ -15,7 +16,7 @@ use crate::init::{InitOptions, init};
 use crate::project::Project;
 use crate::state::tfstate::read;
 use draft::Draft;
-use pravo_adopt::{Caution, Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
+use pravo_adopt::{Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
 use pravo_spec::generate::Category;
 use pravo_state::record::tfstate::{InstanceName, Tfstate};
 use pravo_state::{Block, Diagnostic, Mode, Outputs};
@@ -75,7 +76,8 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
     let context = &Context::begin(project);
     let only_looks = options.dry_run || options.out.is_some();
     let wrong = |ReadError(error)| Error::Specification(vec![error]);
-    let folder = Folder::read(&context.root).map_err(wrong)?;
+    let mut folder = Folder::read(&context.root).map_err(wrong)?;
+    modules::read(context, &mut folder)?;
     let inputs = Inputs::read(
         &folder,
         &|name| context.platform.variable(name),
@@ -106,7 +108,8 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
         instances,
         schemas: &schemas,
         workspace,
-        caution: Caution::Nowhere,
+        modules: &modules::load(&draft.project, folder, has_schemas)?,
+        is_cautious: false,
     };
     let mut adoption = Adoption::default();
     let result = loop {
@@ -120,7 +123,7 @@ pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Erro
                 .and_then(|()| check::check(&draft.project, &recorded, options, &mut adoption))
         };
         match result {
-            Err(Error::Specification(_)) if job.raise_caution() => {}
+            Err(Error::Specification(_)) if !job.is_cautious => job.is_cautious = true,
             result => break result,
         }
     };

@@ -45,8 +45,8 @@ pub struct ProjectOptions {
     pub provider_host: Option<PathBuf>,
     /// If true, providers may prompt on the terminal, which the process must hold.
     pub providers_may_prompt: bool,
-    /// If true, an apply may run the commands of `local-exec` provisioners. `PRAVO_ALLOW_LOCAL_EXEC=1`
-    /// allows that too.
+    /// If true, an apply may run the commands of `local-exec` provisioners.
+    /// `PRAVO_ALLOW_LOCAL_EXEC=1` allows that too.
     pub allow_local_exec: bool,
     /// Receives progress and warnings. Without a listener, warnings are lost.
     pub listener: Option<Listener>,

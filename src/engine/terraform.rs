@@ -3,7 +3,7 @@
 
 mod host;
 pub(crate) mod init;
-mod installation;
+pub(crate) mod installation;
 pub(crate) mod recorded;
 mod remote_state;
 pub mod take_over;
@@ -138,7 +138,7 @@ impl Context {
 
     /// Reads a file of the root that need not exist.
     fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, Error> {
-        match std::fs::read(self.root.join(path)) {
+        match std::fs::read(self.provider_dir.join(path)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             Err(error) => Err(Error::failed(format!("cannot read {path}: {error}"))),

@@ -163,6 +163,15 @@ impl Library {
     }
 }
 
+impl From<RemoteModule> for Source {
+    fn from(module: RemoteModule) -> Self {
+        Self {
+            module,
+            position: None,
+        }
+    }
+}
+
 impl Source {
     fn errors(&self, errors: Vec<Diagnostic>) -> SpecErrors {
         let subject = format!("$settings.modules.{}", self.module.key);

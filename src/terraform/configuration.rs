@@ -18,6 +18,7 @@ use crate::module::call::Call;
 use crate::module::names::Item;
 use crate::module::statement::Segment;
 use crate::module::{Module, files};
+use crate::moves::Moves;
 use crate::value::Value;
 use constants::Constants;
 use pravo_state::{Diagnostic, Position};
@@ -238,6 +239,14 @@ impl Configuration {
             }
         }
         all
+    }
+
+    /// Returns its rules for the records that are not declared.
+    ///
+    /// # Errors
+    /// Fails if they contradict each other.
+    pub fn moves(&self) -> Result<Moves, Vec<Diagnostic>> {
+        Ok(Moves::of(self)?)
     }
 
     /// Returns each distinct `required_version`, with one place that has it.

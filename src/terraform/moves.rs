@@ -203,6 +203,11 @@ impl Moves {
         }
     }
 
+    /// Returns true if a managed resource has a block, whatever its keys are.
+    pub fn has_block(&self, name: &InstanceName) -> bool {
+        self.blocks.contains_key(&without_keys(&segments(name)))
+    }
+
     /// Returns a rule that would move an instance away.
     pub(crate) fn rule_moving(&self, name: &InstanceName) -> Option<&Rule> {
         if self.moved.is_empty() {

@@ -1,7 +1,6 @@
 //! Says what becomes of each block and argument of Terraform's own language. Whatever is not known
 //! to be translated gets a remark, so nothing is dropped in silence.
 
-use super::is_true;
 use crate::scope::Scope;
 use pravo_hcl::{Block, Item};
 
@@ -34,7 +33,7 @@ fn of_block(name: &str) -> Fate {
 }
 
 /// Returns the fate of an item in a block. `top` is the type of the outermost block.
-fn of_item(top: &str, block: &Block, item: &Item, is_root: bool) -> Fate {
+fn of_item(top: &str, block: &Block, item: &Item) -> Fate {
     let name = match item {
         Item::Attribute(attribute) => attribute.name.as_str(),
         Item::Block(inner) => inner.name.as_str(),
@@ -43,7 +42,7 @@ fn of_item(top: &str, block: &Block, item: &Item, is_root: bool) -> Fate {
         ("module", _) if matches!(item, Item::Attribute(_)) => Fate::Translated,
         (_, "lifecycle") | ("variable", "validation") => Fate::ByItem,
         (_, "provisioner") => {
-            let text = "pravo runs no provisioner, so this one is left out. Move its work to the \
+            let text = "CUE has no provisioners, so this one is left out. Move its work to the \
                         image or to a script.";
             Fate::Remarked("provisioner", text.to_owned())
         }
@@ -67,10 +66,6 @@ fn of_item(top: &str, block: &Block, item: &Item, is_root: bool) -> Fate {
         }
         ("lifecycle", _) => Fate::Remarked("lifecycle", left_out(name)),
 
-        ("variable" | "output", "sensitive" | "ephemeral") if !is_root && is_true(block, name) => {
-            let what = format!("the {name} {} {}", block.name, block.labels[0]);
-            Fate::Remarked("secret", unmarked(&what))
-        }
         ("variable" | "output", "sensitive" | "ephemeral" | "description")
         | ("variable", "type" | "default" | "nullable")
         | ("validation", "condition" | "error_message")
@@ -115,7 +110,7 @@ impl Scope<'_> {
 
     fn remark_on_items(&mut self, top: &str, block: &Block) {
         for item in &block.body.items {
-            match (of_item(top, block, item, self.index == 0), item) {
+            match (of_item(top, block, item), item) {
                 (Fate::Translated, _) => {}
                 (Fate::ByItem, Item::Block(inner)) => self.remark_on_items(top, inner),
                 (Fate::ByItem, Item::Attribute(it)) => {

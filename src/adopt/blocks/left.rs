@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 /// Each comes with the key of its provider instance.
 pub fn left_file(job: &Job<'_>, records: &[(String, &Record, String)]) -> File {
     let shared = Shared::new(job);
-    let mut scope = Scope::new(&shared, 0);
+    let mut scope = Scope::new(&shared);
     let mut body = "// Terraform would have destroyed these at its next apply. Remove one to let pravo do that.\n".to_owned();
     for (name, record, provider) in records {
         let (source, kind) = (&record.origin.provider, &record.origin.type_name);

@@ -172,9 +172,7 @@ impl Scope<'_> {
 
     /// Returns the references that a resource or a module waits for.
     pub(super) fn depends_on(&mut self, block: &Block) -> Vec<String> {
-        let mut all = self.references(block.body.get("depends_on"));
-        all.extend(self.module.waits.then(|| "#depends_on".to_owned()));
-        all
+        self.references(block.body.get("depends_on"))
     }
 
     fn references(&mut self, list: Option<&Expr>) -> Vec<String> {
@@ -315,17 +313,12 @@ impl Scope<'_> {
     /// secret.
     fn recorded(&self, block: &Block, attribute: &str) -> Option<serde_json::Value> {
         let job = self.shared.job;
-        let module = |calls: &[(String, _)]| {
-            calls.iter().try_fold(0, |at, (name, _)| {
-                job.folder.modules[at].calls.get(name).copied()
-            })
-        };
         let own = job
             .instances
             .iter()
             .filter(|(name, _)| [&name.kind, &name.name] == [&block.labels[0], &block.labels[1]]);
         let records = own
-            .filter(|(name, _)| module(&name.modules) == Some(self.index))
+            .filter(|(name, _)| name.modules.is_empty())
             .map(|(_, record)| record);
         let is_marked = |path: &String| path.split(['.', '[']).next() == Some(attribute);
         let mut values = records.map(|it| {

@@ -1,13 +1,13 @@
 //! Translates variables: their types, their defaults, and the values that they are given.
 
 use super::{Bodies, SECRETS, is_true, unmarked};
-use crate::Caution;
-use crate::code::{Code, comment, member, quote};
-use crate::folder::Module;
+
+use crate::code::{comment, member, quote};
+
 use crate::inputs::literal;
 use crate::providers::REMOTE_STATE;
 use crate::scope::Scope;
-use pravo_hcl::{Attribute, Block, Entry, Expr, Kind};
+use pravo_hcl::{Block, Entry, Expr, Kind};
 use pravo_state::Type;
 
 /// A `type` of a variable, taken apart.
@@ -77,29 +77,6 @@ fn has_fields(value: &Expr) -> bool {
         Kind::Object(entries) => !entries.is_empty(),
         Kind::Tuple(items) => items.iter().any(|(item, _)| has_fields(item)),
         _ => false,
-    }
-}
-
-/// Returns the default of a variable if the calls of its module have to pass it. In CUE it would be
-/// unified with the fields of a given value, or with the default of a given reference.
-fn passed_default<'a>(module: &Module, block: &'a Block) -> Option<&'a Expr> {
-    let is_forwarded = module.forwarded.contains(&block.labels[0]);
-    block
-        .body
-        .get("default")
-        .filter(|it| is_forwarded || has_fields(it))
-}
-
-/// Returns `NAME` for a reference such as `module.NAME.output`.
-fn call_of(mut value: &Expr) -> Option<&str> {
-    loop {
-        match &*value.kind {
-            Kind::Get(base, name) if matches!(&*base.kind, Kind::Name(it) if it == "module") => {
-                return Some(name);
-            }
-            Kind::Get(base, _) | Kind::Index(base, _) => value = base,
-            _ => return None,
-        }
     }
 }
 
@@ -194,16 +171,17 @@ impl Scope<'_> {
     }
 
     pub(super) fn variable_block(&mut self, block: &Block) -> String {
-        let (name, is_root) = (&block.labels[0], self.index == 0);
-        let given = self.shared.job.inputs.values.get(name).filter(|_| is_root);
+        let name = &block.labels[0];
+        let given = self.shared.job.inputs.values.get(name);
         let is_ephemeral = is_true(block, "ephemeral");
         let is_secret = is_true(block, "sensitive") && !is_ephemeral;
-        let passed = passed_default(self.module, block);
+        // A default with fields would be unified with those of a given value, so it is written as a
+        // value.
         let default = block
             .body
             .get("default")
-            .filter(|_| given.is_none() && passed.is_none());
-        let tag = tag_type(block, given.or(block.body.get("default"))).filter(|_| is_root);
+            .filter(|it| given.is_none() && !has_fields(it));
+        let tag = tag_type(block, given.or(block.body.get("default")));
         let mut text = block
             .body
             .get("description")
@@ -215,18 +193,12 @@ impl Scope<'_> {
         } else {
             self.with_default(block.body.get("type"), default)
         };
-        let passes_null = passed.is_some_and(|it| *it.kind == Kind::Null);
-        let null = if passes_null && constraint != "_" && !self.is_cautious() {
-            " | null"
-        } else {
-            ""
-        };
         let mark = if default.is_none() && tag.is_none() {
             "!"
         } else {
             ""
         };
-        text += &format!("{}{mark}: {constraint}{null}", self.label(name));
+        text += &format!("{}{mark}: {constraint}", self.label(name));
         text.extend(tag.map(|kind| format!(" @tag({}{kind})", crate::code::identifier(name))));
         if is_secret && given.is_some() && !self.shared.job.inputs.from_environment.contains(name) {
             let advice = "which plans show unless the attribute is sensitive. Read it with pravo.#Env and sensitive: true.";
@@ -236,7 +208,7 @@ impl Scope<'_> {
                 format!("{name} is in {SECRETS}.cue as a plain value, {advice}"),
             );
         }
-        if is_root && (is_secret || is_ephemeral) && given.is_none() {
+        if (is_secret || is_ephemeral) && given.is_none() {
             let mark = if is_secret { "sensitive" } else { "ephemeral" };
             self.remark(
                 block.line,
@@ -270,71 +242,6 @@ impl Scope<'_> {
         self.further_fields.extend(check);
     }
 
-    /// Returns true if an input has to be passed as plain data, because it is a collection that
-    /// another call of the same module returns. CUE would evaluate its fields again inside the same
-    /// expressions, and report a structural cycle. A copy is unknown if any part is, so the first
-    /// attempt at a translation makes none.
-    fn needs_copy(&self, called: &Module, value: &Expr, code: &Code) -> bool {
-        let job = self.shared.job;
-        let source = call_of(value).and_then(|name| self.module.calls.get(name));
-        job.caution != Caution::Nowhere
-            && source.is_some_and(|index| job.folder.modules[*index].dir == called.dir)
-            && !matches!(code.kind(), Type::String | Type::Number | Type::Bool)
-    }
-
-    /// Returns the fields that a call gives to the variables of a module.
-    pub(super) fn inputs<'b>(
-        &mut self,
-        called: &Module,
-        given: impl Iterator<Item = &'b Attribute>,
-    ) -> Vec<String> {
-        let (mut fields, mut names) = (Vec::new(), Vec::new());
-        for Attribute {
-            name,
-            value,
-            comments,
-            ..
-        } in given
-        {
-            let block = called.block(&format!("variable.{name}"));
-            let kind = block.map_or(Type::Dynamic, variable_type);
-            let mut code = self.value(value, &kind);
-            let is_nullable = block
-                .and_then(|it| it.body.get("nullable"))
-                .is_none_or(|it| *it.kind != Kind::Bool(false));
-            let default = block.and_then(|it| passed_default(called, it));
-            if let Some(default) = default.filter(|_| !is_nullable && code.may_be_null) {
-                let of = |kind| Expr::new(kind, value.line);
-                let is_null = of(Kind::Binary("==", value.clone(), of(Kind::Null)));
-                let either = of(Kind::Conditional(is_null, default.clone(), value.clone()));
-                code = self.value(&either, &kind).or_null(false);
-            }
-            if self.needs_copy(called, value, &code) {
-                let (marshal, unmarshal) = (
-                    member("encoding/json.Marshal"),
-                    member("encoding/json.Unmarshal"),
-                );
-                code.text = format!("{unmarshal}({marshal}({}))", code.text);
-            }
-            let field = self.field(&self.label(name), &code, !is_nullable);
-            fields.push(self.commented(comments, &field));
-            names.push(name);
-        }
-        for (_, block) in called
-            .all("variable")
-            .filter(|(_, it)| !names.contains(&&it.labels[0]))
-        {
-            if let Some(default) = passed_default(called, block) {
-                fields.push(format!(
-                    "{}: {}",
-                    self.label(&block.labels[0]),
-                    self.value(default, &variable_type(block)).text
-                ));
-            }
-        }
-        fields
-    }
-
     /// Returns the fields that read a sensitive or ephemeral variable from `TF_VAR_NAME`.
     fn environment_variable(&mut self, block: &Block) -> String {
         let name = &block.labels[0];
@@ -363,7 +270,7 @@ impl Scope<'_> {
     /// Adds the values of the root's variables, and those of remote states, to their files.
     pub(super) fn root_values(&mut self, bodies: &mut Bodies) {
         let job = self.shared.job;
-        for (file, block) in self.module.all("variable") {
+        for (file, block) in self.folder.all("variable") {
             let (name, kind, is_secret) = (
                 &block.labels[0],
                 variable_type(block),

@@ -1,6 +1,6 @@
 //! Converts values where Terraform would, and turns resources into plain values.
 
-use crate::code::{Code, MISSING, PRIMARY, Shape, call, quote, select};
+use crate::code::{Code, MISSING, PRIMARY, Shape, call, quote};
 use crate::scope::Scope;
 use pravo_state::Type;
 
@@ -51,22 +51,10 @@ impl Scope<'_> {
                     .map_or(Type::Dynamic, |block| block.implied_type());
                 Code::new(format!("{}.$state", code.text), kind)
             }
-            Shape::Module(index) => {
-                let outputs = self.shared.job.folder.modules[*index].all("output");
-                let field = |name: &str| {
-                    format!(
-                        "{}: {}{}",
-                        quote(name),
-                        code.text,
-                        select(&self.output_field(*index, name))
-                    )
-                };
-                let fields = Vec::from_iter(outputs.map(|(_, block)| field(&block.labels[0])));
-                Code::new(
-                    format!("{{{}}}", fields.join(", ")),
-                    Type::Map(Box::new(Type::Dynamic)),
-                )
-            }
+            Shape::Module(_) => Code::new(
+                format!("{}.outputs", code.text),
+                Type::Map(Box::new(Type::Dynamic)),
+            ),
             Shape::List(inner) => self.each(&code, inner, false, Self::plain),
             Shape::Map(inner) => self.each(&code, inner, true, Self::plain),
         }

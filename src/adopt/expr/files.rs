@@ -22,10 +22,11 @@ impl Scope<'_> {
                 })
                 .collect(),
             Kind::Get(inner, name) => match (&*inner.kind, name.as_str()) {
-                (Kind::Name(root), "module") if root == "path" => Some(self.module.path.clone()),
-                (Kind::Name(root), "root" | "cwd") if root == "path" => Some(".".to_owned()),
+                (Kind::Name(root), "module" | "root" | "cwd") if root == "path" => {
+                    Some(".".to_owned())
+                }
                 (Kind::Name(root), _) if root == "local" && depth < 8 => {
-                    self.constant(self.module.local(name)?, depth + 1)
+                    self.constant(self.folder.local(name)?, depth + 1)
                 }
                 _ => None,
             },
@@ -59,7 +60,7 @@ impl Scope<'_> {
             ));
         };
         let path = clean(&path);
-        let absolute = self.shared.job.folder.root().dir.join(&path);
+        let absolute = self.folder.dir.join(&path);
         Some(match (name, arguments) {
             ("fileexists", _) => {
                 self.remark(
@@ -100,20 +101,16 @@ impl Scope<'_> {
 
     /// Returns the reference to an embedded file. CUE embeds only files below their package.
     fn embed(&mut self, path: &str, kind: &'static str) -> Option<String> {
-        let inside = match crate::blocks::directory(self.module).as_str() {
-            "." => path,
-            directory => path.strip_prefix(directory)?.strip_prefix('/')?,
-        };
-        if inside.split('/').any(|step| step.starts_with('.')) {
+        if path.split('/').any(|step| step.starts_with('.')) {
             return None;
         }
-        self.embeds.insert((inside.to_owned(), kind));
-        Some(format!("_{kind}_files[{}]", quote(inside)))
+        self.embeds.insert((path.to_owned(), kind));
+        Some(format!("_{kind}_files[{}]", quote(path)))
     }
 
     /// Writes a template in the place of its call, with the given values for its variables.
     fn template_file(&mut self, path: &str, variables: &Expr, line: usize) -> Code {
-        let text = read_text(&self.shared.job.folder.root().dir.join(path), path);
+        let text = read_text(&self.folder.dir.join(path), path);
         let parsed = text.and_then(|text| {
             pravo_hcl::parse_template(&text).map_err(|error| format!("{path}:{error}"))
         });

@@ -153,7 +153,7 @@ impl Scope<'_> {
     fn provider_function(&mut self, name: &str, arguments: &[Expr]) -> Option<Code> {
         let (provider, function) = name.strip_prefix("provider::")?.split_once("::")?;
         let schema =
-            (self.shared.job.schemas)(&self.module.source(provider), Category::Function, function)?;
+            (self.shared.job.schemas)(&self.folder.source(provider), Category::Function, function)?;
         let parameters = Vec::from_iter(schema.attributes.iter().filter(|it| !it.computed));
         let ([parameter], [argument]) = (&parameters[..], arguments) else {
             return None;
@@ -200,7 +200,7 @@ impl Scope<'_> {
             }
             // The name of the folder is a common part of names, and does not tie them to a machine.
             ("basename", [only]) if is_working_directory(only) => {
-                let dir = &self.shared.job.folder.root().dir;
+                let dir = &self.folder.dir;
                 Code::new(quote(&dir.file_name()?.to_string_lossy()), Type::String)
             }
             ("merge", [base, overrides]) => self.merge_literal(base, overrides, wanted)?,

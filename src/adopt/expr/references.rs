@@ -59,30 +59,31 @@ impl Scope<'_> {
         {
             return None;
         }
-        let (module, string) = (self.module, |text: &str| {
+        let (module, string) = (self.folder, |text: &str| {
             Some(Code::new(quote(text), Type::String))
         });
         let found = match *names {
-            ["path", "module"] => string(&module.path),
-            ["path", "root"] => string("."),
+            ["path", "module" | "root"] => string("."),
             ["path", "cwd"] => {
                 let text = "path.cwd is fixed to the folder's path on this machine.";
                 self.remark(line, "fixed", text);
-                string(&self.shared.job.folder.root().dir.to_string_lossy())
+                string(&self.folder.dir.to_string_lossy())
             }
             ["terraform" | "tofu", "workspace"] => string(self.shared.job.workspace),
             ["var", name] => module
                 .block(&format!("variable.{name}"))
                 .map(|block| self.input(block)),
             ["local", name] => module.local(name).map(|value| {
-                let known = self.known(self.index, format!("local.{name}"), value);
+                let known = self.known(format!("local.{name}"), value);
                 self.of_known(format!("local{}", select(name)), known)
             }),
             ["module", name] => module.block(&format!("module.{name}")).map(|block| {
                 let called = module
-                    .calls
+                    .called
                     .get(name)
-                    .map_or(Shape::Value(Type::Dynamic), |index| Shape::Module(*index));
+                    .map_or(Shape::Value(Type::Dynamic), |_| {
+                        Shape::Module(name.to_owned())
+                    });
                 repeated(block, format!("module{}", select(name)), called)
             }),
             ["data" | "ephemeral", _] | [_] => return None,
@@ -106,7 +107,7 @@ impl Scope<'_> {
             format!("var{}", select(&block.labels[0])),
             variable_type(block),
         );
-        code.or_null(has_null_default || self.index > 0 && self.is_cautious())
+        code.or_null(has_null_default)
     }
 
     fn of_known(&mut self, text: String, known: Known) -> Code {
@@ -115,7 +116,7 @@ impl Scope<'_> {
     }
 
     fn resource(&self, mode: &str, kind: &str, name: &str) -> Option<Code> {
-        let block = self.module.block(&format!("{mode}.{kind}.{name}"))?;
+        let block = self.folder.block(&format!("{mode}.{kind}.{name}"))?;
         let text = match mode {
             "resource" => format!("{kind}{}", select(name)),
             _ => format!("{mode}{}{}", select(kind), select(name)),
@@ -136,7 +137,7 @@ impl Scope<'_> {
             _ => Category::Provider,
         };
         (self.shared.job.schemas)(
-            &self.module.source(&Instance::of(block).name),
+            &self.folder.source(&Instance::of(block).name),
             category,
             &block.labels[0],
         )
@@ -169,17 +170,12 @@ impl Scope<'_> {
                 };
                 Code::new(text, kind).or_null(is_cautious)
             }
-            Shape::Module(index) => {
+            Shape::Module(call) => {
+                let module = self.shared.job.modules.get(call);
                 let output =
-                    self.shared.job.folder.modules[*index].block(&format!("output.{name}"));
-                let Some(value) = output.and_then(|block| block.body.get("value")) else {
-                    return Code::new(text, Type::Dynamic);
-                };
-                let known = self.known(*index, format!("output.{name}"), value);
-                self.of_known(
-                    format!("{source}{}", select(&self.output_field(*index, name))),
-                    known,
-                )
+                    module.and_then(|it| it.outputs.iter().find(|output| output.name == name));
+                let kind = output.map_or(Type::Dynamic, |it| it.kind.clone());
+                Code::new(format!("{source}.outputs{}", select(name)), kind).or_null(is_cautious)
             }
             Shape::List(inner) | Shape::Map(inner) => Code::shaped(text, (**inner).clone()),
             Shape::Value(kind) => {

@@ -29,7 +29,12 @@ pub(super) fn evaluate(
         instances.iter().map(|(name, it)| (name.address(), it)),
     );
     let (mut schemas, mut secrets) = (Schemas::new(&context.root), Secrets::default());
-    let mut specification = context.load()?;
+    // The instances in a module may depend on a remote state.
+    let mut specification = if plan_follows {
+        Specification::load(&context.load_options())?
+    } else {
+        context.load()?
+    };
     loop {
         let nodes = HashMap::<Address, Arc<NodeDecl>>::from_iter(
             specification

@@ -52,7 +52,8 @@ impl ExternalValues for Context {
 }
 
 impl Context {
-    /// Returns the outputs that this command or its saved plan has under a key, and else reads them.
+    /// Returns the outputs that this command or its saved plan has under a key, and else reads
+    /// them.
     pub(crate) fn pinned_outputs(
         &self,
         key: String,
@@ -83,7 +84,7 @@ impl Context {
 
     fn foreign_objects(&self, location: &StateLocation) -> Result<Arc<dyn ObjectStore>, String> {
         Ok(match location {
-            StateLocation::Local(path) => self.directory(path),
+            StateLocation::Local(path) => self.directory(&self.provider_dir.join(path)),
             StateLocation::Bucket(bucket) => self.new_bucket(bucket, None)?,
         })
     }

@@ -12,7 +12,7 @@ use pravo_terraform::{
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-pub(super) struct Installed {
+pub(crate) struct Installed {
     context: Context,
     modules: OnceLock<Result<Modules, String>>,
     /// The plugins whose schemas were asked for, by source.
@@ -28,7 +28,7 @@ struct Plugin {
 }
 
 impl Installed {
-    pub(super) fn new(context: &Context) -> Self {
+    pub(crate) fn new(context: &Context) -> Self {
         Self {
             context: context.clone(),
             modules: OnceLock::new(),
@@ -43,9 +43,9 @@ impl Installed {
 
 impl Installation for Installed {
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String> {
-        let modules = self
-            .modules
-            .get_or_init(|| Modules::read(&self.context.root, &self.context.data_directory()));
+        let modules = self.modules.get_or_init(|| {
+            Modules::read(&self.context.provider_dir, &self.context.data_directory())
+        });
         modules.as_ref()?.find(wanted(module))
     }
 

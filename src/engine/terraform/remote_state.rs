@@ -92,7 +92,8 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
         Stamp {
             lineage,
             serial,
-            sha256: sha256_hex(text.as_bytes()), ..Stamp::default()
+            sha256: sha256_hex(text.as_bytes()),
+            ..Stamp::default()
         }
     });
 
@@ -144,7 +145,7 @@ fn is_managed_by_pravo(
         _ if supersedes(file, &link) => Ok(false),
         Some(imported) if imported.sha256 == file.sha256 => Ok(true),
         _ => Err(format!(
-            "both {place} and {location} have changed; run \"pravo plan\" in that root to choose one"
+            "both {place} and {location} have changed; make a plan in that root to choose one"
         )),
     }
 }

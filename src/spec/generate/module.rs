@@ -72,8 +72,9 @@ fn input(variable: &Parameter) -> String {
 }
 
 fn output(output: &Parameter) -> String {
-    // Any output may be null, which only a flat type can allow.
-    let kind = if is_flat(&output.kind) {
+    // The attributes of an object may depend on the inputs, so only a flat type is promised.
+    let is_flat = types::is_flat(&AttributeKind::Value(output.kind.clone()));
+    let kind = if is_flat {
         &output.kind
     } else {
         &Type::Dynamic
@@ -97,9 +98,11 @@ fn field(name: &str, is_required: bool, kind: &Type) -> String {
     format!("{}{mark}: {}", names::label(name), value(kind))
 }
 
+/// Formats a type. In Terraform, any value may be null.
 fn value(kind: &Type) -> String {
-    match kind {
-        _ if is_flat(kind) => types::value(kind) + " | null",
+    let text = match kind {
+        Type::Dynamic => return "_".to_owned(),
+        Type::Bool | Type::Number | Type::String => types::value(kind),
         Type::List(inner) | Type::Set(inner) => format!("[...{}]", value(inner)),
         Type::Map(inner) => format!("{{[string]: {}}}", value(inner)),
         Type::Tuple(items) => format!("[{}]", Vec::from_iter(items.iter().map(value)).join(", ")),
@@ -109,10 +112,6 @@ fn value(kind: &Type) -> String {
                 .map(|(name, kind)| field(name, !optional.contains(name), kind) + "\n");
             format!("{{\n{}}}", String::from_iter(fields))
         }
-        _ => "_".to_owned(),
-    }
-}
-
-fn is_flat(kind: &Type) -> bool {
-    types::is_flat(&AttributeKind::Value(kind.clone()))
+    };
+    text + " | null"
 }

@@ -51,9 +51,10 @@ fn settings(options: &LoadOptions) -> Result<View, SpecErrors> {
 fn source(view: &mut View, entry: VId) -> Result<Source, SpecErrors> {
     let name = view.name(entry).to_owned();
     let position = view.position(entry);
+    let label = view.text(&[view.ev.label(entry)]);
     let wrong = |problem: &str| {
         SpecErrors::at(
-            format!("$settings.modules.{name}{problem}"),
+            format!("$settings.modules.{label}{problem}"),
             position.as_ref(),
         )
     };

@@ -131,7 +131,7 @@ impl Specification {
             found.map(|f| f.path.clone()).collect()
         };
         Ok(Self {
-            counts: counts(&found, &nodes),
+            counts: counts(&found, &nodes, providers.len()),
             rules: policy::declared(&mut view, &found, &mut graph)?,
             provider_dependencies,
             needs: std::mem::take(&mut edges.needs),
@@ -265,8 +265,9 @@ fn graph(found: &[Found]) -> Graph<Label> {
     Graph::new(&targets)
 }
 
-fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
+fn counts(found: &[Found], nodes: &[(NodeDecl, bool)], providers: usize) -> Counts {
     let mut counts = Counts {
+        providers,
         imports: nodes.iter().filter(|(node, _)| node.imports).count(),
         moves: nodes
             .iter()
@@ -281,9 +282,9 @@ fn counts(found: &[Found], nodes: &[(NodeDecl, bool)]) -> Counts {
             Kind::Ephemeral => counts.ephemeral += 1,
             Kind::Call => counts.calls += 1,
             Kind::Output => counts.outputs += 1,
-            Kind::Provider => counts.providers += 1,
+
             Kind::Policy => counts.policies += 1,
-            Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv => {}
+            Kind::Provider | Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv => {}
             Kind::RemoteOutputs | Kind::UnreadOutputs | Kind::Module | Kind::OfCall => {}
         }
     }

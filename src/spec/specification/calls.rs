@@ -126,6 +126,9 @@ impl Calls {
             has_new |= view.answer(&thing.path, call.answer());
             self.list.push(call);
         }
+        for gone in earlier.keys() {
+            view.calls.remove(gone);
+        }
         Ok(has_new)
     }
 

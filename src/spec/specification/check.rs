@@ -148,7 +148,7 @@ pub(super) fn copied_containers(
     for thing in found.iter().filter(|thing| thing.kind.is_node()) {
         for length in 1..thing.path.len() {
             let path = &thing.path[..length];
-            if !seen.insert(path) {
+            if !seen.insert(path) || !view.exists(path) {
                 continue;
             }
             let places = view.taken_from(path).into_iter();

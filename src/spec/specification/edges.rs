@@ -233,8 +233,10 @@ impl Edges {
     fn close(&mut self, gaps: Vec<Gap>, reasons: &mut Reasons<'_>) {
         let mut open: Vec<Gap> = Vec::new();
         for gap in gaps {
-            // Whatever a clause could write into a node is an unknown value there.
-            if reasons.graph.is_in_node(&gap.path) {
+            // Whatever a clause could write into a node or a call is an unknown value there.
+            let is_in_call =
+                (1..=gap.path.len()).any(|length| reasons.view.calls.contains(&gap.path[..length]));
+            if is_in_call && gap.whole.is_none() || reasons.graph.is_in_node(&gap.path) {
                 continue;
             }
             if !gap.may_hold_nodes(reasons.view, reasons.graph) {
