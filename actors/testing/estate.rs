@@ -371,6 +371,8 @@ impl Specified for Sketch {
                 imports: node.import.is_some(),
                 position: None,
                 extras: NodeExtras {
+                    has_provisioners: false,
+                    is_in_call: false,
                     awaited: None,
                     may_fail: false,
                     refresh: node.refresh.clone(),

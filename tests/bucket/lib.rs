@@ -8,6 +8,7 @@ mod s3;
 pub use http::Request;
 
 use http::Response;
+use socket2::SockRef;
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -17,6 +18,10 @@ use std::time::Duration;
 
 /// The name of the bucket.
 pub const BUCKET: &str = "pravo-test";
+
+/// The number of connections that may wait to be accepted. Dozens of jobs overflow the usual 128,
+/// and a dropped connection is only tried again after seconds.
+const BACKLOG: i32 = 4096;
 
 /// A way in which a store always differs from AWS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,6 +121,8 @@ impl Server {
     /// Starts a server on a free port.
     pub fn start(quirks: &[Quirk]) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        SockRef::from(&listener).listen(BACKLOG).unwrap();
+
         let store = Arc::new(Mutex::new(Store {
             quirks: quirks.to_vec(),
             ..Store::default()
