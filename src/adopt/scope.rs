@@ -15,7 +15,7 @@ const NAMES: &str = "var local data ephemeral module check secret call list stri
 /// The longest chain of local values whose types are worked out.
 const LONGEST_CHAIN: usize = 40;
 
-/// What is known about a local value.
+/// The facts that are known about a local value.
 #[derive(Clone)]
 pub(crate) struct Known {
     pub(crate) kind: Type,

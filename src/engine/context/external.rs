@@ -17,6 +17,8 @@ pub(super) struct Pinned {
     variables: BTreeMap<String, Option<String>>,
     /// The outputs that were read, by the full name of their state.
     outputs: Mutex<BTreeMap<String, Published>>,
+    /// The reads that failed. They aren't repeated, because the graph was built without them.
+    failures: Mutex<BTreeMap<String, String>>,
 }
 
 impl Pinned {
@@ -27,11 +29,16 @@ impl Pinned {
         Self {
             variables: saved.environment.clone(),
             outputs: Mutex::new(outputs),
+            failures: Mutex::default(),
         }
     }
 
     pub(super) fn outputs(&self) -> MutexGuard<'_, BTreeMap<String, Published>> {
         self.outputs.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn failures(&self) -> MutexGuard<'_, BTreeMap<String, String>> {
+        self.failures.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -57,12 +64,23 @@ impl Context {
     pub(crate) fn pinned_outputs(
         &self,
         key: String,
-        read: impl FnOnce() -> Result<Published, String>,
+        read: impl FnOnce() -> Result<Published, String> + Send,
     ) -> Result<Published, String> {
         if let Some(published) = self.pinned.outputs().get(&key) {
             return Ok(published.clone());
         }
-        let published = read()?;
+        if let Some(failure) = self.pinned.failures().get(&key) {
+            return Err(failure.clone());
+        }
+
+        // The evaluator may ask from the runtime of the actors, in which no other can be run.
+        let reading = std::thread::scope(|scope| scope.spawn(read).join());
+        let published = reading
+            .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+            .inspect_err(|failure| {
+                self.pinned.failures().insert(key.clone(), failure.clone());
+            })?;
+
         Ok(self
             .pinned
             .outputs()

@@ -1,7 +1,7 @@
 //! Computes the value of a `terraform_remote_state`.
 //!
-//! It has no record and no provider. Like a local, it is computed when something reads it, and its
-//! readers take over its edges.
+//! This data source has no record and no provider. Like a local, it is computed when something
+//! reads it, and its readers take over its edges.
 
 use super::Evaluation;
 use super::cells::Cell;
