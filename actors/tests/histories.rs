@@ -195,7 +195,8 @@ proptest! {
             world.replace.clear();
             world.apply(&sketch).unwrap();
             world.full = false;
-            prop_assert!(world.plan(&sketch).unwrap().is_empty());
+            // An answer that nothing uses is not recorded, so each plan finds it again.
+            prop_assert!(world.plan(&sketch).unwrap().writes_nothing());
             let at = anew.index(nodes.len());
             if round == 0 {
                 world.cloud.lock().suffix.push('!');

@@ -171,7 +171,7 @@ fn every_command_has_help_that_begins_with_its_own_flags() {
         let shared = help.find("Flags of every command:").unwrap();
         assert!(help.starts_with("help: ") && own < shared, "{path}: {help}");
         assert!(help[shared..].contains("-C <DIR>"), "{help}");
-        assert_eq!(help[shared..].lines().count(), 12, "one line each: {help}");
+        assert_eq!(help[shared..].lines().count(), 13, "one line each: {help}");
         let is_leaf = !command.has_subcommands();
         let example = help.find("Example:\n  pravo ");
         assert!(
