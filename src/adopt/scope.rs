@@ -70,7 +70,7 @@ pub(crate) struct Scope<'a> {
     pub(crate) calls: usize,
     /// The files that are embedded, each with its type.
     pub(crate) embeds: BTreeSet<(String, &'static str)>,
-    /// How many local values and templates are being translated around this place.
+    /// The number of local values and templates that are being translated around this place.
     pub(crate) depth: usize,
 }
 

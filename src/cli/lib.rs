@@ -36,9 +36,12 @@ fn trace() -> Option<LogMask> {
     let filter = system::variable("PRAVO_LOG")?;
     let mask = LogMask::default();
     let shared = mask.clone();
-    // The SDK of AWS logs credentials and whole objects.
-    let without_sdk =
-        tracing_subscriber::filter::filter_fn(|line| !line.target().starts_with("aws_"));
+    // These clients may log credentials and whole objects.
+    let without_sdk = tracing_subscriber::filter::filter_fn(|line| {
+        !["aws_", "oci_client"]
+            .iter()
+            .any(|it| line.target().starts_with(it))
+    });
     tracing_subscriber::fmt()
         // HTTP/2 logs every frame, so it is shown only to those who name it.
         .with_env_filter(tracing_subscriber::EnvFilter::new(format!(

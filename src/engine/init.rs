@@ -1,5 +1,6 @@
 //! Creates the module file, installs the providers, and writes a CUE package for each.
 
+mod dependencies;
 mod packages;
 
 pub use packages::MODULE;
@@ -61,7 +62,7 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
 
     look(context)?;
     warn_of_missing_configuration(context);
-    let imports = provider_imports(&context.load_options());
+
     let listener = |event: pravo_install::Event<'_>| emit(context, event);
     let module = Module::of(&context.root);
     let made = module.make()?;
@@ -84,6 +85,10 @@ pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error>
         module,
         wrote: Vec::new(),
     };
+
+    dependencies::install(context, &work.installer)?;
+
+    let imports = provider_imports(&context.load_options());
     let early = context.load().is_err() && !imports.is_empty();
     let versions = provider_versions(&context.load_options())?;
     for instance in &versions.undecided {

@@ -92,7 +92,7 @@ pub struct Installer<'a> {
     plugin_dir: OnceCell<PluginDir>,
     /// The addresses of services that hosts have named.
     pub(crate) services: RefCell<BTreeMap<String, Url>>,
-    listener: &'a dyn Fn(Event<'_>),
+    pub(crate) listener: &'a dyn Fn(Event<'_>),
 }
 
 impl<'a> Installer<'a> {

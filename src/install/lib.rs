@@ -2,7 +2,7 @@
 //! file. It knows neither the specification nor the state. Start with [`Installer`].
 //!
 //! - `registry`, `mirror` and `directory` list the available versions.
-//! - [`modules`] installs the modules that a Terraform folder calls.
+//! - [`modules`] installs Terraform modules, and the dependencies of a CUE module.
 //! - `web` and `tokens` make the requests.
 //! - `fetch`, `archive`, `signature` and `plugin_dir` turn an archive into an installed package.
 

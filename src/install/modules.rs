@@ -4,6 +4,7 @@
 //! states. A copy that is there is used. `pravo.modules.lock` pins each call. Its hash is checked
 //! only after a download, since modules write into their own directories.
 
+pub mod cue;
 mod download;
 mod git;
 mod source;
@@ -39,7 +40,7 @@ pub struct Modules {
     /// The directory of the copies, from the root.
     directory: String,
     manifest: Manifest,
-    /// The lock file, by the keys of the calls.
+    /// The lock file, by the keys of the calls. The pins of CUE modules are only carried along.
     lock: BTreeMap<String, Pin>,
     /// The calls that this command has installed or found.
     used: BTreeSet<String>,
@@ -158,10 +159,12 @@ impl Modules {
     /// # Errors
     /// Fails if that can't be written.
     pub fn finish(mut self) -> Result<(), String> {
-        if self.lock.len() == self.used.len() {
+        let before = self.lock.len();
+        self.lock
+            .retain(|key, _| self.used.contains(key) || cue::is_key(key));
+        if self.lock.len() == before {
             return Ok(());
         }
-        self.lock.retain(|key, _| self.used.contains(key));
         write_json(&self.root.join(LOCK_FILE), &self.lock)
     }
 

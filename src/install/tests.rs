@@ -1,5 +1,6 @@
 //! Installations from servers and directories on this machine. None asks any other.
 
+mod cue_modules;
 mod modules;
 mod registry;
 mod server;

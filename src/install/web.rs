@@ -15,7 +15,7 @@ use std::time::Duration;
 use url::{Host, Url};
 
 /// The timeout for connecting, and for each read.
-const SILENCE: Duration = Duration::from_secs(30);
+pub(crate) const SILENCE: Duration = Duration::from_secs(30);
 /// The maximum number of redirects.
 const REDIRECTS: usize = 5;
 /// The largest document that is read, in bytes.
@@ -111,7 +111,7 @@ pub(crate) fn shown(url: &Url) -> String {
 }
 
 /// Returns the text of an error's innermost cause, which says more than the outer ones.
-fn innermost(error: &(dyn Error + 'static)) -> String {
+pub(crate) fn innermost(error: &(dyn Error + 'static)) -> String {
     let mut error = error;
     while let Some(source) = error.source() {
         error = source;

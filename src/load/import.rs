@@ -293,9 +293,13 @@ impl Set {
                 "cannot find package \"{}\": cannot fetch {base}@{version}: module not found",
                 parts.unqualified()
             )),
+            None if self.modules.is_none() => fail(format!(
+                "cannot find package \"{}\": there is no module cache; set HOME or CUE_CACHE_DIR",
+                parts.unqualified()
+            )),
             None => fail(format!(
                 "cannot find package \"{}\": module {base}@{version} is not in the module cache, \
-                 and nothing is downloaded",
+                 so run \"pravo init\"",
                 parts.unqualified()
             )),
         }

@@ -31,7 +31,7 @@ pub use data::{DataFile, Encoding};
 pub use disk::{Answer, Disk, Names, Question, Seen, Snapshot};
 pub use heads::{Head, heads, misnamed, module_root};
 pub use import::members::{Definition, Member, MemberOf};
-pub use import::survey::imports;
+pub use import::survey::{CachedModule, dependencies, imports};
 pub use instance::{Instance, Set, Shadow};
 pub use module::Module;
 pub use rewrite::{Sources, sources};
@@ -66,7 +66,7 @@ pub struct Request {
     /// True to reject invalid UTF-8 instead of replacing it, and to point out likely accidents such
     /// as merge markers.
     pub strict: bool,
-    /// True if there is no registry. Modules are never fetched, so this only changes the error for
+    /// True if there is no registry. Loading fetches nothing, so this only changes the error for
     /// a missing one.
     pub no_registry: bool,
 }

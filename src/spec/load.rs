@@ -170,6 +170,15 @@ pub fn provider_imports(options: &LoadOptions) -> BTreeMap<String, String> {
 }
 
 impl LoadOptions {
+    /// Returns the CUE modules that the root's module takes from the module cache.
+    pub fn dependencies(&self) -> Vec<pravo_load::CachedModule> {
+        let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());
+        match &self.modules {
+            Some(cache) => pravo_load::dependencies(&Disk::default(), &root, cache),
+            None => Vec::new(),
+        }
+    }
+
     /// Returns the paths that the root imports, directly or not.
     pub(crate) fn imports(&self, disk: &Disk) -> BTreeSet<String> {
         let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());

@@ -8,7 +8,7 @@ use crate::path;
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The directory of a package, and the highest directory whose files may belong to it too.
@@ -19,14 +19,7 @@ type Place = (String, String);
 pub fn imports(disk: &Disk, dir: &Path, cache: Option<&Path>) -> BTreeSet<String> {
     let start = path::clean(&dir.to_string_lossy());
     let cache = cache.map(|it| path::clean(&it.to_string_lossy()));
-    let module = module::find(
-        &mut Evaluator::new(Arc::new(StandardLibrary)),
-        disk,
-        &start,
-        false,
-    )
-    .ok()
-    .flatten();
+    let module = module_of(disk, &start);
     let top = module.as_ref().map_or(&start, |it| &it.root).clone();
 
     let mut found = BTreeSet::new();
@@ -42,6 +35,59 @@ pub fn imports(disk: &Disk, dir: &Path, cache: Option<&Path>) -> BTreeSet<String
         }
     }
     found
+}
+
+/// A dependency that is read from the module cache.
+pub struct CachedModule {
+    /// Its path, without the major version.
+    pub path: String,
+    /// Its exact version.
+    pub version: String,
+    /// Its directory, which may not exist yet.
+    pub directory: PathBuf,
+    /// True if the package imports it, as far as the modules that are in the cache show.
+    pub is_imported: bool,
+}
+
+/// Returns the dependencies that the module around a directory lists and does not replace.
+pub fn dependencies(disk: &Disk, dir: &Path, cache: &Path) -> Vec<CachedModule> {
+    let module = module_of(disk, &path::clean(&dir.to_string_lossy()));
+    let Some(module) = module.filter(|it| !it.deps.is_empty()) else {
+        return Vec::new();
+    };
+
+    let mut imported = BTreeSet::new();
+    for import in imports(disk, dir, Some(cache)) {
+        let parts = Parts::of(&import);
+        let is_vendored = module
+            .vendored_directories(&parts)
+            .iter()
+            .any(|it| disk.kind(it).is_some());
+        if !is_vendored && let Some((dependency, _)) = module.dependency_with(&parts) {
+            imported.insert(&dependency.path);
+        }
+    }
+
+    let cache = cache.to_string_lossy();
+    module
+        .deps
+        .iter()
+        .filter(|it| it.replaced.is_none())
+        .filter_map(|dependency| {
+            Some(CachedModule {
+                path: Parts::of(&dependency.path).path,
+                version: dependency.version.clone(),
+                directory: module.root_of(dependency, Some(&cache))?.into(),
+                is_imported: imported.contains(&dependency.path),
+            })
+        })
+        .collect()
+}
+
+/// Returns the module around a directory. The errors of its file are left for loading to report.
+fn module_of(disk: &Disk, dir: &str) -> Option<Module> {
+    let mut evaluator = Evaluator::new(Arc::new(StandardLibrary));
+    module::find(&mut evaluator, disk, dir, false).ok()?
 }
 
 fn places(module: &Module, parts: &Parts, cache: Option<&str>) -> Vec<Place> {

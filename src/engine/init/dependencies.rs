@@ -1,0 +1,57 @@
+//! Fetches the shared CUE modules that `cue.mod/module.cue` lists.
+
+use crate::context::Context;
+use crate::error::Error;
+use crate::platform::Platform;
+use pravo_install::Installer;
+use pravo_install::modules::cue::{self, Settings, Wanted};
+
+/// Installs all dependencies. If one fails that this root does not import, that is only a warning:
+/// it may belong to another root of the module, whose team has other logins.
+pub(super) fn install(context: &Context, installer: &Installer<'_>) -> Result<(), Error> {
+    let options = context.load_options();
+    let listed = options.dependencies();
+    let wanted = Vec::from_iter(listed.iter().map(|it| Wanted {
+        path: &it.path,
+        version: &it.version,
+        directory: &it.directory,
+    }));
+    let outcomes = cue::install(installer, &settings(&context.platform), &wanted)?;
+
+    // The list is read again, because the new modules may import others.
+    for (module, outcome) in options.dependencies().iter().zip(outcomes) {
+        let Err(problem) = outcome else { continue };
+        let message = format!(
+            "the CUE module {}@{} was not installed: {problem}",
+            module.path, module.version
+        );
+        if module.is_imported {
+            return Err(Error::failed(message));
+        }
+        context.warn(&message);
+    }
+    Ok(())
+}
+
+fn settings(platform: &Platform) -> Settings {
+    let below = |variable, rest| platform.path(variable).map(|it| it.join(rest));
+
+    let usual_logins = if cfg!(target_os = "macos") {
+        below("HOME", "Library/Application Support/cue/logins.json")
+    } else {
+        below("XDG_CONFIG_HOME", "cue/logins.json")
+            .or_else(|| below("HOME", ".config/cue/logins.json"))
+    };
+    let docker = [
+        below("DOCKER_CONFIG", "config.json"),
+        below("HOME", ".docker/config.json"),
+        below("XDG_RUNTIME_DIR", "containers/auth.json"),
+    ];
+
+    Settings {
+        registry: platform.variable("CUE_REGISTRY").unwrap_or_default(),
+        start: platform.start.clone(),
+        logins: below("CUE_CONFIG_DIR", "logins.json").or(usual_logins),
+        docker: docker.into_iter().flatten().collect(),
+    }
+}

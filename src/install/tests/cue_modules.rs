@@ -1,0 +1,182 @@
+//! CUE modules from an OCI registry on this machine.
+
+use super::server::{Reply, Request, Server};
+use super::shop::{Root, archive};
+use crate::Installer;
+use crate::modules::cue::{Settings, Wanted, install};
+use crate::modules::{LOCK_FILE, Modules};
+use pravo_provider::package::{hex, sha256};
+use serde_json::json;
+use std::fs;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+const COPY: &str = "cache/a.test/lib@v1.0.0";
+
+fn module(file: &str, text: &str) -> Vec<u8> {
+    archive(&[("cue.mod/module.cue", ""), (file, text)])
+}
+
+/// Starts a registry that has one module. `change` may replace each reply.
+fn registry(
+    zip: Vec<u8>,
+    change: impl Fn(&Request, Reply) -> Reply + Send + Sync + 'static,
+) -> Server {
+    let digest = format!("sha256:{}", hex(&sha256(&zip[..]).unwrap()));
+    let manifest = json!({
+        "schemaVersion": 2,
+        "config": {"mediaType": "application/vnd.cue.module.v1+json", "digest": "", "size": 2},
+        "layers": [{"mediaType": "application/zip", "digest": digest, "size": zip.len()}],
+    });
+
+    Server::start(None, move |request| {
+        let reply = match request.path.strip_prefix("/v2/a.test/lib/") {
+            Some("manifests/v1.0.0") => Reply::good(manifest.to_string()),
+            Some(blob) if blob.ends_with(&digest) => Reply::good(zip.clone()),
+            _ => Reply::status(404),
+        };
+        change(request, reply)
+    })
+}
+
+/// Installs the module as `init` would, and returns the text of its file.
+fn fetch(root: &Root, server: &Server) -> Result<String, String> {
+    let settings = Settings {
+        registry: format!("127.0.0.1:{}", server.port),
+        logins: Some(root.path("logins.json")),
+        docker: vec![root.path("docker.json")],
+        ..Settings::default()
+    };
+    let wanted = Wanted {
+        path: "a.test/lib",
+        version: "v1.0.0",
+        directory: &root.path(COPY),
+    };
+    let installer = Installer::new(root.options.clone(), &|_| {}).unwrap();
+
+    install(&installer, &settings, &[wanted])?.remove(0)?;
+    Ok(fs::read_to_string(root.path(COPY).join("lib.cue")).unwrap())
+}
+
+#[track_caller]
+fn assert_refused(result: Result<String, String>, expected: &str) {
+    let problem = result.unwrap_err();
+    assert!(
+        problem.contains(expected) && !problem.contains("hunter2"),
+        "{problem}"
+    );
+}
+
+#[test]
+fn a_module_is_pinned_until_an_upgrade() {
+    let first = registry(module("lib.cue", "a: 1"), |_, reply| reply);
+    let moved = registry(module("lib.cue", "a: 2"), |_, reply| reply);
+    let mut root = Root::new(first.port, "");
+
+    assert_eq!(fetch(&root, &first).unwrap(), "a: 1");
+    assert_eq!(fetch(&root, &moved).unwrap(), "a: 1");
+    assert!(moved.asked().is_empty());
+
+    // Installing the Terraform modules of the same root keeps the pin.
+    Modules::read(&root.path("root"), ".terraform")
+        .unwrap()
+        .finish()
+        .unwrap();
+    fs::write(root.path(COPY).join("lib.cue"), "a: 3").unwrap();
+    assert_refused(fetch(&root, &first), "remove that directory");
+
+    fs::remove_dir_all(root.path(COPY)).unwrap();
+    assert_refused(fetch(&root, &moved), "the files in the registry differ");
+
+    root.options.upgrade = true;
+    assert_eq!(fetch(&root, &moved).unwrap(), "a: 2");
+}
+
+#[test]
+fn a_bad_archive_leaves_nothing_behind() {
+    let good = module("lib.cue", "a: 1");
+    let escaping = module("../../out.cue", "");
+    let bare = archive(&[("lib.cue", "")]);
+    let cases = [
+        (
+            good.clone(),
+            module("lib.cue", "a: 2"),
+            "does not match its digest",
+        ),
+        (
+            good.clone(),
+            good.repeat(2),
+            "larger than its manifest says",
+        ),
+        (escaping.clone(), escaping, "leaves the directory"),
+        (bare.clone(), bare, "has no cue.mod/module.cue"),
+    ];
+
+    for (promised, sent, expected) in cases {
+        let server = registry(promised, move |request, reply| {
+            if request.path.contains("/blobs/") {
+                Reply::good(sent.clone())
+            } else {
+                reply
+            }
+        });
+        let root = Root::new(server.port, "");
+
+        assert_refused(fetch(&root, &server), expected);
+        assert_eq!(fs::read_dir(root.path("cache/a.test")).unwrap().count(), 0);
+        assert!(!root.path("root").join(LOCK_FILE).exists());
+    }
+}
+
+#[test]
+fn a_broken_download_starts_again() {
+    let was_cut = AtomicBool::new(false);
+    let server = registry(module("lib.cue", "a: 1"), move |request, reply| {
+        let cuts = request.path.contains("/blobs/") && !was_cut.swap(true, Ordering::Relaxed);
+        Reply {
+            cut: cuts.then_some(20),
+            ..reply
+        }
+    });
+
+    assert_eq!(fetch(&Root::new(server.port, ""), &server).unwrap(), "a: 1");
+}
+
+#[test]
+fn logins_come_from_cue_or_docker() {
+    let server = registry(module("lib.cue", "a: 1"), |request, reply| {
+        match request.header("authorization") {
+            Some("Bearer hunter2" | "Basic bWU6cHc=") => reply,
+            _ => Reply::status(401).with("www-authenticate", "Basic realm=\"test\""),
+        }
+    });
+    let host = &format!("127.0.0.1:{}", server.port);
+    let with_file = |name: &str, content: serde_json::Value| {
+        let root = Root::new(server.port, "");
+        fs::write(root.path(name), content.to_string()).unwrap();
+        fetch(&root, &server)
+    };
+    let with_token = |host: &str, token: &str| {
+        with_file(
+            "logins.json",
+            json!({"registries": {host: {"access_token": token}}}),
+        )
+    };
+
+    assert_eq!(with_token(host, "hunter2").unwrap(), "a: 1");
+    assert_eq!(
+        with_file(
+            "docker.json",
+            json!({"auths": {host: {"auth": "bWU6cHc="}}})
+        )
+        .unwrap(),
+        "a: 1"
+    );
+
+    assert_refused(with_token("other.test", "hunter2"), "wants a login");
+    assert_refused(with_token(host, "hunter2-old"), "refused your login");
+    assert_refused(with_token(host, "hunter2\n"), "control characters");
+    assert_refused(
+        with_file("logins.json", json!({"registries": "hunter2"})),
+        "is damaged",
+    );
+}
