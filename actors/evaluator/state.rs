@@ -536,6 +536,7 @@ impl EvalState {
         &mut self,
         recorded: &BTreeMap<String, OutputValue>,
     ) -> BTreeMap<String, Result<OutputValue, SpecErrors>> {
+        let omits_null = self.graph.is_terraform() || self.spec.settings().omit_null_outputs;
         let mut values = BTreeMap::new();
         for decl in Arc::clone(&self.graph).outputs.iter() {
             let name = decl.address.to_string();
@@ -546,8 +547,7 @@ impl EvalState {
                 Some(old) => Ok(old.clone()),
                 None => self.output(decl, &name),
             };
-            // Terraform records no output that is null.
-            if !(self.graph.is_terraform() && value.as_ref().is_ok_and(|it| it.value.is_null())) {
+            if !(omits_null && value.as_ref().is_ok_and(|it| it.value.is_null())) {
                 values.insert(name, value);
             }
         }

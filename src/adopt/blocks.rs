@@ -75,6 +75,9 @@ impl Scope<'_> {
             let text = self.blocks(name, body);
             *bodies.entry(stem(name)).or_default() += &text;
         }
+        if let Some((name, _)) = folder.all("output").next() {
+            *bodies.entry(stem(name)).or_default() += "\n$settings: omit_null_outputs: true\n";
+        }
         self.root_values(&mut bodies);
         let name = if self.embeds.is_empty() {
             "missing"

@@ -21,6 +21,17 @@ use url::Url;
 const NETWORK: &str =
     "provider_installation { network_mirror { url = \"http://127.0.0.1:PORT/mirror/\" } }";
 
+/// Returns settings without any login, which read only that part of CUE which is JSON.
+pub(crate) fn cue_settings() -> crate::modules::cue::Settings {
+    crate::modules::cue::Settings {
+        registry: "none".to_owned(),
+        start: ".".into(),
+        evaluate: |_, text| Ok(serde_json::from_str(&text).unwrap()),
+        logins: None,
+        docker: Vec::new(),
+    }
+}
+
 fn trouble(path: &'static str, times: usize, change: fn(Reply) -> Reply) -> Trouble {
     Trouble {
         path,

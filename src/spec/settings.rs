@@ -72,6 +72,8 @@ pub struct Settings {
     pub refresh: Age,
     /// `$settings.state`, which defaults to the directory `pravo.state`.
     pub state: StateLocation,
+    /// `$settings.omit_null_outputs`. If true, an output whose value is null is not recorded.
+    pub omit_null_outputs: bool,
     /// For a Terraform folder, the place of Terraform's own state.
     pub backend: Option<crate::terraform::Backend>,
 }
@@ -81,6 +83,7 @@ impl Default for Settings {
         Self {
             refresh: Age::Always,
             state: StateLocation::Local("pravo.state".into()),
+            omit_null_outputs: false,
             backend: None,
         }
     }

@@ -181,7 +181,14 @@ impl Scope<'_> {
         };
         items
             .iter()
-            .map(|(item, _)| self.expr(item, &Type::Dynamic).text)
+            .map(|(item, _)| {
+                // Terraform 0.11 wrote references in quotes.
+                let unquoted = item
+                    .as_str()
+                    .and_then(|text| pravo_hcl::parse_expression(text).ok());
+                self.expr(unquoted.as_ref().unwrap_or(item), &Type::Dynamic)
+                    .text
+            })
             .collect()
     }
 

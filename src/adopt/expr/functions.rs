@@ -218,6 +218,19 @@ impl Scope<'_> {
                 let found = Expr::new(Kind::Index(map.clone(), key.clone()), map.line);
                 self.first_that_works(&[&[found], rest].concat(), wanted)
             }
+            ("keys", [only]) if matches!(&*only.kind, Kind::Get(..)) => {
+                // Only the names of instances are read, so their secrets and unknown values play no part.
+                let code = self.expr(only, &Type::Dynamic);
+                if !matches!(code.shape, Shape::Map(_)) {
+                    return None;
+                }
+                let key = self.nested(|scope| scope.variable("key"));
+                let names = format!("[for {key}, _ in {} {{{key}}}]", code.text);
+                Code::new(
+                    format!("{}({names})", member("list.SortStrings")),
+                    Type::List(Box::new(Type::String)),
+                )
+            }
             ("length", [only]) => {
                 let code = self.expr(only, &Type::Dynamic);
                 let is_countable =

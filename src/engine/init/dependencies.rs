@@ -51,6 +51,9 @@ fn settings(platform: &Platform) -> Settings {
     Settings {
         registry: platform.variable("CUE_REGISTRY").unwrap_or_default(),
         start: platform.start.clone(),
+        evaluate: |name, text| {
+            pravo_spec::export(name, text).map_err(|errors| Error::from(errors).to_string())
+        },
         logins: below("CUE_CONFIG_DIR", "logins.json").or(usual_logins),
         docker: docker.into_iter().flatten().collect(),
     }

@@ -16,12 +16,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 /// The settings that the `cue` command takes from the environment.
-#[derive(Default)]
 pub struct Settings {
     /// The value of `CUE_REGISTRY`.
     pub registry: String,
     /// The directory that a relative `file:` in it starts from.
     pub start: PathBuf,
+    /// Evaluates a file of CUE, given its name and its text.
+    pub evaluate: fn(&str, String) -> Result<serde_json::Value, String>,
     /// The file that `cue login` writes.
     pub logins: Option<PathBuf>,
     /// The files that `docker login` and its kin write. The first one that exists is read.

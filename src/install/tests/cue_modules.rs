@@ -44,7 +44,7 @@ fn fetch(root: &Root, server: &Server) -> Result<String, String> {
         registry: format!("127.0.0.1:{}", server.port),
         logins: Some(root.path("logins.json")),
         docker: vec![root.path("docker.json")],
-        ..Settings::default()
+        ..super::cue_settings()
     };
     let wanted = Wanted {
         path: "a.test/lib",

@@ -13,6 +13,9 @@ package pravo
 	refresh?: #RefreshAge
 	state?:   #State
 
+	// If true, an output whose value is null is not recorded, as in Terraform.
+	omit_null_outputs?: bool
+
 	// The Terraform modules that can be imported as "pravo.dev/modules/NAME".
 	modules?: [string]: {
 		source!:  string

@@ -38,8 +38,7 @@ pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
                 refuse(view, field, format!("$settings.refresh: {REFRESH}"));
             }
             // The modules are read before the package is loaded.
-            "refresh" | "modules" => {}
-
+            "refresh" | "modules" | "omit_null_outputs" => {}
             "state" => {
                 for (part, problem) in state::wrong_parts(view, field, "$settings.state") {
                     refuse(view, part, problem);
@@ -130,6 +129,16 @@ pub(super) fn read(view: &mut View) -> Result<Settings, SpecErrors> {
             let position = field.and_then(|field| view.position(field));
             SpecErrors::at(format!("$settings.refresh: {REFRESH}"), position.as_ref())
         })?;
+    }
+    match setting(view, &[label], &["omit_null_outputs"])? {
+        Some(Shape::Bool(omit)) => settings.omit_null_outputs = omit,
+        Some(_) => {
+            return Err(SpecErrors::at(
+                "$settings.omit_null_outputs: want true or false".to_owned(),
+                position.as_ref(),
+            ));
+        }
+        None => {}
     }
     settings.state = state::read(view, &[label])?;
     Ok(settings)

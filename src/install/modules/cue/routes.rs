@@ -2,14 +2,9 @@
 
 use super::Settings;
 use crate::web::is_safe;
-use pravo_cue::builtin::StandardLibrary;
-use pravo_cue::eval::value::{Data, Val};
-use pravo_cue::eval::{Evaluator, validate};
-use pravo_cue::print::{DataStyle, JsonStyle, Report, to_data, write_json};
 use pravo_provider::package::{hex, sha256};
 use serde::Deserialize;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::{fmt, fs};
 use url::Url;
 
@@ -59,9 +54,9 @@ impl Routes {
             Some(("file", name)) => {
                 let text = fs::read_to_string(settings.start.join(name))
                     .map_err(|error| format!("cannot read {name}: {error}"))?;
-                Self::from_cue(&text).map_err(|problem| format!("{name}: {problem}"))
+                Self::from_cue(settings, name, text)
             }
-            Some(("inline", text)) => Self::from_cue(text),
+            Some(("inline", text)) => Self::from_cue(settings, "inline", text.to_owned()),
             Some(("simple", list)) => Self::from_list(list),
             _ => Self::from_list(&settings.registry),
         }
@@ -84,31 +79,9 @@ impl Routes {
         Ok(routes)
     }
 
-    fn from_cue(text: &str) -> Result<Self, String> {
-        let describe =
-            |reports: Vec<Report>| Vec::from_iter(reports.iter().map(Report::headline)).join("; ");
-
-        let mut evaluator = Evaluator::new(Arc::new(StandardLibrary));
-        let package = pravo_cue::compile(&mut evaluator, "CUE_REGISTRY", text).map_err(describe)?;
-        let root = evaluator.root(package);
-        evaluator.finalize(root);
-
-        let error = evaluator.validate(root, validate::Config::default());
-        let reports = evaluator.reports(error);
-        if !reports.is_empty() {
-            return Err(describe(reports));
-        }
-
-        let data = to_data(
-            &evaluator,
-            Val::bare(Data::Vertex(root)),
-            DataStyle::default(),
-        )
-        .map_err(|_| "not all of its values are concrete")?;
-        // The way through `Value` keeps positions in the generated JSON out of the message.
-        serde_json::from_str(&write_json(&data, JsonStyle::default()))
-            .and_then(serde_json::from_value)
-            .map_err(|error| error.to_string())
+    fn from_cue(settings: &Settings, name: &str, text: String) -> Result<Self, String> {
+        let value = (settings.evaluate)(name, text)?;
+        serde_json::from_value(value).map_err(|error| format!("{name}: {error}"))
     }
 
     pub(super) fn locate(&self, module: &str, version: &str) -> Result<Location, String> {
@@ -220,22 +193,21 @@ mod tests {
             ("https://r.test", "HOST[:PORT]"),
             ("me:secret@r.test", "HOST[:PORT]"),
             ("file:missing.cue", "cannot read missing.cue"),
-            ("inline:registry: 1", "unknown field `registry`"),
-            ("inline:a: 1 & 2", "conflicting values"),
+            (r#"inline:{"registry": 1}"#, "unknown field `registry`"),
             (
-                r#"inline:moduleRegistries: "a.test": {registry: "r.test/x", stripPrefix: true}"#,
+                r#"inline:{"moduleRegistries": {"a.test": {"registry": "r.test/x", "stripPrefix": true}}}"#,
                 "r.test/x/lib:v1.0.0",
             ),
             (
-                r#"inline:defaultRegistry: {registry: "r.test/x", pathEncoding: "hashAsRepo"}"#,
+                r#"inline:{"defaultRegistry": {"registry": "r.test/x", "pathEncoding": "hashAsRepo"}}"#,
                 "r.test/x/HASH:v1.0.0",
             ),
             (
-                r#"inline:defaultRegistry: {registry: "r.test/x", pathEncoding: "hashAsTag"}"#,
+                r#"inline:{"defaultRegistry": {"registry": "r.test/x", "pathEncoding": "hashAsTag"}}"#,
                 "r.test/x:HASH-v1.0.0",
             ),
             (
-                r#"inline:defaultRegistry: {registry: "r.test", prefixForTags: "cue-"}"#,
+                r#"inline:{"defaultRegistry": {"registry": "r.test", "prefixForTags": "cue-"}}"#,
                 "lib:cue-v1.0.0",
             ),
         ];
@@ -243,7 +215,7 @@ mod tests {
         for (registry, expected) in cases {
             let settings = Settings {
                 registry: registry.to_owned(),
-                ..Settings::default()
+                ..crate::tests::cue_settings()
             };
             let location = Routes::read(&settings).and_then(|it| it.locate("a.test/lib", "v1.0.0"));
             let found = location.map_or_else(|problem| problem, |it| it.to_string());
